@@ -140,11 +140,11 @@ final class BackupCommandsTest {
       Files.writeString(backup.resolve("raft-tsdb.json"), "{}");
       answer = post(node, "/api/v1/admin/tsdb/restore?dir=" + backup);
       assertThat(answer.statusCode()).as(answer.body()).isEqualTo(422);
-      assertThat(answer.body()).contains("without its checksum");
+      assertThat(answer.body()).contains("the checksum is missing");
       Program.Run refused =
           Program.run("restore", "--from", backup.toString(), "--url", uri(node, "/").toString());
       assertThat(refused.exitCode()).isEqualTo(5);
-      assertThat(refused.out()).contains("without its checksum");
+      assertThat(refused.out()).contains("the checksum is missing");
 
       answer = post(node, "/api/v1/cluster/blocks/enter?ulid=x");
       assertThat(answer.statusCode()).as(answer.body()).isEqualTo(400);

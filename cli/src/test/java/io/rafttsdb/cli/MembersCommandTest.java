@@ -129,7 +129,7 @@ final class MembersCommandTest {
     done(asked(first, "move-leader", "node2"), "node2 leads now");
     done(asked(first, "move-leader", "node2"), "node2 leads");
     notDone(asked(first, "move-leader", "node7"), "no voter node7");
-    done(asked(second, "remove-node", "node2"), "node2 is no member any more");
+    done(asked(second, "remove-node", "node2"), "node2 is no longer a member");
     await()
         .atMost(START_MAX)
         .until(() -> asked(second, "members").out().contains("was removed from the cluster"));
@@ -168,11 +168,11 @@ final class MembersCommandTest {
       assertThatThrownBy(
               () -> asked(cluster, ClusterOptions.memberPath("node1") + "/replace", node))
           .hasMessageContaining("202: replacing node1");
-      notDone(asked(first, "remove-node", "node9"), "one change at a time");
-      done(asked(first, "remove-node", "node1"), "node1 is being replaced no more");
+      notDone(asked(first, "remove-node", "node9"), "another membership change is in progress");
+      done(asked(first, "remove-node", "node1"), "node1 is no longer being replaced");
       assertThatThrownBy(() -> asked(cluster, ClusterOptions.MEMBERS, node))
           .hasMessageContaining("202: adding node9");
-      done(asked(first, "remove-node", "node9"), "node9 is being added no more");
+      done(asked(first, "remove-node", "node9"), "node9 is no longer being added");
       notDone(asked(first, "remove-node", "node9"), "no member node9");
     }
     assertThat(asked(first, "members").out()).containsPattern("node1 +voter +leads");

@@ -74,7 +74,7 @@ final class RecoverCommandTest {
       assertThat(run("recover", "--from", survivor.toString(), "--config", conf.toString()))
           .satisfies(again -> {
             assertThat(again.code).isEqualTo(3);
-            assertThat(again.err).contains("belongs to a node already");
+            assertThat(again.err).contains("already belongs to a node");
           });
 
       nodes.start(2, recovered, nodes.alone(2));
@@ -180,7 +180,8 @@ final class RecoverCommandTest {
       String into = nodes.configuration(0, recovered, nodes.alone(0)).toString();
       Ended refused = run("recover", "--from", survivor.toString(), "--config", into);
       assertThat(refused.code).isEqualTo(3);
-      assertThat(refused.err).contains(survivor.resolve("shard-1") + " does not have all");
+      assertThat(refused.err)
+          .contains(survivor.resolve("shard-1") + " has missing or damaged data");
       for (int shard = 0; shard < 3; shard++) {
         assertThat(recovered.resolve("shard-" + shard)).doesNotExist(); // all or none
       }

@@ -59,7 +59,7 @@ class DiskTroublesTest {
           .atMost(LIMIT)
           .until(() -> cluster.others(hanging).stream().anyMatch(NodeProcess::isLeader));
       load.awaitAcknowledged(300);
-      hanging.awaitNotReady("the disk does not answer");
+      hanging.awaitNotReady("the disk has stalled");
     } finally {
       disks.thaw(hanging.data());
     }

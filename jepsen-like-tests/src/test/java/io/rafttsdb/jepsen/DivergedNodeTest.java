@@ -50,8 +50,8 @@ class DivergedNodeTest {
     assertThat(leader.change("POST", "leader?to=" + restarted.name()).statusCode()).isEqualTo(200);
 
     writeAfterAThirdPod(restarted, leader);
-    restarted.awaitOutput("this node has decided differently from the majority", PATIENCE);
-    restarted.awaitOutput("a snapshot of the majority's state is here", PATIENCE);
+    restarted.awaitOutput("this node has diverged from the majority", PATIENCE);
+    restarted.awaitOutput("downloaded a snapshot of the majority's state", PATIENCE);
     for (NodeProcess node : cluster.nodes()) {
       node.awaitReady();
       assertThat(values(node))
@@ -62,7 +62,7 @@ class DivergedNodeTest {
                   "balance", List.of(5000.0, 5001.0, 5002.0)));
     }
     assertThat(cluster.others(restarted))
-        .allSatisfy(node -> assertThat(node.output()).doesNotContain("this node has decided"));
+        .allSatisfy(node -> assertThat(node.output()).doesNotContain("this node has diverged"));
   }
 
   @Test
@@ -87,7 +87,7 @@ class DivergedNodeTest {
                 "pod_up", List.of(1.0), "temperature", List.of(20.0), "balance", List.of(5000.0)));
     assertThat(node.get("/metrics").body()).containsPattern("raft_tsdb_state_replay_differs\\S* 1");
     assertThat(new Launcher(workshop).run(5, "status", "--url", node.http().toString()))
-        .contains("ready; shard 0: replaying the log gave other results");
+        .contains("ready; shard 0: replaying the log gave different results");
     store(node, new WriteBody().series("__name__", "temperature").sample(nowMs + 60_000, 23));
   }
 

@@ -84,7 +84,9 @@ class LifeCycleTest {
 
       assertThat(client.write(oneSample(), SHORT)).isInstanceOf(WriteOutcome.Unknown.class);
       // It steps down when nobody has answered for an election time-out, not at once.
-      Awaitility.await("node1 leads no more").atMost(LONG).until(() -> !cluster.node(1).isLeader());
+      Awaitility.await("node1 is no longer the leader")
+          .atMost(LONG)
+          .until(() -> !cluster.node(1).isLeader());
 
       down.start();
       down.awaitReady();

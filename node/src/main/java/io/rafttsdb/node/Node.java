@@ -307,7 +307,7 @@ public final class Node implements AutoCloseable {
           config.httpBind(),
           directory.path().toAbsolutePath());
       if (config.leaderLease()) {
-        log.warn("leader-lease has no effect any more: leave it out of the configuration");
+        log.warn("leader-lease no longer has any effect; remove it from the configuration");
       }
       node.cpu.start();
       node.monitor.start();
@@ -448,7 +448,7 @@ public final class Node implements AutoCloseable {
     try {
       return end.get();
     } catch (ExecutionException e) {
-      throw new IllegalStateException("never completed with an exception", e);
+      throw new IllegalStateException("waiting for the node to stop failed unexpectedly", e);
     }
   }
 
@@ -505,7 +505,7 @@ public final class Node implements AutoCloseable {
       raft.close();
       directory.close();
     } catch (IOException e) {
-      log.error("not stopped cleanly; the next start repairs it", e);
+      log.error("shutdown failed; the node recovers on its next start", e);
     }
   }
 }

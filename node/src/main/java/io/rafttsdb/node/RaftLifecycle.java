@@ -31,11 +31,13 @@ import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
 import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -101,10 +103,10 @@ final class RaftLifecycle implements AutoCloseable {
         Identity.Joined joined = awaitJoined();
         slot.waiting("checking the log and the snapshots");
         List<CheckedShard> checked = CheckedShard.all(shards(joined));
-        slot.waiting("asking the other members whether this disk is as they remember it");
-        String refusal = starts.awaitOthers(joined);
-        if (!refusal.isEmpty()) {
-          slot.waiting(refusal);
+        slot.waiting("checking with the other members that this disk was not rolled back");
+        Optional<Refusal> refusal = starts.awaitOthers(joined);
+        if (refusal.isPresent()) {
+          slot.waiting(refusal.get().reason());
           return;
         }
         slot.waiting("loading the newest snapshot");
@@ -130,7 +132,7 @@ final class RaftLifecycle implements AutoCloseable {
       } else if (denied != null) {
         end.accept(new NodeEnd(NodeEnd.Kind.START_REFUSED, String.valueOf(denied.getMessage())));
       } else {
-        log.error("the replica can't start", e);
+        log.error("starting the Raft replica failed", e);
         end.accept(new NodeEnd(NodeEnd.Kind.START_FAILED, e.toString()));
       }
     }
@@ -155,9 +157,10 @@ final class RaftLifecycle implements AutoCloseable {
         bootstrap.leave();
         leave(ended, "this node was removed from the cluster");
       }
-      case RESTART -> leave(ended, "starting anew, as a member");
-      case REPLACED -> leave(ended, "starting anew, with the state that the majority has");
-      case STOPPED -> resources.fatal.fatal("the Ratis division stopped by itself", null);
+      case RESTART -> leave(ended, "restarting to finish joining the cluster");
+      case REPLACED -> leave(ended, "restarting to load a snapshot from the other members");
+      case STOPPED ->
+          resources.fatal.fatal("the Raft group (Ratis division) stopped unexpectedly", null);
     }
   }
 

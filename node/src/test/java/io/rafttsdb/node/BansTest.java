@@ -45,7 +45,7 @@ final class BansTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("broken")
-  void aBanFindsWhoBreaksIt(String name, ArchRule rule, Class<?> offender, int violations) {
+  void aBanReportsViolations(String name, ArchRule rule, Class<?> offender, int violations) {
     EvaluationResult result = rule.evaluate(new ClassFileImporter().importClasses(offender));
 
     assertThat(result.getFailureReport().getDetails()).as(name).hasSize(violations);
@@ -54,7 +54,7 @@ final class BansTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("broken")
-  void aBanLetsTheRestPass(String name, ArchRule rule, Class<?> offender, int violations) {
+  void aBanAllowsCompliantCode(String name, ArchRule rule, Class<?> offender, int violations) {
     EvaluationResult result =
         rule.evaluate(new ClassFileImporter().importClasses(WellBehaved.class));
 

@@ -97,7 +97,7 @@ class ClientOutcomesTest {
   }
 
   @Test
-  void anyNodeTellsEachOutcomeOfABatchInOneResponse() throws Exception {
+  void anyNodeReportsEveryOutcomeOfABatchInOneResponse() throws Exception {
     for (int node = 0; node < 3; node++) {
       RandomHistory history = new RandomHistory(1_000_000 + node, reserve(RandomHistory.LENGTH_MS));
       try (RaftTsdbClient client =

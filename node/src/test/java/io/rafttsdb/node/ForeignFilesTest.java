@@ -24,7 +24,7 @@ final class ForeignFilesTest {
   @TempDir Path directory;
 
   @Test
-  void theyAreNotTakenForItsOwn() throws Exception {
+  void foreignFilesAreNotMistakenForTheNodesOwn() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
       nodes.startAll();
       assertThat(nodes.write(0, "m", T0_MS, 1, Duration.ofSeconds(20)))

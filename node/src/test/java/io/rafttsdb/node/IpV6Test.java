@@ -18,7 +18,7 @@ final class IpV6Test {
   @TempDir Path directory;
 
   @Test
-  void aClusterComesIntoBeingAndStoresWhatAnyNodeIsSent() throws Exception {
+  void aClusterBootstrapsAndAcceptsWritesOnAnyNode() throws Exception {
     if (!hasIpV6()) {
       System.out.println("skipped: this machine has no ::1");
       abort();

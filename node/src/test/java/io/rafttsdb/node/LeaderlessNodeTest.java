@@ -22,7 +22,7 @@ final class LeaderlessNodeTest {
   @TempDir Path directory;
 
   @Test
-  void clientsAreSentElsewhereAndLaterTheProbesTellIt() throws Exception {
+  void clientsAreTurnedToOtherNodesAndProbesFailLater() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 2, "")) {
       nodes.startAll();
       int leader = nodes.leader();

@@ -32,7 +32,7 @@ final class NodeTest {
 
   /** As behind a name that is another number on the machine itself, or in a container. */
   @Test
-  void raftListensWhereItIsToldAndNotWhereOthersReachIt() throws Exception {
+  void raftBindsToTheListenAddressNotTheAdvertisedOne() throws Exception {
     List<Integer> ports = FreePorts.take(2);
     int raft = ports.get(1);
     String conf =

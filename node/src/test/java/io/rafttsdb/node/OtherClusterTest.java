@@ -31,7 +31,7 @@ final class OtherClusterTest {
   @TempDir Path directory;
 
   @Test
-  void nothingThatWasMeantForTheDeadMemberIsDone() throws Exception {
+  void requestsMeantForADeadMemberOfAnotherClusterHaveNoEffect() throws Exception {
     long now = System.currentTimeMillis();
     try (NodesInProcess node = new NodesInProcess(directory, 1, "admin-api = true");
         PeerTransport http = new PeerTransport(null, () -> false)) {

@@ -34,7 +34,7 @@ final class SampleWriterClusterTest {
   @TempDir Path directory;
 
   @Test
-  void everyAcknowledgedSampleIsThereOnceThoughTheLeaderGoes() throws Exception {
+  void acknowledgedSamplesAreStoredOnceDespiteLeaderLoss() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 3, "shards = 2")) {
       nodes.startAll();
       List<URI> addresses = new ArrayList<>();

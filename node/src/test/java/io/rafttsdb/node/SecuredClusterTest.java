@@ -45,7 +45,7 @@ final class SecuredClusterTest {
   }
 
   @Test
-  void nodesKnowEachOtherAndUsersDoWhatTheyMay() throws Exception {
+  void nodesAuthenticateEachOtherAndUserRolesAreEnforced() throws Exception {
     String admin = authority.add("admin", Role.ADMIN);
     String sender = "Bearer " + authority.add("prometheus", Role.WRITE);
     String reader = "Bearer " + authority.add("grafana", Role.READ);
@@ -166,7 +166,7 @@ final class SecuredClusterTest {
   }
 
   @Test
-  void aNodeOfAnotherAuthorityIsNotLetIn() throws Exception {
+  void aNodeWithACertificateFromAnotherCaIsRejected() throws Exception {
     TestAuthority other = TestAuthority.in(directory.resolve("others"));
     String admin = authority.add("admin", Role.ADMIN);
     String security = security(2);

@@ -35,7 +35,7 @@ final class SeveralShardsTest {
   @TempDir Path directory;
 
   @Test
-  void theyAreOneStorageToWritesReadsAndSettings() throws Exception {
+  void shardsActAsOneStorageForWritesReadsAndSettings() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 3, "shards = " + SHARDS)) {
       nodes.startAll();
       for (int i = 0; i < 3; i++) {

@@ -47,7 +47,7 @@ final class StateReplacedTest {
   }
 
   @Test
-  void aNodeWithAnotherStateStartsAnewWithTheMajoritys() throws Exception {
+  void aDivergedNodeRestartsWithTheMajorityState() throws Exception {
     boolean isWanted = Boolean.getBoolean("rafttsdb.longer");
     if (!isWanted) {
       System.out.println(SKIPPED);

@@ -259,7 +259,7 @@ final class UserLabelTest {
    * lists it.
    */
   @Test
-  void ofEachRouteItIsKnownWhatSuchAUserGets() {
+  void everyRouteIsClassifiedForRestrictedUsers() {
     Set<String> known = new TreeSet<>(READS.keySet());
     known.addAll(OTHERWISE_RESTRICTED);
     known.addAll(WRITES);
@@ -274,7 +274,7 @@ final class UserLabelTest {
   }
 
   @Test
-  void whatReadsTellsOfHisSeriesAlone() throws Exception {
+  void readsReturnOnlyTheUsersSeries() throws Exception {
     long nowS = System.currentTimeMillis() / 1000;
     for (Map.Entry<String, String> read : READS.entrySet()) {
       String path =
@@ -306,7 +306,8 @@ final class UserLabelTest {
     "'load or load{tenant=\"y\"}', 1, 3",
     "'max_over_time(load[5m])', 1, 3",
   })
-  void aQueryThatNamesTheLabelFindsNoMore(String query, int ofHis, int ofAll) throws Exception {
+  void matchingOnTheLabelDoesNotBypassTheRestriction(String query, int ofHis, int ofAll)
+      throws Exception {
     String path = "/api/v1/query?query=" + encoded("count(" + query + ") or vector(0)");
 
     assertThat(ask(0, admin, "GET", path)).contains(",\"" + ofAll + "\"]");
@@ -316,7 +317,7 @@ final class UserLabelTest {
   /** In one message, and as a stream of chunks. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void remoteReadTellsOfHisSeriesAlone(int responseType) throws Exception {
+  void remoteReadReturnsOnlyTheUsersSeries(int responseType) throws Exception {
     ProtoWriter matcher = new ProtoWriter();
     matcher.varint(0x08, 2).field(0x12, "__name__").field(0x1a, ".+");
     ProtoWriter query = new ProtoWriter();
@@ -337,7 +338,7 @@ final class UserLabelTest {
   /** The leader of a shard hears of the user's label also from another node. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void hisDeletesTakeHisSeriesAlone(int node) throws Exception {
+  void deletesAffectOnlyTheUsersSeries(int node) throws Exception {
     String selector = "old{asked=\"" + node + "\"}";
     String delete = "/api/v1/admin/tsdb/delete_series?match[]=";
     String left = "/api/v1/query?query=" + encoded("count by (owner) (" + selector + ")");
@@ -370,7 +371,7 @@ final class UserLabelTest {
   /** Whatever they say of it, by every protocol; the leader also hears of it from another node. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void whatHeWritesIsHis(int node) throws Exception {
+  void writesGetTheUsersLabel(int node) throws Exception {
     long nowMs = System.currentTimeMillis();
     Map<String, String> labels =
         Map.of("__name__", "written", "tenant", "y", "by", "remote write", "node", "" + node);
@@ -446,7 +447,7 @@ final class UserLabelTest {
   }
 
   @Test
-  void whatCannotBeRestrictedIsRefused() throws Exception {
+  void routesThatCannotBeRestrictedAreRejected() throws Exception {
     for (String path : REFUSED) {
       for (String method : methodsOf(path)) {
         assertThat(ask(0, ofX, method, path.replaceAll("\\{.*?}", "n0")))
@@ -458,7 +459,7 @@ final class UserLabelTest {
   }
 
   @Test
-  void whatHasNoDataIsAnswered() throws Exception {
+  void routesWithoutSeriesDataAreAllowed() throws Exception {
     for (String path : WITHOUT_DATA) {
       for (String method : methodsOf(path)) {
         assertThat(ask(0, ofX, method, path + "?query=up"))
@@ -470,7 +471,7 @@ final class UserLabelTest {
   }
 
   @Test
-  void noHeaderMakesHimSomebodyElse() throws Exception {
+  void headersCannotChangeTheUser() throws Exception {
     String asNode =
         ask(
             0,

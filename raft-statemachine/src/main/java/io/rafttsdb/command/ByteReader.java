@@ -46,7 +46,8 @@ final class ByteReader {
 
   int u8() throws MalformedBytes {
     if (offset == end) {
-      throw new MalformedBytes("bytes end at offset " + offset + ", expected one more");
+      throw new MalformedBytes(
+          "unexpected end of input at offset " + offset + ", expected one more byte");
     }
     return bytes[offset++] & 0xff;
   }
@@ -106,7 +107,8 @@ final class ByteReader {
 
   long fixed64() throws MalformedBytes {
     if (remaining() < 8) {
-      throw new MalformedBytes("8 bytes at offset " + offset + ", only " + remaining() + " left");
+      throw new MalformedBytes(
+          "expected 8 bytes at offset " + offset + ", only " + remaining() + " left");
     }
     long value = (long) LONG.get(bytes, offset);
     offset += 8;

@@ -276,7 +276,7 @@ public final class CommandCodec {
     long retentionBytes = in.uvarint();
     long rangeFactor = in.uvarint();
     if (rangeFactor < 0 || rangeFactor > Integer.MAX_VALUE) {
-      throw new MalformedBytes("settings: block range factor " + rangeFactor);
+      throw new MalformedBytes("settings: invalid block range factor " + rangeFactor);
     }
     try {
       IngestSettings ingest =
@@ -300,7 +300,7 @@ public final class CommandCodec {
   private static LogCommand decodeVersion(ByteReader in) throws MalformedBytes, UnknownFormat {
     long version = in.uvarint();
     if (version < 1 || version > Integer.MAX_VALUE) {
-      throw new MalformedBytes("cluster version " + Long.toUnsignedString(version));
+      throw new MalformedBytes("invalid cluster version " + Long.toUnsignedString(version));
     }
     if (version > ClusterVersions.KNOWN) {
       throw new UnknownFormat(
@@ -354,7 +354,7 @@ public final class CommandCodec {
     long fromMs = in.signed();
     long upToMs = in.signed();
     if (fromMs >= upToMs) {
-      throw new MalformedBytes("range " + ulid + " from " + fromMs + " up to " + upToMs);
+      throw new MalformedBytes("invalid range " + ulid + " from " + fromMs + " up to " + upToMs);
     }
     return new ImmutableHeadRange(ulid, ImmutableHeadRange.Kind.OUT_OF_ORDER, fromMs, upToMs);
   }

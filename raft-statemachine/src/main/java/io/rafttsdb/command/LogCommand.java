@@ -36,7 +36,8 @@ public sealed interface LogCommand {
       ranges = List.copyOf(ranges);
       for (ImmutableHeadRange range : ranges) {
         if (range.kind() != ImmutableHeadRange.Kind.OUT_OF_ORDER) {
-          throw new IllegalArgumentException(range + " is not one of samples out of order");
+          throw new IllegalArgumentException(
+              range + " is not a valid range of out-of-order samples");
         }
       }
     }
@@ -67,7 +68,13 @@ public sealed interface LogCommand {
       matchers = matchers.stream().map(Matcher::toStored).toList();
       if (matchers.isEmpty() || minMs > maxMs) {
         throw new IllegalArgumentException(
-            "delete of [" + minMs + ", " + maxMs + "] with " + matchers.size() + " matchers");
+            "invalid delete of ["
+                + minMs
+                + ", "
+                + maxMs
+                + "] with "
+                + matchers.size()
+                + " matchers");
       }
       for (Matcher matcher : matchers) {
         Texts.checkEncodable(matcher.name(), "the label name of a matcher");
@@ -93,7 +100,8 @@ public sealed interface LogCommand {
   record ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) implements LogCommand {
     public ImportBlock {
       if (minMs >= endMs) {
-        throw new IllegalArgumentException("block " + ulid + " from " + minMs + " to " + endMs);
+        throw new IllegalArgumentException(
+            "invalid time range of block " + ulid + " from " + minMs + " to " + endMs);
       }
     }
   }

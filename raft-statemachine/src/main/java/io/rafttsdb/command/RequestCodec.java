@@ -218,7 +218,14 @@ final class RequestCodec {
       long number = in.uvarint();
       if (run < 1 || run > rowCount - row || number < 0 || number > senders.size()) {
         throw new MalformedBytes(
-            "a run of " + run + " rows of sender " + number + " at row " + row + " of " + rowCount);
+            "invalid run of "
+                + run
+                + " rows of sender "
+                + number
+                + " at row "
+                + row
+                + " of "
+                + rowCount);
       }
       Arrays.fill(rows, row, row + (int) run, number == 0 ? null : senders.get((int) number - 1));
       isNamed |= number > 0;
@@ -272,7 +279,7 @@ final class RequestCodec {
       long between = in.uvarint();
       if (between < 0 || between >= sampleCount - after) {
         throw MalformedBytes.of(
-            "a start %s samples after %s, of which there are %s",
+            "start timestamp out of range: %s samples after sample %s, of %s in total",
             Long.toUnsignedString(between), after, sampleCount);
       }
       starts.set(after + (int) between);
@@ -327,7 +334,8 @@ final class RequestCodec {
         long count = in.uvarint();
         if (count < 0 || count > sampleCount - end) {
           throw MalformedBytes.of(
-              "row %s of %s samples, more than there are", row, Long.toUnsignedString(count));
+              "row %s declares %s samples, more than the request has",
+              row, Long.toUnsignedString(count));
         }
         end += (int) count;
         ends[row] = end;
@@ -379,7 +387,7 @@ final class RequestCodec {
         place += floatsBefore + 1;
         if (floatsBefore < 0 || place < 0 || place - histograms.size() > floatCount) {
           throw MalformedBytes.of(
-              "histogram %s after %s floats, of which there are %s",
+              "histogram %s is placed after %s floats, but there are only %s",
               histograms.size(), Long.toUnsignedString(floatsBefore), floatCount);
         }
         byte[] bytes = in.slice("histogram").rest();

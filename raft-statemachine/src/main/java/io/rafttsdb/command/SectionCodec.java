@@ -52,7 +52,7 @@ final class SectionCodec {
       long step = in.uvarint();
       if (step < 0 || step >= rowCount - row) {
         throw MalformedBytes.of(
-            "exemplar %s of row %s + %s, of %s",
+            "exemplar %s refers to row %s + %s, but there are only %s rows",
             exemplars.size(), row, Long.toUnsignedString(step), rowCount);
       }
       row += (int) step;

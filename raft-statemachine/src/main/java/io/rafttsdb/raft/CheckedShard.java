@@ -46,7 +46,7 @@ public final class CheckedShard {
     UUID group = setup.config().groupId();
     try (DirectoryLock _ = DirectoryLock.take(directory)) {
       FileAccess.check(directory, group);
-      StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isWant);
+      StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
       LogPosition snapshot = storage.start().position();
       try {
         return new CheckedShard(setup, snapshot, judge(directory, group, snapshot));

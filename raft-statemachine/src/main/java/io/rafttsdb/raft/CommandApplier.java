@@ -52,7 +52,7 @@ final class CommandApplier {
               AppliedEntry.of(append(tsdb, batches));
           case LogCommand.Malformed(String reason) -> {
             malformed.increment();
-            LOG.error("entry {} can't be decoded and changes nothing: {}", index, reason);
+            LOG.error("skipping log entry {}, which can't be decoded: {}", index, reason);
             yield AppliedEntry.of(new CommandResult.Refused(reason));
           }
           case LogCommand.Commit(Transaction transaction) -> {
@@ -108,9 +108,10 @@ final class CommandApplier {
       case LogCommand.ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) ->
           result(tsdb.importBlock(ulid, minMs, endMs, facts));
       case LogCommand.Restore(long upToMs, long newestMs) -> result(tsdb.restore(upToMs, newestMs));
-      case LogCommand.Commit commit -> throw new IllegalArgumentException("a transaction");
-      case LogCommand.Append append -> throw new IllegalArgumentException("an append");
-      case LogCommand.Malformed bytes -> throw new IllegalArgumentException("no command");
+      case LogCommand.Commit commit -> throw new IllegalArgumentException("unexpected transaction");
+      case LogCommand.Append append -> throw new IllegalArgumentException("unexpected append");
+      case LogCommand.Malformed bytes ->
+          throw new IllegalArgumentException("unexpected malformed command");
     };
   }
 

@@ -78,9 +78,12 @@ final class CommandText {
 
   private static String settings(Settings settings) {
     long bytes = settings.retentionBytes();
-    return ("the settings (retention time " + duration(settings.retentionMs()))
-        + (", retention size " + (bytes == Long.MAX_VALUE ? "unlimited" : bytes + " bytes"))
-        + (", out-of-order window " + duration(settings.outOfOrderWindowMs()))
+    return "the settings (retention time "
+        + duration(settings.retentionMs())
+        + ", retention size "
+        + (bytes == Long.MAX_VALUE ? "unlimited" : bytes + " bytes")
+        + ", out-of-order window "
+        + duration(settings.outOfOrderWindowMs())
         + "; raft-tsdb settings shows all)";
   }
 

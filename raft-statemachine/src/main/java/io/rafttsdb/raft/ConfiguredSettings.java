@@ -98,7 +98,7 @@ record ConfiguredSettings(long windowMs, long retentionMs, long retentionBytes, 
       throw new IOException("expected " + LENGTH + " bytes of version " + VERSION);
     }
     if (bytes.getInt(CHECKSUM_OFFSET) != checksum(content)) {
-      throw new IOException("its checksum is wrong");
+      throw new IOException("checksum mismatch");
     }
     return new ConfiguredSettings(
         bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());

@@ -164,7 +164,7 @@ final class ConsistencyCheck {
         raft.propose(new LogCommand.Freeze(names.next()))
             .whenComplete((result, failure) -> {
               if (failure != null) {
-                LOG.warn("the replicas are not compared now: {}", failure.getMessage());
+                LOG.warn("starting the replica consistency check failed: {}", failure.getMessage());
               }
             });
   }
@@ -217,14 +217,19 @@ final class ConsistencyCheck {
         unlessDiverged(Status.SPLIT);
         retrySoon();
         LOG.error(
-            "after entry {} the replicas have different states, and no majority has the same: no"
-                + " block is entered or dropped until they agree",
+            "consistency check at entry {} failed: the replicas diverged and no majority"
+                + " agrees; no block is committed or dropped until they agree",
             own.index());
       }
       case ConsistencyVerdict.Diverged(Digest _, List<String> right, List<String> wrong) -> {
         diverged.increment();
         retrySoon();
-        LOG.error("after entry {} {} have another state than {}", own.index(), wrong, right);
+        LOG.error(
+            "consistency check at entry {} failed: {} diverged from the majority {};"
+                + " diverged nodes replace their state automatically",
+            own.index(),
+            wrong,
+            right);
         if (wrong.contains(self.id())) {
           giveUpState(Shard.NOTHING_PUBLISHED, byApplied(reports, right));
         } else {
@@ -250,7 +255,7 @@ final class ConsistencyCheck {
   void outvoted(long index, List<Member> others) {
     diverged.increment();
     LOG.error(
-        "by entry {} this node has decided differently from the majority, {}. It stops serving"
+        "at entry {} this node has diverged from the majority, {}. It stops serving"
             + " and replaces its state with theirs",
         index,
         others.stream().map(Member::name).toList());
@@ -301,7 +306,7 @@ final class ConsistencyCheck {
     storage.snapshots().end(); // waits for a snapshot of the wrong state that is being written
     if (replacement.step(majority, divergedIndex)) {
       status.set(Status.REPLACED);
-      LOG.warn("a snapshot of the majority's state is here: the replica has to be started anew");
+      LOG.warn("downloaded a snapshot of the majority's state; restarting the replica to load it");
     }
   }
 
@@ -314,11 +319,13 @@ final class ConsistencyCheck {
     }
     try {
       membership.transfer(present.getFirst(), TRANSFER_LIMIT);
-      LOG.warn("{} leads now, since the state of this node is wrong", present.getFirst().name());
+      LOG.warn(
+          "transferred leadership to {}, because this node's state has diverged",
+          present.getFirst().name());
     } catch (NotLeader e) {
-      LOG.info("this node leads no more, and its state is wrong");
+      LOG.info("this node's state has diverged, and it is no longer the leader");
     } catch (Unavailable e) {
-      LOG.warn("leadership is not handed over yet: {}", e.getMessage());
+      LOG.warn("transferring leadership failed; retrying: {}", e.getMessage());
     }
   }
 

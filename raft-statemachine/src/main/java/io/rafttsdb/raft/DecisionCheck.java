@@ -349,7 +349,7 @@ final class DecisionCheck {
 
   private void warnAlone() {
     warning =
-        "replaying the log gave other results than it first had, by entry "
+        "replaying the log gave different results than before the restart, by entry "
             + stamps.firstDifferedIndex()
             + ": acknowledged samples may be missing";
     LOG.error(
@@ -370,7 +370,7 @@ final class DecisionCheck {
       if (reported.add(member)) {
         healing.statesDiffer();
         LOG.error(
-            "by entry {} {} has decided differently from the majority; it will replace its state",
+            "at entry {} {} has diverged from the majority; it will replace its state",
             votes.own.index(),
             member.name());
       }
@@ -384,8 +384,8 @@ final class DecisionCheck {
       isSplit = true;
       healing.statesDiffer();
       LOG.error(
-          "by entry {} {} decided differently from this node, and no majority of the voters"
-              + " agrees. Start the voters that are down; if all are up, replace the faulty ones",
+          "at entry {} {} diverged from this node, and no majority of the voters agrees."
+              + " Start the voters that are down; if all are up, replace the faulty ones",
           votes.own.index(),
           votes.differing().stream().map(Member::name).toList());
     }

@@ -51,7 +51,7 @@ final class LogReplay implements AutoCloseable {
         entry = entries.next();
       }
     } catch (IOException e) {
-      LOG.warn("the log can't be read after entry {}; Ratis tries it again", lastIndex, e);
+      LOG.warn("reading the log after entry {} failed; Raft will retry from there", lastIndex, e);
     } catch (RuntimeException | Error e) {
       failure = e;
     } finally {

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.StoppedShard;
 import io.rafttsdb.storage.StoppedShard.Origin;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param snapshots all that are there, intact or not, newest first, and then the empty state
  * @param mark null if it is missing or damaged
- * @param refusal why a start would refuse the directory; null if it would not
+ * @param refusal why a start would refuse the directory; empty if it would not
  */
 record OfflineReplica(
     Path directory,
@@ -33,10 +34,10 @@ record OfflineReplica(
     List<Origin> snapshots,
     ReadableLog log,
     @Nullable CommitMark mark,
-    @Nullable String refusal) {
+    Optional<Refusal> refusal) {
 
   static OfflineReplica of(Path directory, UUID group) throws IOException {
-    StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isWant);
+    StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
     Path logDirectory = PreparedShard.logDirectory(directory, group);
     return new OfflineReplica(
         directory,
@@ -56,13 +57,13 @@ record OfflineReplica(
     }
   }
 
-  private static @Nullable String refusal(Path directory, UUID group, StoppedShard storage)
+  private static Optional<Refusal> refusal(Path directory, UUID group, StoppedShard storage)
       throws IOException {
     try {
       var _ = CheckedShard.judge(directory, group, storage.start().position());
-      return null;
+      return Optional.empty();
     } catch (DamagedLog e) {
-      return e.damage();
+      return Refusal.because(e.damage());
     }
   }
 
@@ -73,9 +74,9 @@ record OfflineReplica(
   /** Why a start is refused, a line each; none if it is not. */
   List<String> damage() {
     List<String> lines = new ArrayList<>();
-    if (refusal != null) {
+    if (refusal.isPresent()) {
       lines.addAll(storage.damage());
-      lines.add(refusal);
+      lines.add(refusal.get().reason());
     }
     return lines;
   }
@@ -89,7 +90,7 @@ record OfflineReplica(
     Comparator<Origin> furthest = Comparator.comparingLong(origin -> -endFrom(origin.position()));
     Comparator<Origin> intact = Comparator.comparing(origin -> !origin.equals(start));
     return snapshots.stream()
-        .sorted(refusal == null ? intact.thenComparing(furthest) : furthest.thenComparing(intact))
+        .sorted(refusal.isEmpty() ? intact.thenComparing(furthest) : furthest.thenComparing(intact))
         .toList();
   }
 

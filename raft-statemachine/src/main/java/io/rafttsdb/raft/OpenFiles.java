@@ -29,8 +29,8 @@ public final class OpenFiles {
 
   /** Advice for the operator after a failed write, which need not be the disk's fault. */
   public static String advice(@Nullable Throwable failure) {
-    return isWant(failure)
-        ? "too many open files: allow the process more (LimitNOFILE of systemd, ulimit -n)"
+    return isLimitExceeded(failure)
+        ? "too many open files: raise the limit (LimitNOFILE of systemd, ulimit -n)"
         : "check the disk";
   }
 
@@ -38,7 +38,7 @@ public final class OpenFiles {
    * Whether a failure is due to a lack of file descriptors. System messages are localized, so this
    * also checks the count.
    */
-  public static boolean isWant(@Nullable Throwable failure) {
+  public static boolean isLimitExceeded(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (String.valueOf(cause.getMessage()).contains("Too many open files")) {
         return true;

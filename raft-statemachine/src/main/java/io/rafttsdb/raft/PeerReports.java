@@ -14,7 +14,7 @@ import java.util.Map;
 public interface PeerReports {
 
   default int knownVersion(Member peer) throws IOException, InterruptedException {
-    throw new IOException(peer.name() + " does not say which versions it knows");
+    throw new IOException(peer.name() + " did not report which cluster versions it supports");
   }
 
   /** The cluster version that all founders said they know when they formed the cluster. */

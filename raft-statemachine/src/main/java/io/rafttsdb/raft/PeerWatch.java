@@ -77,7 +77,8 @@ final class PeerWatch {
     RaftPeerId leader = info.getLeaderId();
     if (leader == null && info.isAlive()) {
       election.asked(now);
-      check(election, now, raft::otherMembers, "has not helped to elect a leader");
+      check(
+          election, now, raft::otherMembers, "has not completed a leader election with this node");
     } else {
       election.answered(now);
       Supplier<List<Member>> asked =
@@ -109,7 +110,7 @@ final class PeerWatch {
     Optional<Member> impaired = impaired(appenders);
     if (impaired.isPresent() && wasImpaired && now - nextHandOverNanos >= 0) {
       LOG.warn(
-          "replication to {} failed; this node gives up leadership so that it starts afresh",
+          "replication to {} failed; stepping down as leader to restart replication",
           impaired.get().name());
       nextHandOverNanos = now + limit.toNanos();
       membership.handOver();

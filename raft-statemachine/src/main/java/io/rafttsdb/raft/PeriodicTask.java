@@ -69,7 +69,7 @@ final class PeriodicTask implements AutoCloseable {
         }
       }
     } catch (InterruptedException e) {
-      LOG.debug("{} ends", thread.getName(), e);
+      LOG.debug("thread {} is stopping", thread.getName(), e);
     }
   }
 
@@ -100,7 +100,7 @@ final class PeriodicTask implements AutoCloseable {
   static void awaitEnd(Thread thread) {
     try {
       if (!thread.join(STOP_TIMEOUT)) {
-        LOG.warn("{} did not end within {} s", thread.getName(), STOP_TIMEOUT.toSeconds());
+        LOG.warn("thread {} did not stop within {} s", thread.getName(), STOP_TIMEOUT.toSeconds());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -120,7 +120,7 @@ final class PreparedShard {
         config.groupId(),
         config.threadName(),
         setup.room(),
-        OpenFiles::isWant,
+        OpenFiles::isLimitExceeded,
         () -> setup.source().of(peers.get()),
         config.policy(),
         limits.pullBytesPerSecond(),

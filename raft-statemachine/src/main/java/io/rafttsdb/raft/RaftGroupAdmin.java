@@ -189,7 +189,7 @@ public final class RaftGroupAdmin {
             }
             return goesOn;
           },
-          "the change of the members");
+          "the membership change");
     } catch (Unavailable e) {
       // Ratis gives up on a silent newcomer before PeerWatch would reconnect to it.
       Stream.concat(voters.stream(), listeners.stream())
@@ -211,7 +211,7 @@ public final class RaftGroupAdmin {
     try {
       var _ = server.transferLeadershipAsync(transferRequest(null, STEP_DOWN_LIMIT));
     } catch (IOException e) {
-      LOG.warn("leadership was not given up", e);
+      LOG.warn("stepping down as leader failed", e);
     }
   }
 
@@ -246,7 +246,7 @@ public final class RaftGroupAdmin {
                 }
               });
     } catch (IOException e) {
-      LOG.warn("leadership was not handed over", e);
+      LOG.warn("transferring leadership failed", e);
     }
   }
 
@@ -262,7 +262,7 @@ public final class RaftGroupAdmin {
     await(
         () -> server.transferLeadershipAsync(request),
         () -> System.nanoTime() - deadline < 0,
-        "handing leadership to " + to.name());
+        "transferring leadership to " + to.name());
   }
 
   private interface Call {
@@ -288,7 +288,7 @@ public final class RaftGroupAdmin {
       throw RaftGroupClient.notLeader(notLeader);
     }
     String reason = failure instanceof IOException ? failure.getMessage() : failure + "";
-    throw new Unavailable(what + " was not done: " + reason, Outcome.UNKNOWN, failure);
+    throw new Unavailable(what + " failed: " + reason, Outcome.UNKNOWN, failure);
   }
 
   private static RaftClientReply answer(
@@ -299,7 +299,7 @@ public final class RaftGroupAdmin {
         return answer.get(WAIT_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         if (!waitPolicy.keepWaiting()) {
-          String reason = what + " was given up, nobody answered for too long";
+          String reason = what + " timed out waiting for a response";
           throw new Unavailable(reason, Outcome.UNKNOWN, e);
         }
       }

@@ -283,7 +283,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
         answers.put(
             each.getKey(), each.getValue().get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS));
       } catch (ExecutionException | TimeoutException e) {
-        LOG.debug("{} does not report", each.getKey().name(), e);
+        LOG.debug("fetching the report of {} failed", each.getKey().name(), e);
         each.getValue().cancel(true);
       }
     }
@@ -337,7 +337,8 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
       return notLeader(notLeader);
     }
     if (outcome == Outcome.NOT_STORED && cause instanceof ResourceUnavailableException) {
-      return new Overloaded("too many entries wait for the log");
+      return new Overloaded(
+          "too many entries are waiting to be written to the Raft log; retry later");
     }
     String reason =
         outcome == Outcome.UNKNOWN

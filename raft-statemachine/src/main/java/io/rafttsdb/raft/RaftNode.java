@@ -103,7 +103,10 @@ public final class RaftNode implements AutoCloseable {
       if (!setup.config().self().equals(first.self())
           || !setup.config().listenAddress().equals(first.listenAddress())) {
         throw new IllegalArgumentException(
-            "shards of one node, but of " + first.self() + " and " + setup.config().self());
+            "all shards must belong to one node, got "
+                + first.self()
+                + " and "
+                + setup.config().self());
       }
     }
     if (setups.stream().map(setup -> setup.config().groupId()).distinct().count() < setups.size()) {
@@ -254,13 +257,17 @@ public final class RaftNode implements AutoCloseable {
                   .propose(new LogCommand.Configure(wanted))
                   .get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
           if (result instanceof CommandResult.Refused(String reason)) {
-            LOG.warn("shard {} refuses the settings of the cluster: {}", shard.shard(), reason);
+            LOG.warn("shard {} rejected the cluster's settings: {}", shard.shard(), reason);
           }
         }
       } catch (Unavailable | TimeoutException e) {
-        LOG.info("shard {} has older settings for now: {}", shard.shard(), e.getMessage());
+        LOG.info(
+            "updating the settings of shard {} failed; retrying: {}",
+            shard.shard(),
+            e.getMessage());
       } catch (ExecutionException e) {
-        LOG.info("shard {} has older settings for now: {}", shard.shard(), e.getCause());
+        LOG.info(
+            "updating the settings of shard {} failed; retrying: {}", shard.shard(), e.getCause());
       }
     }
   }

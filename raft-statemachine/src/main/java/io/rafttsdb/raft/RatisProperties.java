@@ -43,7 +43,7 @@ final class RatisProperties {
   private static final Duration RETRY_CACHE_EXPIRY = Duration.ofSeconds(1);
 
   /** The length of a leader's lease, as a share of the minimum election timeout. */
-  static final double LEASE_PART = 0.9;
+  static final double LEASE_FRACTION = 0.9;
 
   private static final Duration FIRST_ELECTION_MIN = Duration.ofMillis(300);
   private static final Duration FIRST_ELECTION_MAX = Duration.ofMillis(700);

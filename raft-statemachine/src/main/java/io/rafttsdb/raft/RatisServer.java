@@ -145,7 +145,7 @@ final class RatisServer {
 
   static IOException interrupted(InterruptedException cause) {
     Thread.currentThread().interrupt();
-    IOException interrupted = new InterruptedIOException("interrupted in the start");
+    IOException interrupted = new InterruptedIOException("interrupted during startup");
     interrupted.initCause(cause);
     return interrupted;
   }

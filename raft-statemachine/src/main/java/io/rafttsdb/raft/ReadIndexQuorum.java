@@ -98,7 +98,8 @@ final class ReadIndexQuorum {
                 error instanceof Unavailable
                     ? error
                     : new Unavailable(
-                        "no majority answers this node as its leader", Outcome.NOT_STORED)));
+                        "could not confirm this node's leadership with a majority",
+                        Outcome.NOT_STORED)));
   }
 
   /** Must not be called under this object's lock, which the answer takes. */
@@ -247,6 +248,6 @@ final class ReadIndexQuorum {
   }
 
   private static Unavailable notLeading() {
-    return new Unavailable("this node leads no more", Outcome.NOT_STORED);
+    return new Unavailable("this node is no longer the leader", Outcome.NOT_STORED);
   }
 }

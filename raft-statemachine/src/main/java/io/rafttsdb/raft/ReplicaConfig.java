@@ -57,14 +57,15 @@ public record ReplicaConfig(
     Set<String> names = new HashSet<>();
     for (Member member : members) {
       if (!names.add(member.name())) {
-        throw new IllegalArgumentException("member " + member.name() + " is there twice");
+        throw new IllegalArgumentException("member " + member.name() + " is listed twice");
       }
     }
     if (!members.contains(self)) {
       throw new IllegalArgumentException(self + " is not among the members " + members);
     }
     if (firstRole == FirstRole.LISTENER && members.size() > 1) {
-      throw new IllegalArgumentException("a listener begins alone, not with " + members);
+      throw new IllegalArgumentException(
+          "a listener must start with no other members, got " + members);
     }
   }
 

@@ -74,7 +74,8 @@ public abstract sealed class ReplicaFailure extends Exception {
       super(
           String.format(
               Locale.ROOT,
-              "the request takes %s bytes in the log, at most %s: send fewer samples at a time",
+              "the request takes %s bytes in the log, which exceeds the limit of %s: send"
+                  + " fewer samples at a time",
               bytes,
               bytesMax),
           null);

@@ -19,7 +19,7 @@ final class ReplicaFaultListener {
 
   void fatal(String reason, @Nullable Throwable cause) {
     if (failed.compareAndSet(false, true)) {
-      LOG.error("the replica can't go on: {}", reason, cause);
+      LOG.error("fatal error, stopping the replica: {}", reason, cause);
       handler.fatal(reason, cause);
     }
   }

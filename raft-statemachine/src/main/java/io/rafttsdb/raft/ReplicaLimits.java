@@ -51,23 +51,27 @@ public record ReplicaLimits(
   public ReplicaLimits {
     if (electionMin.toMillis() < 100 || electionMax.compareTo(electionMin) <= 0) {
       throw new IllegalArgumentException(
-          "election time-out of " + electionMin + " to " + electionMax);
+          "invalid election timeout range: " + electionMin + " to " + electionMax);
     }
     if (checkInterval.toMillis() < 1) {
-      throw new IllegalArgumentException("a check every " + checkInterval);
+      throw new IllegalArgumentException("invalid check interval: " + checkInterval);
     }
     if (snapshotRetry.isNegative() || pullBytesPerSecond < 1) {
       throw new IllegalArgumentException(
-          "a retry after " + snapshotRetry + ", " + pullBytesPerSecond + " bytes a second");
+          "invalid snapshot retry delay or download rate: "
+              + snapshotRetry
+              + ", "
+              + pullBytesPerSecond
+              + " bytes a second");
     }
     if (snapshotLogBytes < 1 || waitingBytesMax < 1 || segmentBytes < 1 || purgeGap < 1) {
-      throw new IllegalArgumentException("a limit below 1");
+      throw new IllegalArgumentException("replica limits must be at least 1");
     }
   }
 
   /** How long a leader of an earlier release serves reads after a majority last answered. */
   public Duration leaseMax() {
-    return Duration.ofNanos((long) (RatisProperties.LEASE_PART * electionMin.toNanos()));
+    return Duration.ofNanos((long) (RatisProperties.LEASE_FRACTION * electionMin.toNanos()));
   }
 
   /** The limits of one shard: a node's budgets are split evenly. */

@@ -101,7 +101,7 @@ final class ReplicaMaintenance implements AutoCloseable {
         int _ = shard.flushChunks();
       }
     } catch (IOException e) {
-      fatal.fatal("full chunks can't be written: " + OpenFiles.advice(e), e);
+      fatal.fatal("writing Head chunks to disk failed: " + OpenFiles.advice(e), e);
     }
     return false;
   }
@@ -123,7 +123,7 @@ final class ReplicaMaintenance implements AutoCloseable {
             raft.requestSnapshot()
                 .whenComplete((reply, error) -> {
                   if (error != null) {
-                    LOG.warn("no snapshot now", error);
+                    LOG.warn("taking a snapshot failed", error);
                   }
                 });
       }
@@ -144,7 +144,7 @@ final class ReplicaMaintenance implements AutoCloseable {
         && raft.division().getInfo().getCurrentRole() == RaftPeerRole.CANDIDATE) {
       dismissed = true;
     } else if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
-      fatal.fatal("the Ratis division stopped by itself, state " + state, null);
+      fatal.fatal("the Raft group (Ratis division) stopped unexpectedly, state " + state, null);
     }
   }
 
@@ -158,7 +158,7 @@ final class ReplicaMaintenance implements AutoCloseable {
     try {
       shard.blocks().sweep();
     } catch (IOException e) {
-      LOG.warn("blocks that are not needed any more could not be removed", e);
+      LOG.warn("deleting obsolete blocks failed", e);
     }
   }
 
@@ -197,7 +197,9 @@ final class ReplicaMaintenance implements AutoCloseable {
           throw e; // a forced write that failed may have lost others' bytes too
         }
         if (!isMarkLate) {
-          LOG.warn("the commit mark can't be written, the older one stands until there is room", e);
+          LOG.warn(
+              "writing the commit mark failed; keeping the previous one until disk space is freed",
+              e);
         }
         isMarkLate = true;
       }

@@ -46,45 +46,80 @@ public final class ReplicaMetrics {
     list.addCheck(check, decisions, shard.hashes, shard.consistency);
     list.addFsync(division);
     list.counter(
-        "raft_reconnects_total", "Reconnects to members that were silent.", peers.reconnected::sum);
+        "raft_reconnects_total",
+        "Reconnects to members that stopped responding.",
+        peers.reconnected::sum);
     return List.copyOf(list.metrics);
   }
 
   private void addApply(WriteBatcher batcher, TsdbStateMachine machine, CommandApplier applier) {
 
-    counter("raft_entries_submitted_total", "Entries submitted here.", batcher.entries::sum);
-    counter("raft_requests_submitted_total", "Requests in them.", batcher.requests::sum);
-    counter("raft_bytes_submitted_total", "Bytes in them.", batcher.bytes::sum);
+    counter(
+        "raft_entries_submitted_total",
+        "Log entries submitted by this node.",
+        batcher.entries::sum);
+    counter(
+        "raft_requests_submitted_total",
+        "Write requests in the log entries submitted by this node.",
+        batcher.requests::sum);
+    counter(
+        "raft_bytes_submitted_total",
+        "Bytes of the log entries submitted by this node.",
+        batcher.bytes::sum);
     counter(
         "raft_group_commit_wait_seconds_total",
-        "Time that entries waited for more requests.",
+        "Time that log entries were delayed to batch more write requests.",
         () -> batcher.heldNanos.sum() / 1e9);
-    gauge("raft_waiting_bytes", "Bytes of requests without answer.", batcher::waitingBytes);
+    gauge(
+        "raft_waiting_bytes",
+        "Bytes of write requests waiting to be committed.",
+        batcher::waitingBytes);
     counter("raft_entries_applied_total", "Command entries applied.", machine.applied::sum);
-    counter("raft_apply_seconds_total", "Time spent applying.", machine::applySeconds);
-    counter("raft_entries_malformed_total", "Undecodable entries.", applier.malformed::sum);
-    counter("raft_commands_refused_total", "Commands refused.", applier.commandsRefused::sum);
-    counter("raft_unknown_refs_total", "Requests of unknown refs.", applier.unknownRefs::sum);
+    counter("raft_apply_seconds_total", "Time spent applying log entries.", machine::applySeconds);
+    counter(
+        "raft_entries_malformed_total",
+        "Log entries skipped because they could not be decoded.",
+        applier.malformed::sum);
+    counter(
+        "raft_commands_refused_total",
+        "Log commands rejected by the state machine.",
+        applier.commandsRefused::sum);
+    counter(
+        "raft_unknown_refs_total",
+        "Write requests skipped because of unknown series references.",
+        applier.unknownRefs::sum);
     counter(
         "raft_wrong_labels_total",
-        "Requests skipped because their refs stand for other labels on this node.",
+        "Write requests skipped because their series references have different labels"
+            + " on this node.",
         applier.wrongLabels::sum);
     counter("samples_stored_total", "Samples stored.", applier.samplesStored::sum);
-    counter("samples_repeated_total", "Exact repeats accepted.", applier.samplesRepeated::sum);
-    counter("samples_refused_total", "Samples refused.", applier.samplesRefused::sum);
+    counter(
+        "samples_repeated_total",
+        "Samples accepted as exact duplicates of stored ones.",
+        applier.samplesRepeated::sum);
+    counter(
+        "samples_refused_total", "Samples rejected by the storage.", applier.samplesRefused::sum);
     CommandApplier.AttachmentCounts counts = applier.attachments;
     counter("exemplars_stored_total", "Exemplars stored.", counts.stored::sum);
-    counter("exemplars_repeated_total", "Exact repeats ignored.", counts.repeated::sum);
+    counter(
+        "exemplars_repeated_total", "Exemplars ignored as exact duplicates.", counts.repeated::sum);
     counter(
         "exemplars_out_of_order_total",
-        "Exemplars refused: before the newest of their series.",
+        "Exemplars rejected because they were out of order.",
         counts.outOfOrder::sum);
-    counter("exemplars_too_long_total", "Exemplars refused: long labels.", counts.tooLong::sum);
+    counter(
+        "exemplars_too_long_total",
+        "Exemplars rejected because their labels were too long.",
+        counts.tooLong::sum);
     counter(
         "exemplars_without_series_total",
-        "Exemplars refused: no such series in the Head.",
+        "Exemplars rejected because their series was not in the Head.",
         counts.withoutSeries::sum);
-    counter("metadata_refused_total", "Metadata without room.", counts.metadataRefused::sum);
+    counter(
+        "metadata_refused_total",
+        "Metric metadata entries rejected because of a size limit.",
+        counts.metadataRefused::sum);
   }
 
   private void addSnapshots(Shard shard, SnapshotInstaller installer) {
@@ -94,46 +129,70 @@ public final class ReplicaMetrics {
     counter("snapshots_failed_total", "Snapshots that failed.", () -> taker.stats().failed());
     counter(
         "snapshots_uncovered_total",
-        "Snapshots not made for want of a block and of what stands in for it.",
+        "Snapshots skipped because a block and its source data were missing.",
         () -> taker.stats().uncovered());
-    gauge("snapshot_freeze_seconds", "Pause of the last one.", () -> taker.stats().freezeSeconds());
     gauge(
-        "snapshot_write_seconds", "Duration of the last one.", () -> taker.stats().writeSeconds());
-    gauge("snapshot_log_bytes", "Log applied since the last one.", () -> taker.stats().logBytes());
-    counter("snapshots_installed_total", "Snapshots received.", installer.installed::sum);
-    counter("snapshot_installs_failed_total", "Failed receptions.", installer.failed::sum);
+        "snapshot_freeze_seconds",
+        "Time that the last snapshot paused applying the log.",
+        () -> taker.stats().freezeSeconds());
+    gauge(
+        "snapshot_write_seconds",
+        "Time taken to write the last snapshot.",
+        () -> taker.stats().writeSeconds());
+    gauge(
+        "snapshot_log_bytes",
+        "Bytes of log applied since the last snapshot.",
+        () -> taker.stats().logBytes());
+    counter(
+        "snapshots_installed_total",
+        "Snapshots installed from other nodes.",
+        installer.installed::sum);
+    counter(
+        "snapshot_installs_failed_total",
+        "Snapshot installations that failed.",
+        installer.failed::sum);
     counter(
         "snapshot_install_skipped_bytes_total",
-        "Bytes of blocks that a reception did not have to pull.",
+        "Bytes of blocks that snapshot installations did not need to download.",
         () -> work.stats().skippedBytes());
-    counter("pulled_bytes_total", "Bytes pulled from nodes.", () -> work.stats().pulledBytes());
-    counter("blocks_pulled_total", "Blocks pulled from nodes.", () -> work.stats().pulled());
+    counter(
+        "pulled_bytes_total",
+        "Bytes downloaded from other nodes.",
+        () -> work.stats().pulledBytes());
+    counter(
+        "blocks_pulled_total", "Blocks downloaded from other nodes.", () -> work.stats().pulled());
     counter(
         "blocks_pulled_wrong_total",
-        "Blocks pulled with wrong bytes.",
+        "Downloaded blocks that failed verification.",
         () -> work.stats().pulledWrong());
-    counter("blocks_swept_total", "Blocks removed.", () -> work.stats().swept());
-    gauge("snapshot_pins", "Snapshots kept for other nodes.", shard.servedFiles()::pinCount);
+    counter("blocks_swept_total", "Obsolete blocks deleted from disk.", () -> work.stats().swept());
+    gauge(
+        "snapshot_pins",
+        "Snapshots retained while other nodes download them.",
+        shard.servedFiles()::pinCount);
   }
 
   private void addBlocks(Shard shard, LeaderDuties leader) {
     Supplier<Stream<ManifestPart>> parts = () -> shard.manifest().parts().stream();
     BlockWork work = shard.blocks();
     gauge(
-        "blocks",
-        "Blocks that the shard has.",
-        () -> parts.get().filter(ManifestPart::isBuilt).count());
+        "blocks", "Blocks in the shard.", () -> parts.get().filter(ManifestPart::isBuilt).count());
     gauge(
-        "blocks_bytes", "Their size.", () -> parts.get().mapToLong(ManifestPart::sizeBytes).sum());
+        "blocks_bytes",
+        "Total size of the shard's blocks.",
+        () -> parts.get().mapToLong(ManifestPart::sizeBytes).sum());
     gauge(
         "blocks_present",
-        "Those that this node has.",
+        "Blocks of the shard that are on this node's disk.",
         () -> parts.get().map(ManifestPart::ulid).filter(work::has).count());
     gauge(
         "blocks_pending",
         "Blocks that a majority has yet to build.",
         () -> shard.manifest().pendingBlocks().size());
-    gauge("deletes_borne", "Deletes that a block bears.", () -> shard.manifest().deletes().size());
+    gauge(
+        "deletes_borne",
+        "Deletes that no compaction has carried out yet.",
+        () -> shard.manifest().deletes().size());
     gauge(
         "pending_deletes_bytes",
         "Size of the deletes that no compaction has carried out yet.",
@@ -142,18 +201,36 @@ public final class ReplicaMetrics {
         "pending_deletes_regex_bytes",
         "Estimated memory of the compiled regular expressions of pending deletes.",
         () -> DeleteLimits.pendingRegexBytes(shard.manifest()));
-    counter("blocks_built_total", "Blocks built here.", () -> work.stats().built());
-    counter("blocks_built_bytes_total", "Bytes of them.", () -> work.stats().builtBytes());
-    counter("blocks_fetched_total", "Blocks got from another node.", () -> work.stats().fetched());
-    counter("blocks_failures_total", "Work on blocks that failed.", () -> work.stats().failed());
+    counter("blocks_built_total", "Blocks built by this node.", () -> work.stats().built());
     counter(
-        "blocks_differing_total", "Blocks unlike the majority's.", () -> work.stats().differing());
-    counter("blocks_damaged_total", "Damaged blocks set aside.", () -> work.stats().quarantined());
-    counter("blocks_scrubbed_total", "Blocks read again.", () -> work.stats().scrubbed());
-    gauge("blocks_split", "Blocks without a majority.", leader::splitBlocks);
+        "blocks_built_bytes_total",
+        "Bytes of the blocks built by this node.",
+        () -> work.stats().builtBytes());
+    counter(
+        "blocks_fetched_total",
+        "Missing blocks fetched from another node.",
+        () -> work.stats().fetched());
+    counter(
+        "blocks_failures_total",
+        "Failed attempts to build or fetch a block.",
+        () -> work.stats().failed());
+    counter(
+        "blocks_differing_total",
+        "Blocks whose checksum differed from the majority's.",
+        () -> work.stats().differing());
+    counter(
+        "blocks_damaged_total", "Corrupt blocks quarantined.", () -> work.stats().quarantined());
+    counter(
+        "blocks_scrubbed_total",
+        "Blocks verified by the background scrub.",
+        () -> work.stats().scrubbed());
+    gauge(
+        "blocks_split",
+        "Blocks for which no majority of the voters has the same checksum.",
+        leader::splitBlocks);
     gauge(
         "retention_held_back",
-        "1 while nothing is dropped since the newest block ends in the future.",
+        "1 while retention is paused because the newest block ends in the future.",
         () -> leader.isRetentionHeldBack() ? 1 : 0);
     gauge(
         "retention_waits_for_split",
@@ -166,18 +243,37 @@ public final class ReplicaMetrics {
       DecisionCheck decisions,
       StateHashes hashes,
       AtomicReference<ConsistencyCheck.Status> consistency) {
-    counter("state_checks_agreed_total", "Checks in which all had one state.", check.agreed::sum);
-    counter("state_checks_diverged_total", "Checks in which states differed.", check.diverged::sum);
     counter(
-        "state_checks_undecided_total", "Checks that too few took part in.", check.undecided::sum);
+        "state_checks_agreed_total",
+        "Consistency checks in which the replicas agreed.",
+        check.agreed::sum);
     counter(
-        "state_checks_skipped_total", "Checks not taken part in: too fast.", hashes.skipped::sum);
-    counter("state_checks_failed_total", "States that could not be read.", hashes.failed::sum);
-    gauge("state_check_index", "Entry after which the state was right.", check::agreedIndex);
-    gauge("state_hash_seconds", "Duration of the last hash.", hashes::hashSeconds);
+        "state_checks_diverged_total",
+        "Consistency checks in which the replicas differed.",
+        check.diverged::sum);
+    counter(
+        "state_checks_undecided_total",
+        "Consistency checks with too few responses for a result.",
+        check.undecided::sum);
+    counter(
+        "state_checks_skipped_total",
+        "Consistency checks skipped because an earlier one was still running.",
+        hashes.skipped::sum);
+    counter(
+        "state_checks_failed_total",
+        "Consistency checks in which reading this node's state failed.",
+        hashes.failed::sum);
+    gauge(
+        "state_check_index",
+        "Log index of the last consistency check that this node passed.",
+        check::agreedIndex);
+    gauge(
+        "state_hash_seconds",
+        "Time taken to hash the state for the last consistency check.",
+        hashes::hashSeconds);
     gauge(
         "state_diverged",
-        "1 while a majority has another state.",
+        "1 while this node's state differs from the majority's.",
         () -> consistency.get().isDiverged() ? 1 : 0);
     gauge(
         "state_split",
@@ -191,14 +287,15 @@ public final class ReplicaMetrics {
 
   private void addFsync(RaftServer.Division division) {
     String member = division.getMemberId().toString();
-    counter("raft_fsyncs_total", "Forced writes of the log.", () -> fsync(member, Timer::getCount));
+    counter(
+        "raft_fsyncs_total", "Fsync calls on the Raft log.", () -> fsync(member, Timer::getCount));
     gauge(
         "raft_fsync_p50_seconds",
-        "Forced write of the log, median of the last minutes.",
+        "Median duration of a Raft log fsync over the last few minutes.",
         () -> fsync(member, timer -> timer.getSnapshot().getMedian() / NANOS));
     gauge(
         "raft_fsync_p99_seconds",
-        "Forced write of the log, 99th percentile of the last minutes.",
+        "99th percentile duration of a Raft log fsync over the last few minutes.",
         () -> fsync(member, timer -> timer.getSnapshot().get99thPercentile() / NANOS));
   }
 

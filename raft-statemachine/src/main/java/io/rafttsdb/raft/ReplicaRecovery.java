@@ -123,12 +123,12 @@ public final class ReplicaRecovery {
     List<String> lines = new ArrayList<>();
     for (SalvagedShard shard : shards) {
       if (!shard.report().lost().isEmpty()) {
-        lines.add(shard.replica.directory() + " does not have all that it should.");
+        lines.add(shard.replica.directory() + " has missing or damaged data.");
         lines.addAll(shard.report().lines());
       }
     }
     if (!lines.isEmpty()) {
-      lines.add("Nothing was recovered. --accept-loss goes on with what is intact.");
+      lines.add("Nothing was recovered. Use --accept-loss to recover the intact data.");
       throw new LossNotAccepted(String.join("\n", lines), List.of());
     }
   }
@@ -138,7 +138,8 @@ public final class ReplicaRecovery {
     Settings settings = shard.settings();
     if (settings == null) {
       throw new LossNotAccepted(
-          salvaged.replica.directory() + " has no data: the cluster never had settings", List.of());
+          salvaged.replica.directory() + " has no data: the cluster was never initialized",
+          List.of());
     }
     CommitMark mark = salvaged.replica.mark();
     long markIndex = mark == null ? -1 : mark.index();

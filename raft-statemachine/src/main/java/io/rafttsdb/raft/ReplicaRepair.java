@@ -102,7 +102,7 @@ public final class ReplicaRepair implements Closeable {
       rebuilt.add(salvaged);
       return new ShardRepair(salvaged, aside -> rebuild(salvaged, self, aside));
     }
-    if (replica.refusal() == null) {
+    if (replica.refusal().isEmpty()) {
       return new ShardRepair(null, _ -> {});
     }
     LogContents kept = truncatable(replica);
@@ -207,7 +207,8 @@ public final class ReplicaRepair implements Closeable {
       DurableFiles.forceParent(Files.createDirectory(aside));
       change.make(aside);
       UUID group = salvaged.replica.group();
-      LogPosition start = Shard.inspect(directory, group, OpenFiles::isWant).start().position();
+      LogPosition start =
+          Shard.inspect(directory, group, OpenFiles::isLimitExceeded).start().position();
       var _ = CheckedShard.judge(directory, group, start);
       return aside;
     }

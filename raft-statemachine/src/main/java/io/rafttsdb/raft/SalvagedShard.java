@@ -103,12 +103,17 @@ final class SalvagedShard implements Closeable {
     replica.log().forEachAfter(shard.publishedIndex(), this::visit);
     if (shard.publishedIndex() != lastIndex) {
       throw new IOException(
-          ("expected the log to reach entry " + lastIndex + ", as when it was checked,")
-              + (" but it ends at " + shard.publishedIndex()));
+          "expected the log to reach entry "
+              + lastIndex
+              + ", as when it was checked,"
+              + " but it ends at "
+              + shard.publishedIndex());
     }
     if (applier.wrongLabels.sum() > 0) {
       progress.accept(
-          ("warning: " + applier.wrongLabels.sum() + " requests were skipped, because this node's")
+          "warning: "
+              + applier.wrongLabels.sum()
+              + " requests were skipped, because this node's"
               + " state differs from that of the leader that wrote them; use another node's"
               + " directory if there is one");
     }
@@ -153,13 +158,16 @@ final class SalvagedShard implements Closeable {
         && laterDeleteCount++ < DELETES_SHOWN_MAX) {
       laterDeletes.add(
           matchers.stream().map(Matcher::toString).collect(Collectors.joining(",", "{", "}"))
-              + (" from " + Instant.ofEpochMilli(minMs) + " to " + Instant.ofEpochMilli(maxMs)));
+              + " from "
+              + Instant.ofEpochMilli(minMs)
+              + " to "
+              + Instant.ofEpochMilli(maxMs));
     }
   }
 
   /** Whether a start would arrive at this state, apart from damaged blocks. */
   private boolean isAsAStartHasIt() {
-    return replica.refusal() == null && storage.origin().equals(replica.storage().start());
+    return replica.refusal().isEmpty() && storage.origin().equals(replica.storage().start());
   }
 
   /** Whether entries that were, or may have been, acknowledged are not in the state. */
@@ -184,7 +192,9 @@ final class SalvagedShard implements Closeable {
       List<ManifestPart> parts = new ArrayList<>(shard.manifest().parts());
       parts.removeIf(part -> !outcome.adopted().contains(part.ulid()));
       warnings.add(
-          ("intact blocks that only lost entries named are kept: " + parts.size() + ", from ")
+          "intact blocks kept although their log entries are lost: "
+              + parts.size()
+              + ", from "
               + Instant.ofEpochMilli(parts.stream().mapToLong(ManifestPart::minMs).min().orElse(0))
               + " to "
               + Instant.ofEpochMilli(
@@ -206,7 +216,7 @@ final class SalvagedShard implements Closeable {
             ? "those written after entry " + lastIndex
             : "any written after entry "
                 + lastIndex
-                + ", which only the commit mark could rule out";
+                + "; without the commit mark it is unknown whether there were any";
     Settings settings = shard.settings();
     if (settings == null || head.maxMs() == Long.MIN_VALUE) {
       lost.add(LostSamples.ofAnyTime(cause));
@@ -220,7 +230,9 @@ final class SalvagedShard implements Closeable {
               cause + "; the newest sample was then from " + Instant.ofEpochMilli(head.maxMs())));
     }
     warnings.add(
-        ("deletes and changes of rules after entry " + lastIndex + " are undone, and changes of")
+        "deletes and changes of rules after entry "
+            + lastIndex
+            + " are undone, and changes of"
             + " settings may be: check them, and delete again what has come back");
     warnings.add("with shard 0, check these settings in particular: " + RULE_SETTINGS);
     noteLaterDeletes();
@@ -235,11 +247,15 @@ final class SalvagedShard implements Closeable {
             .orElse(Long.MIN_VALUE);
     lost.add(
         new LostSamples(
-            endMs, Long.MAX_VALUE, cause + "; older samples that were not in a block yet go too"));
+            endMs,
+            Long.MAX_VALUE,
+            cause + "; older samples that were not in a block yet are lost too"));
     warnings.add(
         "this shard's metric metadata is lost, and with shard 0 all rules: load them again");
     warnings.add(
-        ("with shard 0, the settings " + RULE_SETTINGS + " are lost. No alert is sent until you")
+        "with shard 0, the settings "
+            + RULE_SETTINGS
+            + " are lost. No alert is sent until you"
             + " set them again with `raft-tsdb settings`");
     warnings.add(
         "the list of deletes is lost: deleted samples that no compaction had removed yet come back");
@@ -249,7 +265,8 @@ final class SalvagedShard implements Closeable {
   private void noteLaterDeletes() {
     laterDeletes.forEach(delete -> warnings.add("this delete may be undone: " + delete));
     if (laterDeleteCount > laterDeletes.size()) {
-      warnings.add("so may " + (laterDeleteCount - laterDeletes.size()) + " more deletes");
+      warnings.add(
+          "also possibly undone: " + (laterDeleteCount - laterDeletes.size()) + " more deletes");
     }
   }
 

@@ -16,6 +16,7 @@ import io.rafttsdb.storage.ScrubReport;
 import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -63,10 +65,10 @@ public final class ShardReplica implements AutoCloseable {
   private static final Duration SCRUB_PAUSE = Duration.ofDays(1);
 
   private static final String DIVERGED =
-      "this node's state is not that of the majority, and is being replaced";
+      "this node's state has diverged from the majority's, and is being replaced";
 
   private static final String UNCONFIRMED =
-      "waiting for a majority to confirm that it has this node's state";
+      "waiting for a majority to confirm that this node's state matches theirs";
 
   private final RaftNode node;
   private final PreparedShard prepared;
@@ -113,7 +115,7 @@ public final class ShardReplica implements AutoCloseable {
             raft,
             config.limits().waitingBytesMax(),
             config.limits().groupWaitMax(),
-            (thread, error) -> fatal.fatal("no entries can be submitted any more", error));
+            (thread, error) -> fatal.fatal("the thread that submits log entries failed", error));
     this.barrier = new ReadBarrier(raft::barrier);
     this.version = new VersionDuty(storage, raft, System::nanoTime);
     this.settings = new ShardSettings(prepared, raft, version::isSettled);
@@ -311,7 +313,7 @@ public final class ShardReplica implements AutoCloseable {
 
   private String reason(boolean running) {
     if (maintenance.isDismissed()) {
-      return "the other members say that this node is none of them";
+      return "the other members report that this node is not a member";
     }
     if (fatal.hasLogFailed()) {
       return "the log can't be written";
@@ -320,7 +322,7 @@ public final class ShardReplica implements AutoCloseable {
       return "the replica has failed";
     }
     if (!running) {
-      return "the Ratis division is not running";
+      return "the Raft group (Ratis division) is not running";
     }
     if (isDiverged()) {
       return DIVERGED;
@@ -329,7 +331,7 @@ public final class ShardReplica implements AutoCloseable {
       return stallDetector.reason();
     }
     if (storage.settings() == null) {
-      return "waiting for the first settings";
+      return "waiting for the cluster's settings to be initialized";
     }
     if (!maintenance.isReady()) {
       return "waiting for a leader, and for the log to be applied";
@@ -338,8 +340,11 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   /** Why not even a stale read may see this node's state; empty if it may. */
-  public String whyNotAnswering() {
-    return isDiverged() ? DIVERGED : decisions.isInDoubt() ? UNCONFIRMED : "";
+  public Optional<Refusal> whyNotAnswering() {
+    if (isDiverged()) {
+      return Refusal.because(DIVERGED);
+    }
+    return decisions.isInDoubt() ? Refusal.because(UNCONFIRMED) : Optional.empty();
   }
 
   /** What an operator should know about the state of a replica that serves; usually empty. */
@@ -484,7 +489,7 @@ public final class ShardReplica implements AutoCloseable {
     return prepared.snapshotRequests.request(prepared.names.next());
   }
 
-  public Ulid drawName() {
+  public Ulid newUlid() {
     return prepared.names.next();
   }
 
@@ -523,7 +528,8 @@ public final class ShardReplica implements AutoCloseable {
             switch (result) {
               case CommandResult.Committed(Transaction.Outcome outcome) -> outcome;
               case CommandResult.Refused(String reason) -> new Transaction.Outcome.Refused(reason);
-              case CommandResult.Done done -> throw new IllegalStateException("no transaction");
+              case CommandResult.Done done ->
+                  throw new IllegalStateException("expected the result of a transaction");
             });
   }
 

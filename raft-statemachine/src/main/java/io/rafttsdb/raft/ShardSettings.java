@@ -108,7 +108,7 @@ final class ShardSettings {
             "applying {} from this node's configuration, {}",
             changed,
             recorded.equals(ConfiguredSettings.MISSING)
-                ? "of whose earlier values there is no record"
+                ? "whose previous values were not recorded"
                 : "which has changed since the last start");
       }
       return;
@@ -145,7 +145,7 @@ final class ShardSettings {
           RaftEntry.of(new LogCommand.Configure(settings)),
           failure -> {
             if (failure != null) {
-              LOG.warn("the settings were not stored: {}", failure.getMessage());
+              LOG.warn("storing the settings failed: {}", failure.getMessage());
             } else {
               whenStored.run();
             }
@@ -164,7 +164,7 @@ final class ShardSettings {
    */
   CompletableFuture<CommandResult> change(SettingsChange change) {
     if (!changing.compareAndSet(false, true)) {
-      return unavailable("the settings are being changed already");
+      return unavailable("another settings change is in progress");
     }
     try {
       return proposeChange(change).whenComplete((done, problem) -> changing.set(false));
@@ -177,13 +177,14 @@ final class ShardSettings {
   private CompletableFuture<CommandResult> proposeChange(SettingsChange change) {
     Settings present = storage.settings();
     if (present == null) {
-      return unavailable("the cluster waits for its first settings");
+      return unavailable("the cluster's settings are not initialized yet");
     }
     int version = storage.clusterVersion();
     Settings changed = change.over(present);
     if ((!change.ingest().isEmpty() && version < ClusterVersions.REPLICAS)
         || !changed.ingest().equals(changed.ingest().knownAt(version))) {
-      return unavailable("not all members run a version that knows these settings");
+      return unavailable(
+          "not all members run a version that supports these settings; upgrade them first");
     }
     return raft.propose(new LogCommand.Configure(changed));
   }

@@ -123,7 +123,7 @@ final class SnapshotInstaller {
    */
   synchronized void keepOnly(LogPosition snapshot) throws IOException {
     if (puller != null || snapshot.index() < installedIndex) {
-      throw new IOException("a newer snapshot has come from the leader meanwhile");
+      throw new IOException("superseded by a newer snapshot from the leader");
     }
     shard.snapshots().keepOnly(snapshot);
   }
@@ -154,7 +154,7 @@ final class SnapshotInstaller {
     } catch (IOException e) {
       failed.increment();
       Duration wait = backOff();
-      LOG.warn("no snapshot from {}; again in {}", leader, wait, e);
+      LOG.warn("fetching a snapshot from {} failed; retrying in {}", leader, wait, e);
       boolean isOfNoUse = leaderChange.await(wait.toMillis(), TimeUnit.MILLISECONDS);
       if (firstIndex > 0 || isOfNoUse) {
         throw e;

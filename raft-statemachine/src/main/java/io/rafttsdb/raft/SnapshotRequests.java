@@ -56,7 +56,7 @@ public final class SnapshotRequests {
       try {
         ShardSnapshot _ = snapshot.get(limit.toNanos(), TimeUnit.NANOSECONDS);
       } catch (ExecutionException e) {
-        throw new IllegalStateException("never completed with an exception", e);
+        throw new IllegalStateException("the snapshot request failed unexpectedly", e);
       }
     }
 
@@ -88,7 +88,8 @@ public final class SnapshotRequests {
   /** Requests the snapshot at a coming Freeze entry. One at a time, to bound memory. */
   synchronized Ticket request(Ulid name) {
     if (ticket != null) {
-      throw new IllegalStateException("one state of this replica is wanted already");
+      throw new IllegalStateException(
+          "another snapshot request is already pending on this replica");
     }
     Ticket made = new Ticket(name);
     ticket = made;
@@ -104,7 +105,10 @@ public final class SnapshotRequests {
     if (requested != null && requested.name.equals(name)) {
       if (storage.publishedIndex() != index) {
         throw new IllegalStateException(
-            "shard after entry " + storage.publishedIndex() + ", state machine after " + index);
+            "applied index mismatch: the shard is at entry "
+                + storage.publishedIndex()
+                + ", the state machine at "
+                + index);
       }
       requested.term = term;
       ShardSnapshot snapshot = storage.snapshotForBackup();

@@ -63,12 +63,14 @@ final class StallDetector {
     before = now;
     report(
         logChecks >= LOG_CHECKS
-            ? "the disk does not answer: nothing was written to the log for seconds"
-            : applyChecks >= APPLY_CHECKS ? "the log is not applied: no entry for seconds" : "");
+            ? "the disk has stalled: no write to the Raft log has completed for several seconds"
+            : applyChecks >= APPLY_CHECKS
+                ? "the state machine has stalled: no log entry was applied for several seconds"
+                : "");
     boolean isTime =
         logChecks >= LOG_CHECKS ? logChecks % LOG_CHECKS == 0 : applyChecks % APPLY_CHECKS == 0;
     if (!reason.isEmpty() && now.mayYield && isTime) {
-      LOG.warn("this node gives up leadership: {}", reason);
+      LOG.warn("stepping down as leader: {}", reason);
       stepDown.run();
     }
     return false;
@@ -76,7 +78,7 @@ final class StallDetector {
 
   private void report(String found) {
     if (!found.equals(reason)) {
-      LOG.warn("{}", found.isEmpty() ? "the log moves on again" : found);
+      LOG.warn("{}", found.isEmpty() ? "the Raft log is making progress again" : found);
     }
     reason = found;
   }

@@ -49,7 +49,10 @@ final class StampWatch {
   void differed(long index) {
     if (firstDifferedIndex == NEVER) {
       firstDifferedIndex = index;
-      LOG.warn("by entry {} this node had decided differently from the writer of the log", index);
+      LOG.warn(
+          "at entry {} this node's results differ from those of the leader that wrote"
+              + " the log; its state may have diverged",
+          index);
     }
     differedIndex = Math.max(differedIndex, index);
     wake.run();

@@ -102,7 +102,10 @@ final class StateHashes {
       return Optional.of(hash);
     } catch (UncheckedIOException e) {
       failed.increment();
-      LOG.error("the state after entry {} can't be read and is not compared", snapshot.index(), e);
+      LOG.error(
+          "reading the state at entry {} failed; skipping this consistency check",
+          snapshot.index(),
+          e);
       return Optional.empty();
     } finally {
       next.afterwards.run();

@@ -141,7 +141,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     replay = null;
     Shard.Pulled state = installer.takeLoaded();
     if (state == null) {
-      fatal.fatal("Ratis wants a received snapshot, but there is none", null);
+      fatal.fatal("Ratis asked to load a downloaded snapshot, but there is none", null);
       throw new IllegalStateException("no received snapshot");
     }
     setLastAppliedTermIndex(entryOf(state.position()));
@@ -162,7 +162,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     }
     return context
         .build()
-        .setException(new IOException("entries come from this process alone, not from a client"));
+        .setException(new IOException("log entries from external Raft clients are rejected"));
   }
 
   @Override
@@ -240,7 +240,7 @@ final class TsdbStateMachine extends BaseStateMachine {
       return CommandCodec.decode(entry);
     }
     assert known.equals(CommandCodec.decode(bytes.toByteArray()))
-        : "the entry's bytes say something else than the leader applies";
+        : "the encoded entry differs from the command that the leader applies";
     return known;
   }
 
@@ -261,7 +261,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     try {
       shard.publish(index);
     } catch (RuntimeException | Error e) {
-      throw stopped(index, "publishing failed", e);
+      throw stopped(index, "making the entry visible to queries failed", e);
     }
     updateLastAppliedTermIndex(term, index);
   }

@@ -121,7 +121,10 @@ final class WriteBatcher implements AutoCloseable {
       }
       if (waitingBytes + size > waitingBytesMax && waitingBytes > 0) {
         return CompletableFuture.failedFuture(
-            new Overloaded(waitingBytes + " bytes wait for the log, at most " + waitingBytesMax));
+            new Overloaded(
+                waitingBytes
+                    + " bytes are waiting to be written to the Raft log; the limit is "
+                    + waitingBytesMax));
       }
       enqueue(pending, urgency);
     } finally {
@@ -204,7 +207,9 @@ final class WriteBatcher implements AutoCloseable {
         if (head.isTooLate(now)) {
           waitingBytes -= more;
           head.result.completeExceptionally(
-              new Unavailable("the request's time was over before the append", Outcome.NOT_STORED));
+              new Unavailable(
+                  "the request timed out before it was appended to the Raft log",
+                  Outcome.NOT_STORED));
         } else if (!joined.isEmpty() && size + more > ENTRY_BYTES) {
           break;
         } else {
@@ -391,7 +396,8 @@ final class WriteBatcher implements AutoCloseable {
       }
       AppliedEntry result = applied;
       if (result == null) {
-        throw new Unavailable("the answer was lost with the leadership", Outcome.UNKNOWN);
+        throw new Unavailable(
+            "leadership was lost before the result of the write was known", Outcome.UNKNOWN);
       }
       return result;
     }

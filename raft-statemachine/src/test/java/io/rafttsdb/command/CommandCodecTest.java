@@ -68,7 +68,7 @@ class CommandCodecTest {
   /** Whatever bytes a log holds under the known version and kind: a value, never an exception. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void damagedBytesAreAValue(long seed) throws UnknownFormat {
+  void corruptBytesDecodeWithoutThrowing(long seed) throws UnknownFormat {
     RandomGenerator random = new SplittableRandom(seed);
     byte[] entry =
         CommandCodec.encode(
@@ -104,7 +104,7 @@ class CommandCodecTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void damagedCommandsAboutBlocksAreAValue(long seed) throws UnknownFormat {
+  void corruptBlockCommandsDecodeWithoutThrowing(long seed) throws UnknownFormat {
     RandomGenerator random = new SplittableRandom(seed);
     for (LogCommand command : goldenBlockCommands().values()) {
       byte[] entry = CommandCodec.encode(command);
@@ -122,7 +122,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void anotherBlockWriterStopsTheNode() {
+  void anUnknownBlockWriterVersionStopsTheNode() {
     byte[] entry = CommandCodec.encode(new LogCommand.CutHead(7_200_000, new Ulid(1, 2)));
     entry[2]++;
     assertThatThrownBy(() -> CommandCodec.decode(entry))
@@ -131,7 +131,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void aMatcherThatNobodyCanParseIsMalformed() throws UnknownFormat {
+  void anUnparsableMatcherIsMalformed() throws UnknownFormat {
     byte[] entry = HexFormat.of().parseHex("0108" + "0000" + "01" + "02" + "0161" + "0128");
     assertThat(CommandCodec.decode(entry))
         .isInstanceOfSatisfying(
@@ -246,7 +246,7 @@ class CommandCodecTest {
     byte[] entry =
         HexFormat.of()
             .parseHex("010101" + "14" + "01020103" + "030100" + "070b" + "01" + "00".repeat(10));
-    assertMalformed(entry, "exemplar 0 of row 0 + 1, of 1");
+    assertMalformed(entry, "exemplar 0 refers to row 0 + 1, but there are only 1 rows");
   }
 
   @Test
@@ -267,7 +267,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void metadataOfATypeThatIsNoneIsMalformed() throws UnknownFormat {
+  void metadataOfAnUnknownTypeIsMalformed() throws UnknownFormat {
     byte[] entry = HexFormat.of().parseHex("010101" + "07" + "0805" + "08" + "0161" + "00" + "00");
     assertMalformed(entry, "metric type 8, expected 0 to 7");
   }
@@ -289,7 +289,7 @@ class CommandCodecTest {
             LogCommand.Malformed.class,
             malformed ->
                 assertThat(malformed.reason())
-                    .isEqualTo("histogram 0 after 1 floats, of which there are 0"));
+                    .isEqualTo("histogram 0 is placed after 1 floats, but there are only 0"));
   }
 
   @Test

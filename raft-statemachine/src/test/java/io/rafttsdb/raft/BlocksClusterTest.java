@@ -180,7 +180,7 @@ class BlocksClusterTest {
   }
 
   @Test
-  void oldBlocksGoEverywhereAtOnce() throws Exception {
+  void expiredBlocksAreDroppedOnAllNodes() throws Exception {
     cluster.settings =
         new Settings(RANGE_MS, 0, 5 * RANGE_MS, Settings.UNLIMITED, Settings.RANGE_FACTOR_DEFAULT);
     start();

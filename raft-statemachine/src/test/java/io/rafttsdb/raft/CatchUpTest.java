@@ -70,7 +70,7 @@ class CatchUpTest {
    * first leader the only other node would be lost to the majority.
    */
   @Test
-  void aLeaderThatDiesWhileItGivesASnapshotTakesNobodyWithIt() throws Exception {
+  void followersSurviveALeaderCrashDuringSnapshotTransfer() throws Exception {
     cluster.start(0);
     cluster.limits = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofDays(1));
     cluster.start(1);

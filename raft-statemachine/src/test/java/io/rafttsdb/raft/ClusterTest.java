@@ -60,7 +60,7 @@ class ClusterTest {
   }
 
   @Test
-  void undecodableEntriesStopNobody() throws Exception {
+  void undecodableEntriesStopNoNode() throws Exception {
     cluster.startAll().awaitReady();
     int leader = cluster.leaderIndex();
     assertThat(submit(new byte[] {1, 1, 100, 5, 6})).isNull();
@@ -89,7 +89,7 @@ class ClusterTest {
   }
 
   @Test
-  void aRequestThatIsTooLongDeposesNobodyAndTheLongestIsStored() throws Exception {
+  void anOversizedRequestKeepsTheLeaderAndTheLargestAllowedIsStored() throws Exception {
     cluster.startAll().awaitReady();
     ShardReplica leader = cluster.leader();
     long term = leader.status().term();
@@ -195,7 +195,7 @@ class ClusterTest {
     await().atMost(TestCluster.PATIENCE).until(() -> !cluster.failures.isEmpty());
     assertThat(cluster.failures)
         .singleElement()
-        .satisfies(failure -> assertThat(failure).contains("stopped by itself"));
+        .satisfies(failure -> assertThat(failure).contains("stopped unexpectedly"));
   }
 
   @Test
@@ -205,7 +205,7 @@ class ClusterTest {
   }
 
   @Test
-  void aTakenPortIsAnErrorAndNotTheEndOfTheProcess() throws Exception {
+  void aPortInUseFailsTheStartWithoutExiting() throws Exception {
     ReplicaConfig first = cluster.config(0);
     try (ServerSocket taken =
         new ServerSocket(first.listenPort(), 1, InetAddress.ofLiteral(first.listenHost()))) {
@@ -218,7 +218,7 @@ class ClusterTest {
   }
 
   @Test
-  void theLogListensOnItsAddressAlone() throws Exception {
+  void raftBindsOnlyToItsConfiguredAddress() throws Exception {
     cluster.start(0);
     int port = cluster.config(0).listenPort();
     try (Socket socket = new Socket(InetAddress.ofLiteral(TestCluster.HOST), port)) {

@@ -84,7 +84,7 @@ class ConsistencyCheckTest {
   }
 
   @Test
-  void soundReplicasAgreeAgainAndAgain() {
+  void healthyReplicasPassRepeatedChecks() {
     awaitAgreed();
     awaitAgreed();
     assertThat(cluster.running())
@@ -119,7 +119,7 @@ class ConsistencyCheckTest {
   }
 
   @Test
-  void withoutAMajorityNobodyGivesUpItsState() {
+  void withoutAMajorityNoStateIsReplaced() {
     awaitAgreed();
     diverge(0);
     diverge(1);

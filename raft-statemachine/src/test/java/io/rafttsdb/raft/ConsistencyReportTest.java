@@ -17,7 +17,7 @@ class ConsistencyReportTest {
   }
 
   @Test
-  void aNodeThatBeganAnewSaysThatItHasPassedWhatItNeverHashed() {
+  void aRestartedNodeReportsUnhashedEntriesAsPassed() {
     ConsistencyReport anew = new ConsistencyReport(12, 12, List.of(AT_9));
     assertThat(anew.hasPassed(AT_5)).isTrue();
     assertThat(anew.hasPassed(AT_9)).isFalse();
@@ -26,12 +26,12 @@ class ConsistencyReportTest {
   }
 
   @Test
-  void aNodeThatHashesRightNowHasPassedNothing() {
+  void anEntryBeingHashedIsNotReportedAsPassed() {
     assertThat(new ConsistencyReport(12, -1, List.of(AT_9)).hasPassed(AT_5)).isFalse();
   }
 
   @Test
-  void anotherEntryUnderTheSameIndexIsNoAnswer() {
+  void aHashOfAnotherEntryAtTheSameIndexIsIgnored() {
     ConsistencyReport other = new ConsistencyReport(12, 12, List.of(hash(9, 7)));
     assertThat(other.hashAt(AT_9)).isEmpty();
     assertThat(other.hasPassed(AT_9)).isTrue();

@@ -64,7 +64,7 @@ class ConsistencyVerdictTest {
 
   /** Whoever is wrong, no node is told to give up a state that a majority has. */
   @Test
-  void aMajoritysStateIsNeverGivenUp() {
+  void theMajorityStateIsNeverReplaced() {
     Random random = new Random(7);
     for (int round = 0; round < 20_000; round++) {
       int voters = 1 + random.nextInt(7);

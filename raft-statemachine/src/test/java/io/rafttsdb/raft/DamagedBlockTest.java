@@ -115,7 +115,7 @@ class DamagedBlockTest {
   }
 
   @Test
-  void aQueryNamesItAndALittleLaterItIsAnswered() throws Exception {
+  void aQueryReportsTheDamagedBlockAndSucceedsAfterRepair() throws Exception {
     ShardReplica replica = cluster.replica(1);
     awaitWhole(replica);
     assertThat(count(replica)).isEqualTo(STEPS);

@@ -84,7 +84,7 @@ class DecisionCheckTest {
   }
 
   @Test
-  void aFollowerFindsOutEvenIfNoLaterEntryTellsIt() throws Exception {
+  void aFollowerDetectsDivergenceWithoutFurtherEntries() throws Exception {
     start(3);
     int wrong = (cluster.leaderIndex() + 1) % 3;
     shiftRefs(wrong);
@@ -142,7 +142,7 @@ class DecisionCheckTest {
   }
 
   @Test
-  void oneAgainstOneNobodyGivesUpItsStateUntilTheThirdReturns() throws Exception {
+  void aTieReplacesNoStateUntilTheThirdNodeReturns() throws Exception {
     start(3);
     int wrong = (cluster.leaderIndex() + 1) % 3;
     int absent = (wrong + 1) % 3;

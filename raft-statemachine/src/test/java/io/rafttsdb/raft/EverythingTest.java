@@ -89,7 +89,7 @@ class EverythingTest {
   private final long seed = Long.getLong("rafttsdb.everything.seed", new Random().nextInt(1000));
 
   @Test
-  void allNodesHaveTheSameAndWhatWasAcknowledged() throws Exception {
+  void replicasAgreeAndKeepAllAcknowledgedWrites() throws Exception {
     Integer minutes = Integer.getInteger(MINUTES);
     if (minutes == null) {
       System.out.println(SKIPPED);

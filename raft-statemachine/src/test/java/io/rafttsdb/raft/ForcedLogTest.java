@@ -19,7 +19,7 @@ class ForcedLogTest {
   @TempDir private Path root;
 
   @Test
-  void aMajorityHasForcedWhatIsAcknowledged() throws Exception {
+  void acknowledgedEntriesAreFsyncedOnAMajority() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3);
         Recording recording = new Recording()) {
       cluster.startAll().awaitReady();

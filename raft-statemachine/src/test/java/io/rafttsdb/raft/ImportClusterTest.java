@@ -112,7 +112,7 @@ class ImportClusterTest {
 
   private static Staged rewrite(ShardReplica replica, Path block) throws Exception {
     try (BlockImport begun = begin(replica, block)) {
-      return begun.stage(0, replica::drawName);
+      return begun.stage(0, replica::newUlid);
     }
   }
 
@@ -135,7 +135,7 @@ class ImportClusterTest {
   }
 
   @Test
-  void aBlockThatAMajorityHasIsEnteredAndTheThirdGetsIt() throws Exception {
+  void aBlockStagedOnAMajorityIsCommittedAndTheThirdNodeFetchesIt() throws Exception {
     int asked = (cluster.leaderIndex() + 1) % 3;
     int other = (asked + 1) % 3;
     ShardReplica here = cluster.replica(asked);
@@ -178,13 +178,13 @@ class ImportClusterTest {
   }
 
   @Test
-  void whatIsGivenUpIsSweptAndTheRestStays() throws Exception {
+  void onlyAbandonedBlocksAreDeleted() throws Exception {
     restore();
     ShardReplica here = cluster.leader();
     BackupBlock kept = rewritten(here, 0);
     BackupBlock givenUp;
     try (BlockImport begun = begin(here, foreignBlock(1))) {
-      givenUp = begun.stage(0, here::drawName).pieces().getFirst();
+      givenUp = begun.stage(0, here::newUlid).pieces().getFirst();
       assertThat(here.hasBlock(givenUp.ulid())).isTrue();
       begun.release();
     }

@@ -50,7 +50,7 @@ class InterruptedInstallTest {
   }
 
   @Test
-  void aLogWithAnotherTermAtTheSnapshotsIndexIsADeposedLeadersAndGoes() throws Exception {
+  void aLogWhoseTermConflictsWithTheSnapshotIsDiscarded() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 1)) {
       cluster.startAll().awaitReady();
       cluster.write(batch("a", 0, 0));

@@ -96,7 +96,7 @@ class LogDamageTest {
 
   /** Ratis would read it as an open segment. */
   @Test
-  void aCopyOfASegmentBesideTheLogIsNoneOfIt() throws Exception {
+  void aStrayCopyOfASegmentIsIgnored() throws Exception {
     Path node = node(LAST_INDEX);
     Path directory = cluster.log(0);
     Path copy = directory.resolve("log_inprogress_0.bak");
@@ -167,7 +167,7 @@ class LogDamageTest {
   }
 
   @Test
-  void anOpenSegmentWithoutSoundRecordsGoes() throws Exception {
+  void anOpenSegmentWithoutValidRecordsIsDeleted() throws Exception {
     Path node = node(firstOfOpenSegment(crashed) - 1);
     int lost = places(node).size();
     try (RandomAccessFile file = open(node)) {
@@ -229,7 +229,7 @@ class LogDamageTest {
 
   /** The older snapshot, if there is one, could not go on from it either. */
   @Test
-  void damageThatTheSnapshotHoldsAllOfGoesWithWhatIsBeforeIt() throws Exception {
+  void damageCoveredByTheSnapshotIsPurgedWithEarlierSegments() throws Exception {
     Path node = node(LAST_INDEX);
     cluster.start(0).awaitReadable(TestCluster.PATIENCE);
     cluster.stop(0); // takes a snapshot
@@ -319,7 +319,7 @@ class LogDamageTest {
   }
 
   @Test
-  void aForgottenVoteIsRefused() throws Exception {
+  void aMissingVoteFileIsRefused() throws Exception {
     Path node = node(LAST_INDEX);
     Files.delete(log(node).resolve("raft-meta"));
     assertThatThrownBy(() -> cluster.start(0))
@@ -374,7 +374,7 @@ class LogDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void aDamagedClosedSegmentIsCutAndThoseAfterItGoAside(Role role) throws Exception {
+  void aDamagedClosedSegmentIsTruncatedAndLaterOnesAreQuarantined(Role role) throws Exception {
     Path node = node(LAST_INDEX);
     List<Path> segments = segments(node);
     flip(segments.get(1), Files.size(segments.get(1)) - 10);
@@ -397,7 +397,7 @@ class LogDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void aLostMarkIsMadeAnew(Role role) throws Exception {
+  void aLostCommitMarkIsRecreated(Role role) throws Exception {
     Path node = node(LAST_INDEX);
     Files.delete(node.resolve("commit-mark"));
     assertThat(repair(node, role)).hasFileName("cut-from-" + (LAST_INDEX + 1));
@@ -405,7 +405,7 @@ class LogDamageTest {
   }
 
   @Test
-  void aForgottenVoteIsRepairedOnlyWhereNobodyElseVotes() throws Exception {
+  void aMissingVoteFileIsRepairedOnlyOnASoleVoter() throws Exception {
     Path node = node(LAST_INDEX);
     Files.delete(log(node).resolve("raft-meta"));
     assertThatThrownBy(() -> repair(node, Role.OTHER))
@@ -477,7 +477,7 @@ class LogDamageTest {
         .isInstanceOf(DamagedLog.class)
         .hasMessageContaining("%s at offset %s, index %s: ", file, offset, index)
         .hasMessageContaining("Entries up to index %s are known", LAST_INDEX)
-        .hasMessageContaining("let it join anew");
+        .hasMessageContaining("raft-tsdb replace-node");
     assertThat(file).hasSize(size);
     assertThat(node).exists();
   }

@@ -22,7 +22,7 @@ class LogReplayTest {
   @TempDir private Path root;
 
   @Test
-  void whatIsKnownToBeCommittedIsAppliedWithoutALeaderAndOnce() throws Exception {
+  void committedEntriesAreReplayedOnceWithoutALeader() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3).startAll()) {
       for (int i = 0; i < WRITES; i++) {
         cluster.write(batch("a", i, i));
@@ -48,7 +48,7 @@ class LogReplayTest {
   }
 
   @Test
-  void aStartKnowsWhoEverVoted() throws Exception {
+  void startupFindsAllPastVoters() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3).startAll()) {
       cluster.write(batch("a", 0, 0));
       cluster.assertEqualStates();

@@ -143,7 +143,7 @@ class MembershipTest {
   }
 
   @Test
-  void oneGrowsToThreeWhileItWrites() throws Exception {
+  void aClusterGrowsFromOneToThreeNodesDuringWrites() throws Exception {
     cluster = new TestCluster(root, 1);
     cluster.startAll().awaitReady();
     try (Writer writer = new Writer()) {
@@ -219,7 +219,7 @@ class MembershipTest {
 
   /** Its first membership is under way when it restarts: it knows the others and not itself. */
   @Test
-  void aNodeThatRestartsOnItsWayInBeginsWhenItIsStartedOnceMore() throws Exception {
+  void aNodeRestartedWhileJoiningFinishesAfterAnotherRestart() throws Exception {
     cluster.limits = quickElections(SnapshotTest.smallLimits());
     cluster.startAll().awaitReady();
     try (Writer writer = new Writer()) {
@@ -250,7 +250,7 @@ class MembershipTest {
       cluster.stop(fourth);
       gone.set(true);
       change.join();
-      assertThat(failure.get()).isInstanceOf(Unavailable.class).hasMessageContaining("given up");
+      assertThat(failure.get()).isInstanceOf(Unavailable.class).hasMessageContaining("timed out");
       cluster.withholdSnapshots = false;
       cluster.start(fourth);
       assertThat(cluster.replica(fourth).isWaitingToBegin()).isTrue();
@@ -267,7 +267,7 @@ class MembershipTest {
   }
 
   @Test
-  void aLeaderHandsOverAndLeavesAndDisturbsNobody() throws Exception {
+  void aLeaderHandsOverAndLeavesWithoutDisruption() throws Exception {
     cluster.startAll().awaitReady();
     try (Writer writer = new Writer()) {
       writer.awaitMore(10);
@@ -277,7 +277,7 @@ class MembershipTest {
       long term = cluster.leader().status().term();
       change(votersWithout(first), List.of());
       await().atMost(PATIENCE).until(leaving::isDismissed);
-      assertThat(leaving.status().reason()).contains("this node is none of them");
+      assertThat(leaving.status().reason()).contains("this node is not a member");
       cluster.stop(first);
       writer.awaitMore(10);
       assertThat(cluster.leader().status().term()).isEqualTo(term);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class OpenFilesTest {
 
   @Test
-  void aWantOfFilesIsNotTheDisksFault() {
+  void runningOutOfFileDescriptorsIsNotADiskError() {
     IOException want = new FileSystemException("commit-mark.tmp", null, "Too many open files");
 
     assertThat(OpenFiles.advice(new IllegalStateException("the log failed", want)))

@@ -40,7 +40,7 @@ class RatisPropertiesTest {
   }
 
   @Test
-  void noEntryIsTooLongForWhatCarriesIt() {
+  void theLargestEntryFitsAllBuffers() {
     long limit = Log.Appender.bufferByteLimit(properties).getSize();
     assertThat((long) RatisProperties.PAYLOAD_BYTES_MAX).isLessThan(limit);
     assertThat(Log.writeBufferSize(properties).getSize()).isGreaterThanOrEqualTo(limit + 8);
@@ -56,7 +56,7 @@ class RatisPropertiesTest {
   }
 
   @Test
-  void damageAndForcingAreStrict() {
+  void corruptionAndFsyncPoliciesAreStrict() {
     assertThat(Log.corruptionPolicy(properties)).isEqualTo(Log.CorruptionPolicy.EXCEPTION);
     assertThat(Log.unsafeFlushEnabled(properties)).isFalse();
     assertThat(Log.asyncFlushEnabled(properties)).isFalse();
@@ -64,12 +64,12 @@ class RatisPropertiesTest {
 
   /** By default an append would be acknowledged with another one that begins at the same index. */
   @Test
-  void eachAppendIsForcedForItself() {
+  void everyAppendIsFsynced() {
     assertThat(Log.appendEntriesComposeEnabled(properties)).isFalse();
   }
 
   @Test
-  void entriesHaveNoShadowsAndRepliesAreNotKept() {
+  void metadataEntriesAndTheRetryCacheAreOff() {
     assertThat(Log.logMetadataEnabled(properties)).isFalse();
     assertThat(Log.segmentCacheNumMax(properties)).isEqualTo(1);
     assertThat(RaftServerConfigKeys.RetryCache.expiryTime(properties).toLong(TimeUnit.MILLISECONDS))
@@ -78,7 +78,7 @@ class RatisPropertiesTest {
 
   /** By default a minute ends the server: of a cluster that slept nothing would be left. */
   @Test
-  void aProcessThatStoodStillGoesOn() {
+  void aProcessPauseDoesNotStopTheServer() {
     assertThat(RaftServerConfigKeys.closeThreshold(properties).toLong(TimeUnit.DAYS))
         .isGreaterThanOrEqualTo(365);
   }
@@ -89,13 +89,13 @@ class RatisPropertiesTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {2, 31, 1_031, Integer.MAX_VALUE})
-  void aLeaderCallsSomebodyAbsentSteadily(int failures) {
+  void aLeaderRetriesAnAbsentFollowerAtASteadyRate(int failures) {
     long electionMs = ReplicaLimits.DEFAULT.electionMin().toMillis();
     assertThat(pauseMs(failures)).isBetween(electionMs / 4, electionMs);
   }
 
   @Test
-  void aConnectionThatBreaksIsMadeAnewAtOnce() {
+  void aBrokenConnectionIsReopenedImmediately() {
     assertThat(pauseMs(1)).isLessThan(10);
   }
 
@@ -105,7 +105,7 @@ class RatisPropertiesTest {
   }
 
   @Test
-  void readsTrustNoClock() {
+  void readsDoNotDependOnClocks() {
     assertThat(RaftServerConfigKeys.Read.option(properties))
         .isEqualTo(RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     assertThat(RaftServerConfigKeys.Read.leaderLeaseEnabled(properties)).isFalse();

@@ -17,7 +17,7 @@ class ReadBarrierTest {
       });
 
   @Test
-  void whoComesMeanwhileSharesTheNextOneAndNotThePresent() {
+  void readsArrivingDuringARoundShareTheNextRound() {
     CompletableFuture<Void> first = barrier.join();
     CompletableFuture<Void> second = barrier.join();
     CompletableFuture<Void> third = barrier.join();
@@ -37,7 +37,7 @@ class ReadBarrierTest {
   }
 
   @Test
-  void aFailureIsSharedByThoseWhoWaitedForItAlone() {
+  void aFailedRoundFailsOnlyItsOwnReads() {
     CompletableFuture<Void> first = barrier.join();
     CompletableFuture<Void> second = barrier.join();
     started.get(0).completeExceptionally(new IllegalStateException("no leader"));

@@ -86,7 +86,7 @@ class ReadIndexQuorumTest {
 
   /** As one whose disk hangs: nobody has to miss it first. */
   @Test
-  void whoHandsOverIsFollowedAtOnce() throws Exception {
+  void aLeadershipTransferTakesEffectImmediately() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3)) {
       cluster.limits =
           TestLimits.withElection(cluster.limits, Duration.ofDays(1), Duration.ofDays(2));

@@ -85,7 +85,7 @@ class SettingsClusterTest {
   }
 
   @Test
-  void aChangeRulesEverywhereWhateverANodeIsConfiguredWith() throws Exception {
+  void aChangeAppliesOnAllNodesRegardlessOfTheirConfiguration() throws Exception {
     start();
     change(THREE_DAYS);
     Settings changed = THREE_DAYS.over(TestCluster.SETTINGS);
@@ -99,7 +99,7 @@ class SettingsClusterTest {
   }
 
   @Test
-  void aLoneNodeTakesItsConfigurationOverWhenItStarts() throws Exception {
+  void aSingleNodeAppliesItsConfigurationAtStartup() throws Exception {
     startOne();
     cluster.configured = FIVE_DAYS;
     restart();
@@ -185,7 +185,7 @@ class SettingsClusterTest {
   }
 
   @Test
-  void aValueThatIsNotPossibleChangesNothing() throws Exception {
+  void anInvalidValueChangesNothing() throws Exception {
     startOne();
     assertThatThrownBy(() -> cluster.leader().configure(new SettingsChange(null, 0L, null, null)))
         .isInstanceOf(IllegalArgumentException.class)

@@ -59,7 +59,7 @@ class ShardReplicaTest {
   }
 
   @Test
-  void aFollowerNamesTheLeaderAndReadsWhatItWasWritten() throws Exception {
+  void aFollowerNamesTheLeaderAndReadsItsWrites() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3).startAll()) {
       cluster.awaitReady();
       int leader = cluster.leaderIndex();

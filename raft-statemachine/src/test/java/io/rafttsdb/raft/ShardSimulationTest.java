@@ -72,7 +72,7 @@ class ShardSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void theRulesHoldAfterEachEvent(long seed, @TempDir(factory = InMemory.class) Path directory)
+  void invariantsHoldAfterEachEvent(long seed, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     run(seed, directory, Mutant.NONE, TALLY);
   }
@@ -121,7 +121,7 @@ class ShardSimulationTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   @EnabledIf(LongerSuite.IS_WANTED)
-  void aMistakeIsFound(Mutant mutant, @TempDir(factory = InMemory.class) Path directory)
+  void anInjectedBugIsDetected(Mutant mutant, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     for (long seed = 0; seed < SEEDS_OF_MUTANT; seed++) {
       try {

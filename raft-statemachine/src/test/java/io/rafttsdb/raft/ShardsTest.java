@@ -52,7 +52,7 @@ class ShardsTest {
   }
 
   @Test
-  void shardsKeepTheirOwnAcrossALostNodeAndARestartOfAll() throws Exception {
+  void shardsKeepTheirDataAcrossNodeLossAndAFullRestart() throws Exception {
     startAll();
     for (int i = 0; i < 40; i++) {
       write(i % SHARDS, i);
@@ -78,7 +78,7 @@ class ShardsTest {
   }
 
   @Test
-  void groupsOfOneClusterDifferAndTheFirstIsTheClusters() {
+  void groupIdsAreDistinctAndTheFirstIsTheClusterId() {
     List<UUID> groups = new ArrayList<>();
     for (int shard = 0; shard < ReplicaConfig.SHARDS_MAX; shard++) {
       groups.add(ReplicaConfig.groupId(CLUSTER, shard));
@@ -90,7 +90,7 @@ class ShardsTest {
   }
 
   @Test
-  void aDamagedLogOfOneShardRefusesTheStartOfAllAndLetsTheDirectoriesGo() throws Exception {
+  void oneDamagedShardFailsTheStartAndUnlocksAllDirectories() throws Exception {
     startAll();
     for (int shard = 0; shard < SHARDS; shard++) {
       write(shard, shard);

@@ -85,7 +85,7 @@ class SnapshotTest {
   }
 
   @Test
-  void logVolumeTriggersThemAndTheLogGoesUpToTheOlderOne() throws Exception {
+  void logSizeTriggersSnapshotsAndTheLogIsPurgedUpToTheOlderOne() throws Exception {
     cluster.startAll();
     await()
         .atMost(TestCluster.PATIENCE)
@@ -107,7 +107,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aDamagedNewestOneIsSetAsideAndTheOlderOneServes() throws Exception {
+  void aDamagedSnapshotIsQuarantinedAndTheOlderOneIsLoaded() throws Exception {
     makeTwoSnapshots();
     Path newest = snapshots().getLast();
     flip(newest.resolve("head"));
@@ -122,7 +122,7 @@ class SnapshotTest {
   }
 
   @Test
-  void withoutAUsableOneAShortenedLogIsRefused() throws Exception {
+  void aPurgedLogWithoutAUsableSnapshotIsRefused() throws Exception {
     makeTwoSnapshots();
     for (Path snapshot : snapshots()) {
       flip(snapshot.resolve("manifest"));
@@ -133,7 +133,7 @@ class SnapshotTest {
   }
 
   @Test
-  void whatAnInterruptedPurgeLeftOverGoes() throws Exception {
+  void leftoversOfAnInterruptedPurgeAreDeleted() throws Exception {
     cluster.limits = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofDays(1));
     cluster.startAll();
     write(60);
@@ -153,7 +153,7 @@ class SnapshotTest {
   }
 
   @Test
-  void timeTriggersThemToo() throws Exception {
+  void elapsedTimeTriggersSnapshots() throws Exception {
     cluster.limits = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofMillis(500));
     cluster.startAll();
     write(1);

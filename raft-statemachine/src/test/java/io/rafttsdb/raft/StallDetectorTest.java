@@ -28,7 +28,7 @@ final class StallDetectorTest {
   }
 
   @Test
-  void aSlowDiskIsNone() {
+  void aSlowDiskIsNotAStall() {
     int most = StallDetector.LOG_CHECKS - 1;
     check(100, i -> new Progress(true, 100 + i, 5 + i / most, 5, 5 + i / most));
     assertThat(stallDetector.reason()).isEmpty();
@@ -36,12 +36,12 @@ final class StallDetectorTest {
   }
 
   @Test
-  void aLeaderWhoseLogStandsStillGivesUpAndSaysSoUntilItMoves() {
+  void aLeaderWithAStalledLogStepsDownAndReportsItUntilRecovery() {
     check(1, i -> new Progress(true, 5, 5, 5, 5));
     check(StallDetector.LOG_CHECKS - 1, i -> new Progress(true, 6 + i, 5, 5, 5));
     assertThat(stallDetector.reason()).isEmpty();
     check(1, i -> new Progress(true, 20, 5, 5, 5));
-    assertThat(stallDetector.reason()).startsWith("the disk does not answer");
+    assertThat(stallDetector.reason()).startsWith("the disk has stalled");
     assertThat(stepsDown).isEqualTo(1);
 
     check(StallDetector.LOG_CHECKS - 1, i -> new Progress(true, 20, 5, 5, 5));
@@ -57,12 +57,12 @@ final class StallDetectorTest {
   }
 
   @Test
-  void aLeaderWhoseApplyStandsStillGivesUpToo() {
+  void aLeaderWithAStalledStateMachineStepsDown() {
     check(1, i -> new Progress(true, 5, 5, 5, 5));
     check(StallDetector.APPLY_CHECKS - 1, i -> new Progress(true, 9 + i, 9 + i, 9 + i, 5));
     assertThat(stepsDown).isZero();
     check(1, i -> new Progress(true, 90, 90, 90, 5));
-    assertThat(stallDetector.reason()).contains("not applied");
+    assertThat(stallDetector.reason()).contains("the state machine has stalled");
     assertThat(stepsDown).isEqualTo(1);
   }
 }

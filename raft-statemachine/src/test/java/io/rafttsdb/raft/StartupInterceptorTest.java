@@ -68,7 +68,7 @@ class StartupInterceptorTest {
   }
 
   @Test
-  void whatComesEarlyIsTurnedAwayAndTriedAgain() {
+  void requestsDuringStartupAreRejectedAndRetried() {
     assertThat(send("early").ends)
         .singleElement()
         .satisfies(end -> {

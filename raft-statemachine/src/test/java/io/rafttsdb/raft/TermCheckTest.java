@@ -72,7 +72,7 @@ class TermCheckTest {
   }
 
   @Test
-  void whoKnowsNoLaterTermConfirmsEachRound() throws Exception {
+  void aPeerWithoutALaterTermConfirmsEachRound() throws Exception {
     try (Asked asked = ask(TermCheck.serve(listening(), group -> TERM), 1)) {
       assertThat(answer()).isEqualTo(1);
       assertThat(asked.check.ask(2)).isTrue();
@@ -81,14 +81,14 @@ class TermCheckTest {
   }
 
   @Test
-  void whoHasBegunALaterTermDoesNot() throws Exception {
+  void aPeerInALaterTermDoesNotConfirm() throws Exception {
     try (Asked _ = ask(TermCheck.serve(listening(), group -> TERM + 1), 1)) {
       assertThat(answer()).isEqualTo(TermCheck.FAILED);
     }
   }
 
   @Test
-  void whoHasNoSuchGroupDoesNot() throws Exception {
+  void aPeerWithoutTheGroupDoesNotConfirm() throws Exception {
     try (Asked _ = ask(TermCheck.serve(listening(), group -> -1), 1)) {
       assertThat(answer()).isEqualTo(TermCheck.FAILED);
     }
@@ -96,7 +96,7 @@ class TermCheckTest {
 
   /** A member of an earlier release. */
   @Test
-  void whoDoesNotKnowTheQuestionGetsHeartbeats() throws Exception {
+  void aPeerWithoutTheRpcGetsHeartbeats() throws Exception {
     try (Asked asked = ask(listening(), 1)) {
       assertThat(answer()).isEqualTo(TermCheck.FAILED);
       assertThat(asked.check.ask(2)).isFalse();
@@ -105,7 +105,7 @@ class TermCheckTest {
 
   /** As after a partition, when TCP waits long before it tries again. */
   @Test
-  void whoIsLateGetsHeartbeats() throws Exception {
+  void aSlowPeerGetsHeartbeats() throws Exception {
     CountDownLatch late = new CountDownLatch(1);
     NettyServerBuilder member = TermCheck.serve(listening(), group -> answerAfter(late));
     try (Asked asked = ask(member, 1)) {

@@ -89,7 +89,7 @@ class TsdbStateMachineTest {
             .setType(RaftClientRequest.writeRequestType())
             .build();
     TransactionContext context = machine.startTransaction(request);
-    assertThat(context.getException()).hasMessageContaining("come from this process alone");
+    assertThat(context.getException()).hasMessageContaining("external Raft clients are rejected");
     assertThat(machine.preAppendTransaction(context)).isSameAs(context);
   }
 }

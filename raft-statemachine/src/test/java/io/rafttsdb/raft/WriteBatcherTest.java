@@ -87,7 +87,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void fewUnderWayGoAtOnceAndOthersJoinUntilOneReturns() throws Exception {
+  void requestsAreBatchedOnceTheInFlightLimitIsReached() throws Exception {
     batcher.start();
     List<CompletableFuture<AppendResult>> results = new ArrayList<>();
     for (int i = 1; i <= WriteBatcher.IMMEDIATE_MAX; i++) {
@@ -137,7 +137,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void fullEntriesDoNotWaitAndNoneIsLongerThanItsAim() {
+  void fullEntriesDoNotWaitOrExceedTheTargetSize() {
     batcher.start();
     for (int i = 1; i <= 40; i++) {
       var _ = append(i, 60_000); // 480 kB each: two fill an entry
@@ -159,7 +159,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void oneLongRequestGoesAloneAndATooLongOneNotAtAll() {
+  void aLargeRequestIsSentAloneAndAnOversizedOneIsRejected() {
     var _ = append(1, 200_000);
     var _ = append(2, 1);
     CompletableFuture<AppendResult> tooLong = append(3, 600_000);
@@ -184,7 +184,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void aRequestWhoseTimeIsOverIsNotAppended() {
+  void anExpiredRequestIsNotAppended() {
     CompletableFuture<AppendResult> late =
         batcher.append(batch(1, 1), Urgency.AT_ONCE, System.nanoTime() - 1);
     var _ = append(2, 1);
@@ -223,7 +223,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void closingFailsWhatIsQueuedAndWhatComes() {
+  void closingFailsQueuedAndLaterRequests() {
     CompletableFuture<AppendResult> queued = append(1, 1);
     batcher.close();
     assertThatThrownBy(queued::join).hasCauseInstanceOf(Unavailable.class);

@@ -44,7 +44,8 @@ final class Mutants {
               "entries are acknowledged that no disk was told to keep",
               new CallLeftOut(
                   "org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel", "force"),
-              Detector.of("io.rafttsdb.raft.ForcedLogTest#aMajorityHasForcedWhatIsAcknowledged")),
+              Detector.of(
+                  "io.rafttsdb.raft.ForcedLogTest#acknowledgedEntriesAreFsyncedOnAMajority")),
           new Mutant(
               "ignored-commit-mark",
               "damage of an acknowledged entry is cut away like a torn write",
@@ -273,7 +274,7 @@ final class Mutants {
                   "io.rafttsdb.raft.TermCheck",
                   "term >= 0 && term <= question.getLeaderTerm()",
                   "true"),
-              Detector.of("io.rafttsdb.raft.TermCheckTest#whoHasBegunALaterTermDoesNot")),
+              Detector.of("io.rafttsdb.raft.TermCheckTest#aPeerInALaterTermDoesNotConfirm")),
           new Mutant(
               "late-reader",
               "a read takes the word of a majority that was asked before it came",
@@ -284,7 +285,7 @@ final class Mutants {
                   "return underWay;"),
               Detector.of(
                   "io.rafttsdb.raft.ReadBarrierTest"
-                      + "#whoComesMeanwhileSharesTheNextOneAndNotThePresent")),
+                      + "#readsArrivingDuringARoundShareTheNextRound")),
           new Mutant(
               "held-alerts",
               "a rule group sends no alerts while it is late",
@@ -319,7 +320,7 @@ final class Mutants {
                   "return false;"),
               Detector.of(
                   "io.rafttsdb.node.cluster.RollbackDetectorTest"
-                      + "#aCopyOfARunningNodesDiskIsOldAfterABeat")),
+                      + "#aCopyOfARunningNodesDiskIsStaleAfterAHeartbeat")),
           new Mutant(
               "outdated-change",
               "members are changed by who read an older list of them",

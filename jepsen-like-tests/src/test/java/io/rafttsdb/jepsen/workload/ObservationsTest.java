@@ -13,6 +13,7 @@ class ObservationsTest {
         "12:00Z ERROR ConsistencyCheck: after entry 7 [node1] have another state than [node2]",
         "12:00Z ERROR ConsistencyCheck: after entry 7 the replicas have different states, and no",
         "12:00Z ERROR ConsistencyCheck: by entry 7 this node has decided differently from the",
+        "12:00Z ERROR ConsistencyCheck: at entry 7 this node has diverged from the majority",
         "raft_tsdb_state_diverged{shard=\"0\"} 1",
         "raft_tsdb_state_checks_diverged_total{shard=\"1\"} 10",
         "raft_tsdb_state_replay_differs{shard=\"0\"} 1",

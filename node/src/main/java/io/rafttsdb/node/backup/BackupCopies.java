@@ -97,7 +97,9 @@ public final class BackupCopies {
   private Optional<Copy> newestCopy(String cluster) throws IOException {
     if (!Files.isDirectory(directory)) {
       throw new IOException(
-          "expected " + directory + " to be a directory. No node makes it. Is its volume mounted?");
+          "expected "
+              + directory
+              + " to be a directory. Create it, or check that its volume is mounted");
     }
     Instant latest = clock.instant().plus(AHEAD_MAX);
     for (Path path : shared.copies()) {
@@ -117,7 +119,7 @@ public final class BackupCopies {
           ? new Copy(path, Backups.timeOf(String.valueOf(path.getFileName())), description)
           : null;
     } catch (IOException | DateTimeException e) {
-      log.debug("{} is passed over: {}", path, e.toString());
+      log.debug("skipping {}: {}", path, e.toString());
       return null;
     }
   }
@@ -205,7 +207,7 @@ public final class BackupCopies {
       try {
         turn.beat(clock.instant());
       } catch (IOException | RuntimeException e) {
-        log.debug("no sign of life in {}: {}", directory, e.toString());
+        log.debug("updating the backup heartbeat in {} failed: {}", directory, e.toString());
       }
     }
 

@@ -212,7 +212,8 @@ public record BackupDescription(
   public static BackupDescription read(Path backup) throws IOException {
     Path file = backup.resolve(BackupDirectory.DESCRIPTION);
     if (Files.size(file) > BYTES_MAX) {
-      throw new IOException("damaged description of a backup: it has over " + BYTES_MAX + " bytes");
+      throw new IOException(
+          "corrupt backup description: it exceeds the limit of " + BYTES_MAX + " bytes");
     }
     return parse(Files.readAllBytes(file));
   }
@@ -228,14 +229,14 @@ public record BackupDescription(
     String tail = new String(bytes, tailAt, bytes.length - tailAt, ISO_8859_1);
     int crcAt = tail.lastIndexOf(CRC_LINE);
     if (crcAt < 0) {
-      throw new IOException("no description of a backup: it ends without its checksum");
+      throw new IOException("invalid backup description: the checksum is missing");
     }
     String crc = crc(bytes, tailAt + crcAt);
     if (!tail.endsWith(CRC_LINE + crc + "\"\n}\n")) {
       throw new IOException(
-          "damaged description of a backup: it ends with "
+          "corrupt backup description: it ends with "
               + tail.substring(crcAt + CRC_LINE.length()).strip()
-              + ", its bytes give "
+              + ", but the computed checksum is "
               + crc);
     }
     return JsonObject.parse(bytes, tokensMax, BackupDescription::from);
@@ -244,8 +245,14 @@ public record BackupDescription(
   static BackupDescription from(JsonObject top) throws IOException {
     if (!top.text("format").equals(FORMAT) || top.number("version") != VERSION) {
       throw new IOException(
-          ("description of format " + top.text("format") + ", version " + top.number("version"))
-              + ("; expected " + FORMAT + ", version " + VERSION));
+          "description of format "
+              + top.text("format")
+              + ", version "
+              + top.number("version")
+              + "; expected "
+              + FORMAT
+              + ", version "
+              + VERSION);
     }
     return new BackupDescription(
         top.text("name"),

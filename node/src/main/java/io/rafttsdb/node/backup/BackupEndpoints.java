@@ -145,7 +145,7 @@ public final class BackupEndpoints {
     } catch (NoSuchFileException e) {
       throw new ApiError(ApiError.Type.EXECUTION, "this node has no " + e.getMessage());
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "the backups can't be read: " + e);
+      throw new ApiError(ApiError.Type.INTERNAL, "listing the backups failed: " + e);
     }
   }
 
@@ -241,7 +241,7 @@ public final class BackupEndpoints {
     try {
       uploads.delete(upload);
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "what was sent can't be removed: " + e);
+      throw new ApiError(ApiError.Type.INTERNAL, "deleting the uploaded files failed: " + e);
     }
   }
 
@@ -255,7 +255,7 @@ public final class BackupEndpoints {
       // Tells the sender that this node will not drop a block's labels, or mix up two uploads.
       return success(data.with("takesLabels", true).with("takesContent", true));
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "what is here can't be read: " + e);
+      throw new ApiError(ApiError.Type.INTERNAL, "reading the uploaded files failed: " + e);
     }
   }
 
@@ -268,7 +268,7 @@ public final class BackupEndpoints {
       long size = uploads.take(upload, parameters.text("file"), offset, request.body());
       return success(new JsonObject().with("size", size));
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "it could not be written: " + e);
+      throw new ApiError(ApiError.Type.INTERNAL, "writing to this node's disk failed: " + e);
     }
   }
 
@@ -350,7 +350,8 @@ public final class BackupEndpoints {
           description, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_TOKEN);
     } catch (IOException e) {
       throw new BackupFailure(
-          BackupFailure.Kind.REFUSED, "what was sent is no description: " + e.getMessage());
+          BackupFailure.Kind.REFUSED,
+          "invalid backup description in the request: " + e.getMessage());
     }
   }
 
@@ -377,7 +378,8 @@ public final class BackupEndpoints {
     }
     if (disk.state().level() != DiskState.Level.ROOM) {
       throw new ApiError(
-          ApiError.Type.UNAVAILABLE, "the disk of this node has less than its reserve left");
+          ApiError.Type.UNAVAILABLE,
+          "free disk space on this node is below the reserve; free some space and retry");
     }
     return shards;
   }

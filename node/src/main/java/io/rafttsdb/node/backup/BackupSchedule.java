@@ -112,8 +112,8 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   private void beforeRead(long bytes) {
     if (disk.state().level() != DiskState.Level.ROOM) {
       throw new IllegalStateException(
-          "the disk of this node has less than its reserve left, and the backup holds blocks"
-              + " there");
+          "free disk space on this node is below the reserve, and a backup would keep"
+              + " old blocks from being deleted");
     }
     backups.beforeRead(bytes);
   }
@@ -164,7 +164,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     failures.incrementAndGet();
     String text = failure instanceof BackupFailure ? failure.getMessage() + "" : failure.toString();
     if (!text.equals(lastFailure)) { // a missing volume fails on every check
-      log.warn("no backup to {}: {}", policy.directory(), text);
+      log.warn("scheduled backup to {} failed and will be retried: {}", policy.directory(), text);
       lastFailure = text;
     }
   }
@@ -220,7 +220,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
         Path copy = turn.copy(description, BackupCopies.sourceOf(staged));
-        log.info("backup {}, of which {} bytes are new", copy, turn.copiedBytes());
+        log.info("created backup {}; copied {} new bytes", copy, turn.copiedBytes());
       } finally {
         copiedBytes.addAndGet(turn.copiedBytes());
         backups.unstage(staged);
@@ -245,12 +245,12 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
         newestMs.get() / MS);
     sink.gauge(
         "raft_tsdb_backup_interval_seconds",
-        "How old the newest backup may be before the next is made.",
+        "Configured time between scheduled backups.",
         policy.interval().toMillis() / MS);
     sink.counter("raft_tsdb_backups_made_total", "Backups that this node made.", made.get());
     sink.counter(
         "raft_tsdb_backup_copied_bytes_total",
-        "Bytes copied to backup.directory, since they were not there yet.",
+        "Bytes of new files copied to backup.directory.",
         copiedBytes.get());
     sink.counter(
         "raft_tsdb_backup_failures_total",
@@ -264,7 +264,9 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     threads.shutdownNow();
     try {
       if (!threads.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        log.warn("{} does not answer: its backup ends with the process", policy.directory());
+        log.warn(
+            "timed out waiting for the backup to {} to stop; shutting down anyway",
+            policy.directory());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -103,7 +103,7 @@ public final class Backups {
   String take(List<ShardReplica> shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     String name = take(directory, shards, extent);
-    log.info("backup {}", root.resolve(name));
+    log.info("created backup {}", root.resolve(name));
     return name;
   }
 
@@ -184,7 +184,7 @@ public final class Backups {
       while (piece.hasRemaining() && channel.read(piece, offset + piece.position()) >= 0) {}
     }
     if (piece.hasRemaining()) {
-      throw new IOException(file + " of backup " + name + " became shorter");
+      throw new IOException(file + " of backup " + name + " was truncated while it was being read");
     }
     return piece.array();
   }
@@ -212,7 +212,7 @@ public final class Backups {
 
   private String takeExclusively(BackupDirectory into, List<ShardReplica> shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
-    String suffix = HexFormat.of().toHexDigits(shards.getFirst().drawName().low());
+    String suffix = HexFormat.of().toHexDigits(shards.getFirst().newUlid().low());
     String name = TIME.format(clock.instant()) + "-" + suffix;
     List<SnapshotRequests.Ticket> tickets = new ArrayList<>();
     try {
@@ -229,7 +229,7 @@ public final class Backups {
     } catch (TimeoutException e) {
       throw new BackupFailure(
           Kind.NOT_NOW,
-          "this node has not applied the entry of the backup within "
+          "timed out waiting for this node to apply the backup's log entry after "
               + APPLY_LIMIT.toSeconds()
               + " s");
     } finally {
@@ -250,7 +250,7 @@ public final class Backups {
       List<ShardBackup> written = new ArrayList<>();
       for (int i = 0; i < shards.size(); i++) {
         Optional<Ulid> head =
-            extent == Extent.ALL ? Optional.of(shards.get(i).drawName()) : Optional.empty();
+            extent == Extent.ALL ? Optional.of(shards.get(i).newUlid()) : Optional.empty();
         written.add(tickets.get(i).write(blocks, head));
       }
       String cluster = shards.getFirst().clusterId().toString();

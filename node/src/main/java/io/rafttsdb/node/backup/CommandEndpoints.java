@@ -98,7 +98,8 @@ public final class CommandEndpoints {
       return switch (ReplicaFailure.await(proposed, ANSWER_LIMIT)) {
         case CommandResult.Done _ -> HttpReply.text(200, "done");
         case CommandResult.Refused(String reason) -> HttpReply.text(REFUSED, reason);
-        case CommandResult.Committed _ -> throw new IllegalStateException("no command");
+        case CommandResult.Committed _ ->
+            throw new IllegalStateException("unexpected transaction result for a command");
       };
     } catch (ReplicaFailure e) {
       return HttpReply.text(UNAVAILABLE, String.valueOf(e.getMessage()));
@@ -114,13 +115,13 @@ public final class CommandEndpoints {
         replica.membership().present().all().stream()
             .filter(member -> member.id().equals(from))
             .findFirst()
-            .orElseThrow(() -> new IllegalArgumentException(from + " is no member"));
+            .orElseThrow(() -> new IllegalArgumentException(from + " is not a member"));
     Stagings.Staging staging =
         () -> replica.storage().blocks().stage(block.ulid(), block.facts(), replica.on(source));
     try {
       return stagings.await(block.ulid(), staging, ANSWER_LIMIT)
           ? HttpReply.text(200, "staged")
-          : HttpReply.text(UNDERWAY, "the block is on its way");
+          : HttpReply.text(UNDERWAY, "the block is still being fetched");
     } catch (IOException e) {
       return HttpReply.text(UNAVAILABLE, String.valueOf(e.getMessage()));
     }
@@ -151,7 +152,7 @@ public final class CommandEndpoints {
         if (e.getCause() instanceof IOException failure) {
           throw failure;
         }
-        throw new IllegalStateException("getting block " + block, e.getCause());
+        throw new IllegalStateException("failed to fetch block " + block, e.getCause());
       }
     }
 

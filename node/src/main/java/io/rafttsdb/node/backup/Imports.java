@@ -89,16 +89,16 @@ final class Imports {
   /** {@code conflicts} counts the samples at whose time the cluster's blocks have another value. */
   record Done(Ulid ulid, Result result, long conflicts) {
 
-    static Done of(Ulid ulid, Collection<Staged> parts) {
-      long conflicts = parts.stream().mapToLong(Staged::conflicts).sum();
+    static Done of(Ulid ulid, Collection<Staged> stagedByShard) {
+      long conflicts = stagedByShard.stream().mapToLong(Staged::conflicts).sum();
       Result result = Result.EMPTY;
-      if (parts.stream().anyMatch(Staged::isRepaired)) {
+      if (stagedByShard.stream().anyMatch(Staged::isRepaired)) {
         result = Result.REPAIRED;
-      } else if (parts.stream().anyMatch(part -> !part.pieces().isEmpty())) {
+      } else if (stagedByShard.stream().anyMatch(staged -> !staged.pieces().isEmpty())) {
         result = Result.IMPORTED;
       } else if (conflicts > 0) {
         result = Result.CONFLICTING;
-      } else if (parts.stream().anyMatch(Staged::wasThere)) {
+      } else if (stagedByShard.stream().anyMatch(Staged::wasThere)) {
         result = Result.PRESENT;
       }
       return new Done(ulid, result, conflicts);
@@ -123,7 +123,7 @@ final class Imports {
     if (!Files.isRegularFile(file) || Files.size(file) > BackupDescription.BYTES_MAX) {
       throw new BackupFailure(
           Kind.REFUSED,
-          directory + " is no backup on this node: it has no " + BackupDirectory.DESCRIPTION);
+          directory + " is not a backup on this node: it has no " + BackupDirectory.DESCRIPTION);
     }
     try {
       return BackupDescription.parse(Files.readAllBytes(file));
@@ -136,7 +136,8 @@ final class Imports {
   List<Done> run(List<ShardReplica> shards, Path directory, Options options)
       throws BackupFailure, InterruptedException {
     if (!exclusive.tryAcquire()) {
-      throw new BackupFailure(Kind.NOT_NOW, "another import is under way on this node");
+      throw new BackupFailure(
+          Kind.NOT_NOW, "another import is in progress on this node; retry when it has finished");
     }
     try {
       List<Done> done = new ArrayList<>();
@@ -222,13 +223,17 @@ final class Imports {
       if (end.isAfter(clock.instant().plus(AHEAD_MAX))) {
         throw new BackupFailure(
             Kind.REFUSED,
-            "block " + ulid + " ends at " + end + ", which is in the future: who made it?");
+            "block "
+                + ulid
+                + " ends at "
+                + end
+                + ", which is in the future; check the source's clock");
       }
       List<ShardReplica> shards = foreign.shards().stream().map(all::get).toList();
       try {
-        Map<ShardReplica, Staged> parts = stage(shards, foreign, options);
-        enter(parts, foreign);
-        Done done = Done.of(ulid, parts.values());
+        Map<ShardReplica, Staged> stagedByShard = stage(shards, foreign, options);
+        enter(stagedByShard, foreign);
+        Done done = Done.of(ulid, stagedByShard.values());
         log.info("{} block {} of {} {}", done.result(), ulid, directory, labels);
         return done;
       } catch (ReplicaFailure.Unavailable e) {
@@ -238,34 +243,38 @@ final class Imports {
   }
 
   private static String why(IOException e) {
-    return e instanceof NoSuchFileException ? "there is no " + e.getMessage() : e.getMessage() + "";
+    return e instanceof NoSuchFileException
+        ? "missing file " + e.getMessage()
+        : e.getMessage() + "";
   }
 
   /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
   private Map<ShardReplica, Staged> stage(
       List<ShardReplica> shards, BlockImport foreign, Options options)
       throws BackupFailure, IOException, ReplicaFailure.Unavailable, InterruptedException {
-    Map<ShardReplica, Staged> parts = new LinkedHashMap<>();
+    Map<ShardReplica, Staged> stagedByShard = new LinkedHashMap<>();
     try {
       for (ShardReplica shard : shards) {
         long _ = shard.awaitReadable(BARRIER_LIMIT);
-        Staged part = foreign.stage(shard.shard(), shard::drawName);
+        Staged staged = foreign.stage(shard.shard(), shard::newUlid);
         List<Ulid> lost = foreign.notCompared(shard.shard());
         requireLost(shard, lost);
         if (options.checksSize()
-            && !part.pieces().isEmpty()
-            && !foreign.fits(shard.shard(), part.pieces())) {
+            && !staged.pieces().isEmpty()
+            && !foreign.fits(shard.shard(), staged.pieces())) {
           throw new BackupFailure(
               Kind.REFUSED,
-              ("with this block, shard " + shard.shard() + " would exceed its share of")
+              "with this block, shard "
+                  + shard.shard()
+                  + " would exceed its share of"
                   + " retention_size and drop its oldest blocks; raise that setting"
                   + (lost.isEmpty() ? "" : ", or first drop-block what is lost: " + lost));
         }
-        parts.put(shard, part);
+        stagedByShard.put(shard, staged);
       }
-      return parts;
+      return stagedByShard;
     } finally {
-      if (parts.size() < shards.size()) {
+      if (stagedByShard.size() < shards.size()) {
         foreign.release();
       }
     }
@@ -279,21 +288,24 @@ final class Imports {
       if (!holders.isEmpty()) {
         throw new BackupFailure(
             Kind.NOT_NOW,
-            ("this node has yet to fetch block " + block + ", which has samples of the same time:")
-                + (" try again later, or on " + String.join(" or ", holders)));
+            "this node has yet to fetch block "
+                + block
+                + ", which overlaps in time:"
+                + " try again later, or on "
+                + String.join(" or ", holders));
       }
     }
   }
 
   /** After a failure, only a piece whose entry may be in flight stays on the disk. */
-  private void enter(Map<ShardReplica, Staged> parts, BlockImport foreign)
+  private void enter(Map<ShardReplica, Staged> stagedByShard, BlockImport foreign)
       throws BackupFailure, ReplicaFailure.Unavailable, InterruptedException {
     Set<BackupBlock> unproposed = new HashSet<>();
-    parts.values().forEach(part -> unproposed.addAll(part.pieces()));
+    stagedByShard.values().forEach(staged -> unproposed.addAll(staged.pieces()));
     try {
-      for (Map.Entry<ShardReplica, Staged> part : parts.entrySet()) {
-        ShardReplica shard = part.getKey();
-        for (BackupBlock piece : part.getValue().pieces()) {
+      for (Map.Entry<ShardReplica, Staged> staged : stagedByShard.entrySet()) {
+        ShardReplica shard = staged.getKey();
+        for (BackupBlock piece : staged.getValue().pieces()) {
           awaitMajority(shard, piece);
           unproposed.remove(piece);
           commands.enter(shard, piece);
@@ -334,7 +346,10 @@ final class Imports {
         if (others.size() - failures.size() < needed) {
           throw new BackupFailure(
               Kind.NOT_NOW,
-              "block " + block.ulid() + " does not come to a majority of the voters: " + failures);
+              "block "
+                  + block.ulid()
+                  + " could not be copied to a majority of the voters: "
+                  + failures);
         }
       }
     } finally {

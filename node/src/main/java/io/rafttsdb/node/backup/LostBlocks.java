@@ -138,7 +138,10 @@ public final class LostBlocks {
     if (!holders.isEmpty()) {
       throw new ApiError(
           ApiError.Type.EXECUTION,
-          ("block " + ulid + " is not lost: it is on " + String.join(", ", holders))
+          "block "
+              + ulid
+              + " is not lost: it is on "
+              + String.join(", ", holders)
               + ", and nodes that lack it fetch it from there");
     }
     List<Report> silent = silent(reports);
@@ -146,8 +149,12 @@ public final class LostBlocks {
       Report report = silent.getFirst();
       throw new ApiError(
           ApiError.Type.UNAVAILABLE,
-          (report.node() + " may have block " + ulid + ", but could not be asked (")
-              + (report.failure() + "). Start that node, or remove it if it is gone for good"));
+          report.node()
+              + " may have block "
+              + ulid
+              + ", but could not be asked ("
+              + report.failure()
+              + "). Start that node, or remove it if it is gone for good");
     }
   }
 

@@ -82,7 +82,7 @@ record ShardCommands(PeerClient peers) {
         return;
       }
       if (deadline - System.nanoTime() < PAUSE.toNanos()) {
-        throw new BackupFailure(Kind.NOT_NOW, "the leader did not do it: " + failure);
+        throw new BackupFailure(Kind.NOT_NOW, "the command failed on the leader: " + failure);
       }
       Pause.of(PAUSE);
     }
@@ -112,7 +112,7 @@ record ShardCommands(PeerClient peers) {
     return switch (answer.status()) {
       case 200 -> "";
       case CommandEndpoints.REFUSED -> throw new BackupFailure(Kind.REFUSED, answer.text());
-      default -> leader.name() + " says " + answer.text();
+      default -> leader.name() + " responded: " + answer.text();
     };
   }
 
@@ -126,7 +126,7 @@ record ShardCommands(PeerClient peers) {
       answer = peers.command(node, replica, CommandEndpoints.STAGE, parameters, STAGE_LIMIT);
     } while (answer.status() == CommandEndpoints.UNDERWAY);
     if (answer.status() != 200) {
-      throw new IOException(node.name() + " says " + answer.text());
+      throw new IOException(node.name() + " responded: " + answer.text());
     }
   }
 }

@@ -38,9 +38,8 @@ public record ThanosMeta(SortedMap<String, String> labels, Duration resolution) 
   public String whyNotTaken() {
     return String.format(
         Locale.ROOT,
-        "was downsampled by Thanos, to a step of %sm: instead of samples it has"
-            + " sums, counts, least and greatest values of them. Import the block that it"
-            + " was made of",
+        "was downsampled by Thanos, to a step of %sm: it holds sums, counts, minimums"
+            + " and maximums instead of samples. Import the raw block instead",
         resolution.toMinutes());
   }
 

@@ -86,22 +86,31 @@ final class Uploads {
     }
     if (!Files.exists(homeOf(upload)) && Files.exists(directory) && count() >= BLOCKS_MAX) {
       throw new BackupFailure(
-          Kind.NOT_NOW, BLOCKS_MAX + " blocks were sent to this node and wait to be imported");
+          Kind.NOT_NOW,
+          BLOCKS_MAX
+              + " uploaded blocks are already waiting to be imported on this node; retry later");
     }
     Path path = of(upload).resolve(file);
     long size = Files.exists(path) ? Files.size(path) : 0;
     if (offset < 0 || offset > size) {
       throw new BackupFailure(
           Kind.REFUSED,
-          ("expected the bytes of " + file + " from at most " + size)
-              + (" on, got those from " + offset)
-              + " on: this node was started anew, or another one is asked now");
+          "cannot resume the upload of "
+              + file
+              + ": expected an offset of at most "
+              + size
+              + ", got "
+              + offset
+              + "; this node has restarted, or the upload began on another node");
     }
     if (offset < size && !repeats(path, offset, bytes)) {
       delete(upload);
       throw new BackupFailure(
           Kind.REFUSED,
-          ("an unfinished upload of block " + upload.block + " had a different " + file)
+          "an unfinished upload of block "
+              + upload.block
+              + " had a different "
+              + file
               + " file and has been discarded: run the command again");
     }
     Files.createDirectories(path.resolveSibling("."));

@@ -10,11 +10,13 @@ import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -78,9 +80,9 @@ public final class Bootstrap {
     BootstrapPlan plan = BootstrapPlan.of(config);
     Bootstrap bootstrap = new Bootstrap(plan, directory, peers, random);
     if (bootstrap.identity() instanceof Identity.Joined joined) {
-      String disagreement = plan.disagreement(joined, config);
-      if (!disagreement.isEmpty()) {
-        throw new ConfigError(disagreement);
+      Optional<Refusal> disagreement = plan.disagreement(joined, config);
+      if (disagreement.isPresent()) {
+        throw new ConfigError(disagreement.get().reason());
       }
     }
     return bootstrap;
@@ -109,13 +111,15 @@ public final class Bootstrap {
       return new Outcome.Waiting(
           "this node was removed from the cluster "
               + removed.clusterId()
-              + "; stop it, or give it an empty data directory and add it anew");
+              + "; stop it, or give it an empty data directory and add it again");
     }
     if (plan.joins()) {
       return new Outcome.Waiting(
           missedIn.isEmpty()
-              ? ("waiting to be added to a cluster: raft-tsdb add-node " + plan.name())
-                  + (" --http HOST:PORT" + urlOption())
+              ? "waiting to be added to a cluster: raft-tsdb add-node "
+                  + plan.name()
+                  + " --http HOST:PORT"
+                  + urlOption()
               : lostDataMessage("the cluster " + missedIn));
     }
     Map<MemberAddress, Identity> answers = new LinkedHashMap<>();
@@ -135,12 +139,11 @@ public final class Bootstrap {
     if (!plan.coordinates()) {
       String why = silent.isEmpty() ? "" : "; " + String.join("; ", silent);
       return new Outcome.Waiting(
-          "waiting for " + shown(plan.coordinator()) + " to bring the cluster into being" + why);
+          "waiting for " + shown(plan.coordinator()) + " to create the cluster" + why);
     }
     if (!silent.isEmpty()) {
       return new Outcome.Waiting(
-          "the cluster comes into being when every member has answered: "
-              + String.join("; ", silent));
+          "waiting for all members before creating the cluster: " + String.join("; ", silent));
     }
     return coordinate();
   }
@@ -148,7 +151,7 @@ public final class Bootstrap {
   private static Identity checked(MemberAddress peer, Identity answer) throws IOException {
     if (!answer.name().equals(peer.name())) {
       throw new IOException(
-          "the node there says that it is " + answer.name() + "; check its address in members");
+          "the node at that address is named " + answer.name() + "; check its address in members");
     }
     return answer;
   }
@@ -173,17 +176,24 @@ public final class Bootstrap {
       return new Outcome.Waiting(lostDataMessage(cluster + ", which"));
     }
     return new Outcome.Waiting(
-        ("this node's data directory belongs to no cluster, but " + cluster)
-            + (", which has no member " + plan.name())
-            + ("; check members, or have it added: raft-tsdb add-node " + plan.name())
-            + (" --http HOST:PORT" + urlOption()));
+        "this node's data directory belongs to no cluster, but "
+            + cluster
+            + ", which has no member "
+            + plan.name()
+            + "; check members, or have it added: raft-tsdb add-node "
+            + plan.name()
+            + " --http HOST:PORT"
+            + urlOption());
   }
 
   private String lostDataMessage(String cluster) {
-    return ("this node's data directory belongs to no cluster, but " + cluster + " has a member ")
+    return "this node's data directory belongs to no cluster, but "
+        + cluster
+        + " has a member "
         + plan.name()
-        + ": its data was lost, and it must not vote as if it remembered; stop it and put back its"
-        + (" data directory, or have it replaced: raft-tsdb replace-node " + plan.name())
+        + ": its data was lost, so it cannot vote safely; stop it and restore its"
+        + " data directory, or have it replaced: raft-tsdb replace-node "
+        + plan.name()
         + urlOption();
   }
 
@@ -226,7 +236,7 @@ public final class Bootstrap {
           version = Math.min(version, knownVersion);
         }
         case PrepareAnswer.Refused(String reason) -> {
-          return new Outcome.Waiting(shown(peer) + " can't take part: " + reason);
+          return new Outcome.Waiting(shown(peer) + " refused to create the cluster: " + reason);
         }
       }
     }
@@ -268,11 +278,12 @@ public final class Bootstrap {
       return new PrepareAnswer.Refused("it was removed from the cluster " + removed.clusterId());
     }
     if (plan.joins()) {
-      return new PrepareAnswer.Refused("it waits to be added to a cluster that is there (join)");
+      return new PrepareAnswer.Refused(
+          "it is configured to join an existing cluster (join = true)");
     }
-    String disagreement = plan.disagreement(request);
-    if (!disagreement.isEmpty()) {
-      return new PrepareAnswer.Refused(disagreement);
+    Optional<Refusal> disagreement = plan.disagreement(request);
+    if (disagreement.isPresent()) {
+      return new PrepareAnswer.Refused(disagreement.get().reason());
     }
     if (plan.coordinates()) {
       return new PrepareAnswer.Refused("it is the coordinator itself; two nodes have its name");
@@ -331,9 +342,9 @@ public final class Bootstrap {
           "it has not found this cluster among its configured members; set join = true in its"
               + " configuration");
     }
-    String disagreement = plan.disagreement(invitation.node());
-    if (!disagreement.isEmpty()) {
-      return new PrepareAnswer.Refused(disagreement);
+    Optional<Refusal> disagreement = plan.disagreement(invitation.node());
+    if (disagreement.isPresent()) {
+      return new PrepareAnswer.Refused(disagreement.get().reason());
     }
     String incarnation = incarnation();
     List<ClusterMember> members = new ArrayList<>(invitation.members());
@@ -414,22 +425,29 @@ public final class Bootstrap {
     /**
      * Why a coordinator's request conflicts with this node's configuration; empty if it doesn't.
      */
-    String disagreement(PrepareRequest request) {
+    Optional<Refusal> disagreement(PrepareRequest request) {
       if (!request.members().equals(members)) {
-        return ("its configuration lists the members " + shown(members) + ", the coordinator's ")
-            + (shown(request.members()) + "; make members equal, in the same order, on every node");
+        return Refusal.because(
+            "its configuration lists the members "
+                + shown(members)
+                + ", the coordinator's "
+                + shown(request.members())
+                + "; make members equal, in the same order, on every node");
       }
       return shape.disagreement(request.shape());
     }
 
     /** Refuses an address other than the configured one: the node could not restart with it. */
-    String disagreement(MemberAddress invited) {
+    Optional<Refusal> disagreement(MemberAddress invited) {
       MemberAddress own = own(invited);
       return joins || own.equals(invited)
-          ? ""
-          : ("its configuration has the member " + shown(List.of(own)) + ", not ")
-              + shown(List.of(invited))
-              + "; ask again with these addresses, or correct members there";
+          ? Optional.empty()
+          : Refusal.because(
+              "its configuration has the member "
+                  + shown(List.of(own))
+                  + ", not "
+                  + shown(List.of(invited))
+                  + "; retry with the configured addresses, or correct members on that node");
     }
 
     /**
@@ -446,17 +464,26 @@ public final class Bootstrap {
      * Checks the configuration against a joined identity. The other configured members no longer
      * matter.
      */
-    String disagreement(Identity.Joined joined, NodeConfig config) {
+    Optional<Refusal> disagreement(Identity.Joined joined, NodeConfig config) {
       if (!joined.name().equals(name)) {
-        return ("the data directory belongs to the node " + joined.name())
-            + (", the configuration names it " + name + "; a node keeps its name");
+        return Refusal.because(
+            "the data directory belongs to the node "
+                + joined.name()
+                + ", the configuration names it "
+                + name
+                + "; a node cannot be renamed");
       }
       MemberAddress known = joined.self().address();
       MemberAddress own = own(known);
       if (!joins && !own.equals(known)) {
-        return ("the configuration has the member " + shown(List.of(own)) + ", but the cluster ")
-            + (joined.clusterId() + " knows it as " + shown(List.of(known)))
-            + "; a node keeps its addresses: put the old ones back";
+        return Refusal.because(
+            "the configuration has the member "
+                + shown(List.of(own))
+                + ", but the cluster "
+                + joined.clusterId()
+                + " knows it as "
+                + shown(List.of(known))
+                + "; a node's addresses cannot change: restore the old ones");
       }
       return joined.shape().refusal(config);
     }

@@ -35,7 +35,7 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
     try {
       invitation = question(PeerMessage.INVITATION, request);
     } catch (IOException e) {
-      return HttpReply.text(400, "no invitation: " + e.getMessage());
+      return HttpReply.text(400, "invalid invitation: " + e.getMessage());
     }
     return bootstrap.accept(invitation) instanceof PrepareAnswer.Refused(String reason)
         ? HttpReply.text(409, reason)
@@ -47,7 +47,7 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
     try {
       asked = question(PeerMessage.PREPARE, request);
     } catch (IOException e) {
-      return HttpReply.text(400, "no request to prepare: " + e.getMessage());
+      return HttpReply.text(400, "invalid prepare request: " + e.getMessage());
     }
     return switch (bootstrap.prepare(asked)) {
       case PrepareAnswer.Refused(String reason) -> HttpReply.text(409, reason);

@@ -57,7 +57,7 @@ final class CheckedText {
   CheckedText with(String name, Object value) {
     String text = value.toString();
     if (text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0) {
-      throw new IllegalArgumentException("field " + name + " has a line end in it");
+      throw new IllegalArgumentException("field " + name + " contains a line break");
     }
     fields.add(new Field(name, text));
     return this;
@@ -92,7 +92,7 @@ final class CheckedText {
     String expected = text.substring(end).strip();
     String found = CRC_FIELD + " = " + crc(text.substring(0, end).getBytes(UTF_8));
     if (!expected.equals(found)) {
-      throw new Malformed("says " + expected + ", but its bytes give " + found);
+      throw new Malformed("has the checksum " + expected + ", but the computed one is " + found);
     }
     CheckedText parsed = new CheckedText(kind);
     for (String line : List.of(lines).subList(1, lines.length - 2)) {

@@ -119,10 +119,15 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
 
   private static HttpReply json(ScrubReport report) {
     String json =
-        ("{\"asked\":" + report.asked())
-            + (",\"done\":" + report.done())
-            + (",\"read\":" + report.read())
-            + (",\"damaged\":" + report.damaged() + "}\n");
+        "{\"asked\":"
+            + report.asked()
+            + ",\"done\":"
+            + report.done()
+            + ",\"read\":"
+            + report.read()
+            + ",\"damaged\":"
+            + report.damaged()
+            + "}\n";
     return HttpReply.of(200, HttpReply.JSON, json.getBytes(UTF_8));
   }
 }

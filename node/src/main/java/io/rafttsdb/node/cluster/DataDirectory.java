@@ -84,8 +84,12 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
       Set<String> found = foreignFiles();
       if (!found.isEmpty()) {
         throw new StartRefused(
-            ("data directory " + path.toAbsolutePath() + " has no file " + IDENTITY)
-                + (", but is not empty: it holds " + found)
+            "data directory "
+                + path.toAbsolutePath()
+                + " has no file "
+                + IDENTITY
+                + ", but is not empty: it holds "
+                + found
                 + "; put the file back, or give an empty directory (--storage.tsdb.path)"
                 + (shardsIn(path) > 0 ? WITHOUT_IDENTITY : ""));
       }
@@ -103,13 +107,20 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
   private static Identity read(Path file) throws IOException, StartRefused {
     try {
       if (Files.size(file) > CheckedText.BYTES_MAX) {
-        throw new Malformed("has " + Files.size(file) + " bytes, at most " + CheckedText.BYTES_MAX);
+        throw new Malformed(
+            "has "
+                + Files.size(file)
+                + " bytes, which exceeds the limit of "
+                + CheckedText.BYTES_MAX);
       }
       return IdentityText.decode(Files.readAllBytes(file));
     } catch (Malformed e) {
       throw new StartRefused(
-          ("identity file " + file.toAbsolutePath() + " " + e.getMessage())
-              + "; it is damaged or from another version: put back the right one"
+          "identity file "
+              + file.toAbsolutePath()
+              + " "
+              + e.getMessage()
+              + "; it is damaged or from another version: restore the correct file"
               + WITHOUT_IDENTITY,
           e);
     }

@@ -101,7 +101,7 @@ public final class DiskMonitor implements AutoCloseable {
       DiskState now = before.next(freeSpace.bytes(), wanted, freeSpace.files());
       if (now.level() != before.level()) {
         log.warn(
-            "disk {}: {} bytes are free, the reserve is {}{}",
+            "disk space is now {}: {} bytes are free, the reserve is {} bytes{}",
             now.level(),
             now.freeBytes(),
             now.reserveBytes(),
@@ -114,7 +114,7 @@ public final class DiskMonitor implements AutoCloseable {
       unreadable = false;
     } catch (IOException | RuntimeException e) {
       if (!unreadable) {
-        log.warn("the free space of the data directory can't be looked after", e);
+        log.warn("checking the free disk space of the data directory failed", e);
       }
       unreadable = true;
     }
@@ -141,15 +141,19 @@ public final class DiskMonitor implements AutoCloseable {
     fullRounds = plan.stops() ? fullRounds + 1 : 0;
     if (fullRounds >= FULL_ROUNDS) {
       stop.accept(
-          ("the disk is full: " + said.freeBytes() + " bytes are free, and " + said.reserveBytes())
-              + (" are the reserve" + filesInWords(said))
-              + "; the others go on without this node; make room and start it again");
+          "the disk is full: "
+              + said.freeBytes()
+              + " bytes are free, with a reserve of "
+              + said.reserveBytes()
+              + " bytes"
+              + filesInWords(said)
+              + "; the other members continue without this node; free some space and restart it");
     }
   }
 
   private static String filesInWords(DiskState state) {
     return state.freeFiles() < DiskState.FILES_RESERVE
-        ? ", and only " + state.freeFiles() + " more files can be made"
+        ? ", and only " + state.freeFiles() + " inodes are free"
         : "";
   }
 

@@ -10,6 +10,7 @@ import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -143,7 +144,10 @@ public sealed interface Identity {
     public ClusterMember {
       if (!incarnation.matches("[0-9a-f]{16}")) {
         throw new IllegalArgumentException(
-            ("incarnation \"" + incarnation + "\" of " + address.name())
+            "incarnation \""
+                + incarnation
+                + "\" of "
+                + address.name()
                 + ", expected 16 hex digits");
       }
     }
@@ -259,12 +263,12 @@ public sealed interface Identity {
     }
 
     static MemberAddress addressOf(String line) throws Malformed {
-      String[] parts = line.split(" ", -1);
-      if (parts.length != 3) {
+      String[] words = line.split(" ", -1);
+      if (words.length != 3) {
         throw new Malformed(
             "has the member \"" + line + "\", expected name, HTTP and Raft address");
       }
-      return new MemberAddress(parts[0], Address.parse(parts[1]), Address.parse(parts[2]));
+      return new MemberAddress(words[0], Address.parse(words[1]), Address.parse(words[2]));
     }
   }
 
@@ -296,39 +300,50 @@ public sealed interface Identity {
         return new ClusterShape(
             Long.parseLong(text.one(BLOCK_RANGE)), Integer.parseInt(text.one(SHARDS)));
       } catch (IllegalArgumentException e) {
-        throw new Malformed("has no shape of a cluster: " + e.getMessage(), e);
+        throw new Malformed("has an invalid block range or shard count: " + e.getMessage(), e);
       }
     }
 
     /** How the coordinator's shape differs from this node's; empty if they match. */
-    String disagreement(ClusterShape coordinators) {
+    Optional<Refusal> disagreement(ClusterShape coordinators) {
       if (coordinators.blockRangeMs != blockRangeMs) {
-        return ("its configuration has the min-block-duration " + shown(blockRangeMs))
-            + (", the coordinator's " + shown(coordinators.blockRangeMs))
-            + "; make it equal on every node";
+        return Refusal.because(
+            "its configuration has the min-block-duration "
+                + shown(blockRangeMs)
+                + ", the coordinator's "
+                + shown(coordinators.blockRangeMs)
+                + "; make it equal on every node");
       }
       return coordinators.shards == shards
-          ? ""
-          : ("its configuration has "
+          ? Optional.empty()
+          : Refusal.because(
+              "its configuration has "
                   + shards
                   + " shards, the coordinator's "
-                  + coordinators.shards)
-              + "; make it equal on every node";
+                  + coordinators.shards
+                  + "; make it equal on every node");
     }
 
     /** Why a configuration conflicts with a cluster of this shape; empty if it doesn't. */
-    String refusal(NodeConfig config) {
+    Optional<Refusal> refusal(NodeConfig config) {
       Duration range = config.blockRange();
       if (range != null && range.toMillis() != blockRangeMs) {
-        return ("min-block-duration is " + PrometheusDuration.format(range))
-            + (", but the cluster came into being with " + shown(blockRangeMs))
-            + ", which stays; leave it out or give that";
+        return Refusal.because(
+            "min-block-duration is "
+                + PrometheusDuration.format(range)
+                + ", but the cluster was created with "
+                + shown(blockRangeMs)
+                + ", which cannot be changed; remove the setting or use that value");
       }
       Integer asked = config.shards();
       return asked == null || asked == shards
-          ? ""
-          : ("shards is " + asked + ", but the cluster came into being with " + shards)
-              + ", which stays; leave it out or give that";
+          ? Optional.empty()
+          : Refusal.because(
+              "shards is "
+                  + asked
+                  + ", but the cluster was created with "
+                  + shards
+                  + ", which cannot be changed; remove the setting or use that value");
     }
 
     private static String shown(long rangeMs) {

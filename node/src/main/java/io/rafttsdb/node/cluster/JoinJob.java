@@ -13,6 +13,7 @@ import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,7 +71,7 @@ final class JoinJob {
   private final List<ShardReplica> shards;
   private final ShardReplica replica;
   private final PeerClient peers;
-  private volatile String step = "asking the node";
+  private volatile String step = "contacting the node";
   private volatile @Nullable Member newcomer;
 
   /** When the present wait began or last saw progress. Owned by the job's thread. */
@@ -111,9 +112,10 @@ final class JoinJob {
   ChangeResult run() throws InterruptedException {
     MemberAddress node = goal.node();
     try {
-      String refusal = MembershipRules.addressRefusal(replica.membership().present(), node);
-      if (!refusal.isEmpty()) {
-        return new ChangeResult.Refused(refusal);
+      Optional<Refusal> refusal =
+          MembershipRules.addressRefusal(replica.membership().present(), node);
+      if (refusal.isPresent()) {
+        return new ChangeResult.Refused(refusal.get().reason());
       }
       if (goal.kind() == JoinGoal.Kind.REPLACE
           && replica.membership().present().named(node.name()).isEmpty()) {
@@ -165,7 +167,7 @@ final class JoinJob {
       case PrepareAnswer.Refused(String reason) ->
           throw new Ended(
               new ChangeResult.Refused(
-                  node.name() + " at " + node.http() + " does not come: " + reason));
+                  node.name() + " at " + node.http() + " refused to join: " + reason));
     };
   }
 
@@ -173,20 +175,22 @@ final class JoinJob {
       throws NotLeader, Unavailable, Ended, InterruptedException {
     Membership now = replica.membership().present();
     if (goal.kind() == JoinGoal.Kind.ADD) {
-      String refusal = MembershipRules.addRefusal(now, goal.node(), node.incarnation());
-      if (!refusal.isEmpty()) {
-        return new ChangeResult.Refused(refusal);
+      Optional<Refusal> refusal = MembershipRules.addRefusal(now, goal.node(), node.incarnation());
+      if (refusal.isPresent()) {
+        return new ChangeResult.Refused(refusal.get().reason());
       }
     }
     if (ShardMembershipReconciler.areSettled(shards) && now.isVoter(node)) {
       return new ChangeResult.Done(node.name() + " is a voter");
     }
-    step = "the node starts";
+    step = "the node is starting";
     awaitRunning(node);
     if (!peers.isListening(goal.node().raft())) {
       return new ChangeResult.Refused(
-          (node.name() + " runs, but can't be reached for Raft at " + node.raftAddress())
-              + "; ask again with the right address (raft)");
+          node.name()
+              + " is running, but can't be reached for Raft at "
+              + node.raftAddress()
+              + "; retry with the correct Raft address (raft)");
     }
     step = "the node receives the log";
     give(node, RoleChange.Role.LISTENER);
@@ -194,7 +198,7 @@ final class JoinJob {
       awaitListed(node, shard);
       awaitCaughtUp(node, shard);
     }
-    step = "the node becomes a voter";
+    step = "promoting the node to voter";
     give(node, RoleChange.Role.VOTER);
     awaitFollowed();
     return new ChangeResult.Done(node.name() + " is a voter now");
@@ -250,14 +254,14 @@ final class JoinJob {
       long before = applied;
       applied = stateOf(node, shard).map(NodeState::appliedIndex).orElse(applied);
       step =
-          "the node catches up"
+          "the node is catching up"
               + (shards.size() == 1 ? ", " : " in shard " + shard.shard() + ", ")
               + Math.max(0, committed - applied)
               + " entries are left";
       if (applied > before) {
         progress();
       }
-      pause(STALL_LIMIT, " stands still at entry " + applied + " of " + committed);
+      pause(STALL_LIMIT, " has stalled at entry " + applied + " of " + committed);
     }
   }
 
@@ -269,9 +273,13 @@ final class JoinJob {
         return;
       }
       String shard = "shard " + lagging.get().shard();
-      step = shard + " follows";
+      step = shard + " is applying the membership change";
       requireLeading();
-      pause(STALL_LIMIT, " is a voter in the first shard, and " + shard + " has not followed yet");
+      pause(
+          STALL_LIMIT,
+          " is a voter in the first shard, and "
+              + shard
+              + " has not applied the membership change yet");
     }
   }
 

@@ -67,9 +67,12 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
       log.info(
           "shard {}: {}",
           replica.shard(),
-          leader.map(m -> m.name() + " leads now").orElse("nobody was ready to lead"));
+          leader
+              .map(m -> m.name() + " leads now")
+              .orElse("leadership was not transferred: no other voter was ready"));
     } catch (ReplicaFailure e) {
-      log.info("shard {} was not handed over: {}", replica.shard(), e.getMessage());
+      log.info(
+          "transferring the leadership of shard {} failed: {}", replica.shard(), e.getMessage());
     }
   }
 

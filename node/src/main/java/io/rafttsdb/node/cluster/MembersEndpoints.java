@@ -175,7 +175,7 @@ public final class MembersEndpoints implements AutoCloseable {
       return null;
     }
     if (!LeaderProxy.mayPass(request)) {
-      return HttpReply.unavailable("leadership moves; ask again");
+      return HttpReply.unavailable("the leader is changing; try again");
     }
     try {
       return proxy.pass(request, PeerAddress.of(replica.clusterId(), leader), wait.plus(GRACE));
@@ -183,7 +183,10 @@ public final class MembersEndpoints implements AutoCloseable {
       throw e; // a stopped or wiped leader did nothing, so its successor can be asked
     } catch (IOException e) {
       return HttpReply.unavailable(
-          "the leader " + leader.name() + " did not answer, it may go on: " + e);
+          "the leader "
+              + leader.name()
+              + " did not answer; the change may still be in progress: "
+              + e);
     }
   }
 

@@ -75,7 +75,7 @@ public record MembersReport(
   private static String following(List<ShardReplica> shards) {
     return ShardMembershipReconciler.lagging(shards)
         .filter(shard -> shard.shard() > 0)
-        .map(shard -> "shard " + shard.shard() + " follows the members of the first one")
+        .map(shard -> "shard " + shard.shard() + " is applying the membership change")
         .orElse("");
   }
 

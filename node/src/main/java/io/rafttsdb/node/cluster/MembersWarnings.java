@@ -28,8 +28,13 @@ public final class MembersWarnings {
       return Optional.empty();
     }
     return Optional.of(
-        ("this node listens only on " + bind + ", but its address in members is " + advertised)
-            + (": other machines can't reach it. Set " + key + " to that address or to 0.0.0.0:")
+        "this node listens only on "
+            + bind
+            + ", but its address in members is "
+            + advertised
+            + ": other machines can't reach it. Set "
+            + key
+            + " to that address or to 0.0.0.0:"
             + bind.port());
   }
 
@@ -41,13 +46,17 @@ public final class MembersWarnings {
     }
     if (configured == 1 && voters > 1) {
       return Optional.of(
-          ("the cluster has grown, but " + config.name() + " has no other members in its")
+          "the cluster has grown, but "
+              + config.name()
+              + " has no other members in its"
               + " configuration: set join = true there, so that it never creates a new cluster"
               + " after losing its disk");
     }
     if (configured > 1 && voters == 1) {
       return Optional.of(
-          ("members lists " + configured + " nodes, but the data directory belongs to a cluster")
+          "members lists "
+              + configured
+              + " nodes, but the data directory belongs to a cluster"
               + " of one, so its data is not replicated. Editing members adds no nodes: run"
               + " raft-tsdb add-node for each of the others, or restart this node with an empty"
               + " data directory to create a new cluster without its data");

@@ -7,6 +7,7 @@ import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -29,6 +30,8 @@ import org.slf4j.LoggerFactory;
 final class MembershipChanges implements AutoCloseable {
 
   sealed interface ChangeResult {
+    /** The result in words, for the operator. */
+    String text();
 
     /** The requested state is reached, or already was. */
     record Done(String text) implements ChangeResult {}
@@ -46,7 +49,12 @@ final class MembershipChanges implements AutoCloseable {
     record NotNow(String text) implements ChangeResult {}
 
     /** This node is not the leader. */
-    record LeaderElsewhere() implements ChangeResult {}
+    record LeaderElsewhere() implements ChangeResult {
+      @Override
+      public String text() {
+        return "this node is not the leader";
+      }
+    }
   }
 
   private static final Logger log = LoggerFactory.getLogger(MembershipChanges.class);
@@ -57,7 +65,7 @@ final class MembershipChanges implements AutoCloseable {
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
   private static final Duration FOLLOW_PAUSE = Duration.ofMillis(100);
   private static final String REPLACED_NO_MORE =
-      " is being replaced no more; the lost voter is still a member";
+      " is no longer being replaced; the lost voter is still a member";
 
   private final PeerClient peers;
   private @Nullable Running running;
@@ -87,7 +95,8 @@ final class MembershipChanges implements AutoCloseable {
         present = start(new JoinJob(goal, cluster, shards, peers));
         running = present;
       } else if (!present.job.goal().equals(goal)) {
-        return new ChangeResult.Refused("one change at a time: " + present.job.text());
+        return new ChangeResult.Refused(
+            "another membership change is in progress: " + present.job.text());
       }
       mine = present;
     }
@@ -108,10 +117,10 @@ final class MembershipChanges implements AutoCloseable {
             .start(() -> {
               try {
                 ChangeResult end = job.run();
-                log.info("{}: {}", job.goal().text(), end);
+                log.info("{}: {}", job.goal().text(), end.text());
                 result.complete(end);
               } catch (InterruptedException e) {
-                result.complete(new ChangeResult.NotNow(job.goal().text() + " was broken off"));
+                result.complete(new ChangeResult.NotNow(job.goal().text() + " was interrupted"));
               } catch (RuntimeException | Error e) {
                 log.error("{} failed", job.text(), e);
                 result.completeExceptionally(e);
@@ -134,7 +143,7 @@ final class MembershipChanges implements AutoCloseable {
       JoinJob job = underway.get().job;
       return job.goal().node().name().equals(name)
           ? cancel(underway.get(), shards)
-          : new ChangeResult.Refused("one change at a time: " + job.text());
+          : new ChangeResult.Refused("another membership change is in progress: " + job.text());
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
     } catch (Unavailable e) {
@@ -148,7 +157,7 @@ final class MembershipChanges implements AutoCloseable {
     Membership now = replica.membership().present();
     List<Member> named = now.named(name);
     if (named.isEmpty() && !ShardMembershipReconciler.areSettled(shards)) { // a retry
-      return awaitShards(shards, deadline(), name + " is no member any more");
+      return awaitShards(shards, deadline(), name + " is no longer a member");
     }
     if (named.isEmpty()) {
       return new ChangeResult.NoMember("the cluster has no member " + name);
@@ -156,15 +165,17 @@ final class MembershipChanges implements AutoCloseable {
     long deadline = deadline();
     Member leaving = named.getLast(); // a listener before the voter that it was to replace
     if (now.isVoter(leaving)) {
-      String refusal = MembershipRules.removeRefusal(now, leaving, answering(replica), forced);
-      if (!refusal.isEmpty()) {
-        return new ChangeResult.Refused(refusal);
+      Optional<Refusal> refusal =
+          MembershipRules.removeRefusal(now, leaving, answering(replica), forced);
+      if (refusal.isPresent()) {
+        return new ChangeResult.Refused(refusal.get().reason());
       }
       if (leaving.id().equals(replica.self().id())) {
         LeadershipTransfer choice = new LeadershipTransfer(replica, peers);
         return choice.handOver(choice.others(null), CHANGE_LIMIT).isPresent()
             ? new ChangeResult.LeaderElsewhere()
-            : new ChangeResult.NotNow(name + " leads, and no other voter is ready to");
+            : new ChangeResult.NotNow(
+                name + " is the leader, and no other voter is ready to take over");
       }
     }
     drop(leaving, replica, deadline);
@@ -172,7 +183,7 @@ final class MembershipChanges implements AutoCloseable {
     return awaitShards(
         shards,
         deadline,
-        named.size() == 1 ? name + " is no member any more" : name + REPLACED_NO_MORE);
+        named.size() == 1 ? name + " is no longer a member" : name + REPLACED_NO_MORE);
   }
 
   /** Cancels a job and removes its node if that is already a listener. */
@@ -187,16 +198,16 @@ final class MembershipChanges implements AutoCloseable {
     if (newcomer != null) {
       if (replica.membership().present().isVoter(newcomer)) {
         return new ChangeResult.Refused(
-            newcomer.name() + " is a voter by now; ask again to remove it");
+            newcomer.name() + " has already become a voter; repeat the request to remove it");
       }
       drop(newcomer, replica, deadline);
     }
-    log.info("{} was ended", goal.text());
+    log.info("{} was cancelled", goal.text());
     return awaitShards(
         shards,
         deadline,
         goal.node().name()
-            + (goal.kind() == JoinGoal.Kind.ADD ? " is being added no more" : REPLACED_NO_MORE));
+            + (goal.kind() == JoinGoal.Kind.ADD ? " is no longer being added" : REPLACED_NO_MORE));
   }
 
   private static long deadline() {
@@ -212,7 +223,8 @@ final class MembershipChanges implements AutoCloseable {
         return new ChangeResult.Done(done);
       }
       if (System.nanoTime() - deadline > 0) {
-        return new ChangeResult.Underway(done + "; shard " + lagging.get().shard() + " follows");
+        return new ChangeResult.Underway(
+            done + "; shard " + lagging.get().shard() + " is still applying the membership change");
       }
       Pause.of(FOLLOW_PAUSE);
     }
@@ -253,7 +265,7 @@ final class MembershipChanges implements AutoCloseable {
       Optional<Member> leader = choice.handOver(candidates, limit);
       return leader.isPresent()
           ? new ChangeResult.Done(leader.get().name() + " leads now")
-          : new ChangeResult.NotNow(self + " leads still: " + notReady(candidates));
+          : new ChangeResult.NotNow(self + " is still the leader: " + notReady(candidates));
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
     } catch (Unavailable e) {
@@ -262,14 +274,14 @@ final class MembershipChanges implements AutoCloseable {
       }
       // A CPU-starved leader may be deposed during the transfer; the next leader continues.
       return name == null
-          ? new ChangeResult.Done(self + " leads no more")
+          ? new ChangeResult.Done(self + " is no longer the leader")
           : new ChangeResult.LeaderElsewhere();
     }
   }
 
   private static String notReady(List<Member> candidates) {
     return candidates.stream().map(Member::name).toList()
-        + " has not applied what is committed, or does not answer";
+        + " has not caught up with the log, or does not answer";
   }
 
   @Override

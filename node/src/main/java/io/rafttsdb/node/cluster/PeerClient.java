@@ -90,7 +90,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
         && prepared.name().equals(member.name())) {
       return new PrepareAnswer.Ready(prepared.incarnation(), knownVersion(response));
     }
-    throw new IOException("answered with something else than its promise");
+    throw new IOException("unexpected response: the node is not prepared to create the cluster");
   }
 
   /** The cluster version that a reply says its sender knows; the lowest if it does not say. */
@@ -100,7 +100,11 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
       return Integer.parseInt(version);
     } catch (NumberFormatException e) {
       throw new IOException(
-          response.uri().getAuthority() + " knows version \"" + version + "\"", e);
+          response.uri().getAuthority()
+              + " reported the invalid cluster version \""
+              + version
+              + "\"",
+          e);
     }
   }
 
@@ -153,7 +157,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
         && joined.name().equals(invitation.node().name())) {
       return new PrepareAnswer.Ready(joined.self().incarnation(), knownVersion(response));
     }
-    throw new IOException("answered with something else than its membership");
+    throw new IOException("unexpected response: the node did not confirm that it has joined");
   }
 
   /** Addresses the node by name only, as it may not belong to a cluster yet. */
@@ -196,7 +200,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
         return "its host name can't be resolved";
       }
       if (cause instanceof ProtocolException) { // its message has the raw bytes received
-        return "what listens there speaks no HTTP; is it the Raft port?";
+        return "the response is not HTTP; is it the Raft port?";
       }
     }
     String message = failure.getMessage();
@@ -301,7 +305,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
         answers.put(each.getKey(), each.getValue().get());
       } catch (ExecutionException e) {
         if (!(e.getCause() instanceof IOException)) {
-          throw new IllegalStateException("asking " + each.getKey(), e.getCause());
+          throw new IllegalStateException("request failed: " + each.getKey(), e.getCause());
         }
       }
     }
@@ -385,7 +389,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   private static HttpResponse<byte[]> checked(HttpResponse<byte[]> response) throws IOException {
     return switch (response.statusCode()) {
       case OK -> response;
-      case NOT_FOUND -> throw new IOException("what listens there is no raft-tsdb node");
+      case NOT_FOUND -> throw new IOException("the server at that address is not a raft-tsdb node");
       default -> throw new IOException(response.statusCode() + ": " + text(response));
     };
   }

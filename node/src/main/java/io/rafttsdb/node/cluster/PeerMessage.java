@@ -94,7 +94,7 @@ public record PeerMessage<T>(
     try {
       return fromText.read(message);
     } catch (Malformed | IllegalArgumentException e) {
-      throw new IOException("the text " + e.getMessage(), e);
+      throw new IOException("the peer message " + e.getMessage(), e);
     }
   }
 
@@ -176,11 +176,11 @@ public record PeerMessage<T>(
     }
 
     private static StateHash stateHash(String line) throws Malformed {
-      String[] parts = line.split(" ", -1);
-      if (parts.length != 3) {
-        throw new Malformed("has the state \"" + line + "\"");
+      String[] words = line.split(" ", -1);
+      if (words.length != 3) {
+        throw new Malformed("has an invalid state \"" + line + "\"");
       }
-      return new StateHash(Long.parseLong(parts[0]), Ulid.parse(parts[1]), digest(parts[2]));
+      return new StateHash(Long.parseLong(words[0]), Ulid.parse(words[1]), digest(words[2]));
     }
 
     /** A line {@code ULID SHA256 BYTES SERIES CHUNKS SAMPLES} for each block. */
@@ -199,7 +199,7 @@ public record PeerMessage<T>(
       for (String line : new String(bytes, UTF_8).lines().toList()) {
         String[] fields = line.split(" ", -1);
         if (fields.length != 6 || built.size() == BLOCKS_MAX) {
-          throw new Malformed("has the block \"" + line + "\"");
+          throw new Malformed("has an invalid block \"" + line + "\"");
         }
         built.put(
             Ulid.parse(fields[0]),
@@ -226,7 +226,7 @@ public record PeerMessage<T>(
       for (String line : new String(bytes, UTF_8).lines().toList()) {
         Matcher file = FILE.matcher(line);
         if (!file.matches() || files.size() == FILES_MAX) {
-          throw new Malformed("has the file \"" + line + "\"");
+          throw new Malformed("has an invalid file \"" + line + "\"");
         }
         files.add(new BlockFile(file.group(2), Long.parseLong(file.group(1))));
       }

@@ -105,7 +105,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      log.error("looking after disk and clock failed", e);
+      log.error("disk and clock check failed", e);
     }
   }
 
@@ -144,7 +144,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     Set<String> alsoWanted = isClockOff ? withRoom : rightClocks;
     List<Member> candidates = others.stream().filter(o -> wanted.contains(o.name())).toList();
     List<Member> best = candidates.stream().filter(o -> alsoWanted.contains(o.name())).toList();
-    handOver(isClockOff ? "the clock is off" : "low disk", led, best.isEmpty() ? candidates : best);
+    handOver(isClockOff ? "clock skew" : "low disk space", led, best.isEmpty() ? candidates : best);
   }
 
   /** A voter that has missed only a poll or two keeps its state. */
@@ -183,7 +183,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       return;
     }
     handedOverNanos = System.nanoTime();
-    log.warn("{}: another node should lead", why);
+    log.warn("{} on this node: trying to transfer leadership", why);
     for (ShardReplica shard : led) {
       new LeadershipTransfer(shard, peers).tryHandOver(candidates, HAND_OVER_LIMIT);
     }
@@ -272,7 +272,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         Duration silence = Duration.ofNanos(now - last.nanos);
         if (answering.contains(voter)) {
           if (last.isLogged) {
-            log.info("{} answers again, after {} s", voter, silence.toSeconds());
+            log.info("{} is reachable again after {} s", voter, silence.toSeconds());
           }
           answers.put(voter, new LastAnswer(now, false, false));
         } else {
@@ -302,7 +302,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     }
 
     void collect(MetricSink sink) {
-      String help = "Whether another voter has answered this node within the last seconds.";
+      String help = "Whether the other voter has responded to this node in the last few seconds.";
       answers.forEach((voter, last) ->
           sink.gauge(
               "raft_tsdb_member_answers", help, isSilent(voter, last) ? 0 : 1, "member", voter));
@@ -373,9 +373,15 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       }
       switch (verdict.kind()) {
         case UNFIT, DISPUTED ->
-            log.error("clock {}: {} ms off the median", verdict.kind(), verdict.offsetMs());
+            log.error(
+                "clock status is {}: this node is {} ms off the median of the members' clocks",
+                verdict.kind(),
+                verdict.offsetMs());
         case FIT, UNKNOWN ->
-            log.info("clock {}: {} ms off the median", verdict.kind(), verdict.offsetMs());
+            log.info(
+                "clock status is {}: this node is {} ms off the median of the members' clocks",
+                verdict.kind(),
+                verdict.offsetMs());
       }
     }
   }

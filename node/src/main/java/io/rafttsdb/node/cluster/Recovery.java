@@ -43,14 +43,19 @@ public final class Recovery {
     for (int shard = 0; shard < old.shards(); shard++) {
       Path directory = DataDirectory.shard(from, shard);
       if (!Files.isDirectory(directory)) {
-        throw new StartRefused(directory.toAbsolutePath() + " is not there: the node never ran");
+        throw new StartRefused(
+            directory.toAbsolutePath()
+                + " does not exist; check the path of the old data directory");
       }
     }
     Integer asked = config.shards();
     if (asked != null && asked != old.shards()) {
       throw new StartRefused(
-          ("shards is " + asked + " in the configuration, the lost cluster had " + old.shards())
-              + ": a recovered cluster has as many");
+          "shards is "
+              + asked
+              + " in the configuration, the lost cluster had "
+              + old.shards()
+              + ": a recovered cluster must have the same number");
     }
     try (DirectoryLock _ = DirectoryLock.take(from);
         DataDirectory directory = DataDirectory.open(config.storagePath(), config.name())) {
@@ -58,7 +63,7 @@ public final class Recovery {
         throw new StartRefused(
             "data directory "
                 + config.storagePath().toAbsolutePath()
-                + " belongs to a node already; give an empty one (--storage.tsdb.path)");
+                + " already belongs to a node; use an empty one (--storage.tsdb.path)");
       }
       UUID clusterId = Identity.newClusterId(random);
       ClusterMember self = new ClusterMember(config.self(), Identity.newIncarnation(random));
@@ -136,8 +141,8 @@ public final class Recovery {
         case null, default ->
             throw new StartRefused(
                 directory.toAbsolutePath()
-                    + " is not the data directory of a member of a cluster: it has no file identity"
-                    + " that says so");
+                    + " is not the data directory of a member of a cluster: its identity file is"
+                    + " missing or names no cluster");
       };
     }
   }

@@ -3,9 +3,11 @@ package io.rafttsdb.node.cluster;
 import io.rafttsdb.node.cluster.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.StartHistory.StartMessage;
 import io.rafttsdb.raft.FatalHandler;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,8 +67,8 @@ final class RollbackDetector {
   }
 
   /** Why this node must not take part; empty if no rollback was detected. */
-  synchronized String refusal() {
-    return record.refusal();
+  synchronized Optional<Refusal> refusal() {
+    return record.refusal().isEmpty() ? Optional.empty() : Refusal.because(record.refusal());
   }
 
   /** The newest start; null if none could be written. */
@@ -104,7 +106,8 @@ final class RollbackDetector {
     }
     if (known != null && message.history().lacks(known)) {
       log.warn(
-          "{} runs on an older copy of its disk: it was at start {} once, and now says {}",
+          "disk rollback detected on {}: it reported start {} earlier, but now reports"
+              + " {}; restore its latest data directory or replace the node",
           message.from(),
           known,
           message.history().newest());
@@ -118,13 +121,18 @@ final class RollbackDetector {
       return;
     }
     String reason =
-        ("an older copy of this node's disk was put back: " + member + " remembers its start ")
-            + (remembered.number() + " (beat " + remembered.beats())
+        "an older copy of this node's disk was put back: "
+            + member
+            + " remembers its start "
+            + remembered.number()
+            + " (beat "
+            + remembered.beats()
             + "), which is not on it. It has forgotten votes, and samples that it acknowledged,"
             + " and takes no part any more. Stop it and put back its latest data directory; or"
             + " empty "
             + directory.toAbsolutePath()
-            + (", start it, and have it replaced: raft-tsdb replace-node " + name);
+            + ", start it, and have it replaced: raft-tsdb replace-node "
+            + name;
     StartsFile refused = record.refused(reason);
     save(refused);
     record = refused; // even if the write failed
@@ -142,7 +150,7 @@ final class RollbackDetector {
       next.write(directory);
       record = next;
     } catch (IOException e) {
-      log.warn("the record of starts in {} can't be written: {}", directory, e.toString());
+      log.warn("writing the start history in {} failed: {}", directory, e.toString());
     }
   }
 }

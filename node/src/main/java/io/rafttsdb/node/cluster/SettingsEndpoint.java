@@ -71,7 +71,7 @@ public record SettingsEndpoint(
     long index = storage.publishedIndex(); // the settings are at least this new
     Settings settings = storage.settings();
     if (settings == null) {
-      return HttpReply.unavailable("the cluster waits for its first settings");
+      return HttpReply.unavailable("the cluster's settings are not initialized yet; try again");
     }
     JsonObject values = new JsonObject();
     SettingsText.of(settings).forEach(values::with);
@@ -169,7 +169,9 @@ public record SettingsEndpoint(
 
   private static StoreUnavailable needsVersion(String what, int version) {
     return new StoreUnavailable(
-        (what + " needs cluster version " + version)
+        what
+            + " needs cluster version "
+            + version
             + ": upgrade the members that run an older release");
   }
 
@@ -207,12 +209,12 @@ public record SettingsEndpoint(
     } catch (ReplicaFailure e) {
       return askAgain(String.valueOf(e.getMessage()));
     } catch (TimeoutException e) {
-      return askAgain("not done within " + CHANGE_LIMIT.toSeconds() + " s");
+      return askAgain("the settings change timed out after " + CHANGE_LIMIT.toSeconds() + " s");
     }
   }
 
   private static HttpReply askAgain(String failure) {
-    return HttpReply.unavailable(failure + "; the same may be asked again");
+    return HttpReply.unavailable(failure + "; it is safe to retry");
   }
 
   private HttpReply pass(HttpRequest request, ShardReplica replica) throws InterruptedException {

@@ -86,7 +86,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      log.error("looking after the members of the shards failed", e);
+      log.error("reconciling the membership of the shards failed; retrying", e);
     }
     return slot.shards().size() == 1 ? ONE_SHARD_PERIOD : PERIOD;
   }
@@ -146,7 +146,8 @@ public final class ShardMembershipReconciler implements AutoCloseable {
         apply(step.get(), home, shard, now);
       }
     } catch (Unavailable e) {
-      log.info("shard {} has not followed the members yet: {}", shard.shard(), e.getMessage());
+      log.info(
+          "updating the members of shard {} failed; retrying: {}", shard.shard(), e.getMessage());
     } catch (ReplicaFailure e) {
       log.info("shard {} is led by another node now: {}", shard.shard(), e.getMessage());
     }

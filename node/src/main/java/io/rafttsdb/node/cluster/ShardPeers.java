@@ -130,7 +130,7 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
     try {
       return kind.read(response.headers().firstValue("Content-Type").orElse(null), response.body());
     } catch (IOException e) {
-      throw new IOException("the answer of " + peer.name() + ": " + e.getMessage(), e);
+      throw new IOException("invalid response from " + peer.name() + ": " + e.getMessage(), e);
     }
   }
 
@@ -157,7 +157,11 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       byte[] bytes = connection.getInputStream().readNBytes(RemoteShard.MANIFEST_BYTES_MAX + 1);
       if (bytes.length > RemoteShard.MANIFEST_BYTES_MAX) {
         throw new IOException(
-            (peer.name() + " answers " + path + " with more than " + RemoteShard.MANIFEST_BYTES_MAX)
+            peer.name()
+                + " answers "
+                + path
+                + " with more than "
+                + RemoteShard.MANIFEST_BYTES_MAX
                 + " bytes");
       }
       return bytes;

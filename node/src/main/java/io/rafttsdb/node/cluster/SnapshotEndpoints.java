@@ -129,7 +129,7 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
   /** Reopens the file, so that a reply that is never sent leaks no file descriptor. */
   private static void write(Opening opening, long offset, OutputStream out) throws IOException {
     try (FileChannel file =
-        opening.open().orElseThrow(() -> new IOException("the file has gone"))) {
+        opening.open().orElseThrow(() -> new IOException("the file no longer exists"))) {
       var _ = Channels.newInputStream(file.position(offset)).transferTo(out);
     }
   }

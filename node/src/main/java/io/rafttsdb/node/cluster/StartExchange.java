@@ -13,12 +13,14 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
@@ -91,7 +93,7 @@ public final class StartExchange implements AutoCloseable {
     try {
       message = JsonObject.parse(PeerMessage.body(request), PeerJson::startMessage);
     } catch (IOException e) {
-      return HttpReply.text(400, "no message of a member's starts: " + e.getMessage());
+      return HttpReply.text(400, "invalid start history message: " + e.getMessage());
     }
     if (!(bootstrap.identity() instanceof Identity.Joined self)) {
       return HttpReply.text(409, "this node belongs to no cluster");
@@ -103,9 +105,9 @@ public final class StartExchange implements AutoCloseable {
 
   /**
    * Waits for a majority, at most {@link #SILENCE_MAX}. Returns why this node must not take part,
-   * or an empty string.
+   * if it must not.
    */
-  public String awaitOthers(Identity.Joined self) throws InterruptedException {
+  public Optional<Refusal> awaitOthers(Identity.Joined self) throws InterruptedException {
     if (!started) {
       started = true;
       detector.start(random);
@@ -116,8 +118,7 @@ public final class StartExchange implements AutoCloseable {
     while (detector.refusal().isEmpty() && send(self, others) < needed) {
       if (System.nanoTime() - begunNanos > SILENCE_MAX.toNanos()) {
         log.warn(
-            "starts without a word of {} other members, which would know if this disk was an older"
-                + " copy",
+            "starting without the disk rollback check: fewer than {} other members answered",
             needed);
         break;
       }
@@ -184,7 +185,7 @@ public final class StartExchange implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      log.error("telling the other members of this node's start failed", e);
+      log.error("sending this node's start history to the other members failed", e);
     }
   }
 

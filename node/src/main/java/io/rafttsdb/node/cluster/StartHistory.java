@@ -20,7 +20,7 @@ record StartHistory(List<StartMark> starts) {
     starts = List.copyOf(starts);
     for (int i = 1; i < starts.size(); i++) {
       if (starts.get(i).number() != starts.get(i - 1).number() + 1) {
-        throw new IllegalArgumentException("starts not one after the other: " + starts);
+        throw new IllegalArgumentException("start numbers are not consecutive: " + starts);
       }
     }
   }

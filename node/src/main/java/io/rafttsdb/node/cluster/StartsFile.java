@@ -65,7 +65,10 @@ record StartsFile(
       return decode(Files.readAllBytes(file));
     } catch (Malformed e) {
       throw new StartRefused(
-          ("the file " + file.toAbsolutePath() + " " + e.getMessage())
+          "the file "
+              + file.toAbsolutePath()
+              + " "
+              + e.getMessage()
               + "; it is damaged or from a newer version: if this is the only node, delete the"
               + " file; otherwise empty the data directory and have this node replaced (raft-tsdb"
               + " replace-node)",
@@ -92,13 +95,13 @@ record StartsFile(
     CheckedText text = CheckedText.parse(KIND, bytes);
     List<Voter> others = new ArrayList<>();
     for (String line : text.all("voter")) {
-      String[] parts = split(line);
-      others.add(new Voter(parts[0], parts[1]));
+      String[] words = split(line);
+      others.add(new Voter(words[0], words[1]));
     }
     Map<String, StartMark> told = new LinkedHashMap<>();
     for (String line : text.all("told")) {
-      String[] parts = split(line);
-      told.put(parts[0], StartMark.parse(parts[1]));
+      String[] words = split(line);
+      told.put(words[0], StartMark.parse(words[1]));
     }
     List<StartMark> starts = text.all("start", StartMark::parse);
     try {
@@ -110,10 +113,10 @@ record StartsFile(
   }
 
   private static String[] split(String line) throws Malformed {
-    String[] parts = line.split(" ", 2);
-    if (parts.length != 2) {
-      throw new Malformed("has the line \"" + line + "\", expected a member and more");
+    String[] words = line.split(" ", 2);
+    if (words.length != 2) {
+      throw new Malformed("has the line \"" + line + "\", expected a member and a value");
     }
-    return parts;
+    return words;
   }
 }

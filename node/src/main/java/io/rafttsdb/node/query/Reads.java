@@ -21,6 +21,7 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -461,9 +463,9 @@ public class Reads {
         throw ApiError.unavailable("the cluster has no entry " + seen + ", which the token names");
       }
     }
-    String distrust = replica.whyNotAnswering(); // even for a stale read
-    if (!distrust.isEmpty()) {
-      throw ApiError.unavailable(distrust);
+    Optional<Refusal> distrust = replica.whyNotAnswering(); // even for a stale read
+    if (distrust.isPresent()) {
+      throw ApiError.unavailable(distrust.get().reason());
     }
     return replica.storage();
   }

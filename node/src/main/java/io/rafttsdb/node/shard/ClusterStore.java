@@ -139,7 +139,7 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
       throws StoreUnavailable, InterruptedException {
     if (home.storage().clusterVersion() < ClusterVersions.KEY_VALUES) {
       throw new StoreUnavailable(
-          "not all members know rules yet: upgrade those that have an older version");
+          "not all members support rules yet: upgrade those that have an older version");
     }
     if (home.isLeader()) {
       return read(take(home, transaction));
@@ -208,7 +208,11 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
         case Outcome.Refused(String reason) -> new Answer(REFUSED, reason);
       };
     } catch (TimeoutException e) {
-      return new Answer(503, "no majority confirmed it within " + LIMIT.toSeconds() + " s");
+      return new Answer(
+          503,
+          "timed out waiting for a majority to commit the transaction after "
+              + LIMIT.toSeconds()
+              + " s");
     } catch (ReplicaFailure e) {
       return e instanceof ReplicaFailure.TooLarge
           ? new Answer(REFUSED, TOO_LARGE)
@@ -247,10 +251,10 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
       return HttpReply.text(503, slot.refusal());
     }
     if (command instanceof LogCommand.Malformed(String reason)) {
-      return HttpReply.text(400, "expected the bytes of a transaction: " + reason);
+      return HttpReply.text(400, "invalid transaction: " + reason);
     }
     if (!(command instanceof LogCommand.Commit(Transaction transaction))) {
-      return HttpReply.text(400, "expected the bytes of a transaction");
+      return HttpReply.text(400, "the request body is not a transaction");
     }
     Answer answer = take(home, transaction);
     boolean isCountOnly =

@@ -90,8 +90,10 @@ public record LeaderProxy(PeerTransport client) {
 
     private LeaderChanged(Member asked, Member now) {
       super(
-          (asked.name() + " had not answered when " + now.name())
-              + " became the leader; it may have done what it was asked");
+          asked.name()
+              + " had not answered when "
+              + now.name()
+              + " became the leader; the request may or may not have been applied");
     }
   }
 
@@ -131,7 +133,7 @@ public record LeaderProxy(PeerTransport client) {
       if (e.getCause() instanceof IOException failure) {
         throw failure;
       }
-      throw new IllegalStateException("asking the leader failed in an unknown way", e.getCause());
+      throw new IllegalStateException("forwarding to the leader failed unexpectedly", e.getCause());
     } finally {
       task.cancel(true);
     }

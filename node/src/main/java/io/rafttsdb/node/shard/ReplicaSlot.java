@@ -120,7 +120,7 @@ public final class ReplicaSlot {
         ? ""
         : "it has known no leader for "
             + LEADERLESS_MAX.toSeconds()
-            + " s: it is cut off from the other members, or a majority of them does not run";
+            + " s: it is cut off from the other members, or a majority of them is down";
   }
 
   /**

@@ -20,10 +20,10 @@ public record ShardMetrics(ReplicaSlot slot, long headBytesMax) implements Metri
   public void collect(MetricSink sink) {
     List<ShardReplica> shards = slot.shards();
     boolean ready = slot.notReadyReason().isEmpty();
-    sink.gauge(PREFIX + "ready", "Whether the node can serve.", ready ? 1 : 0);
+    sink.gauge(PREFIX + "ready", "Whether the node is ready to serve requests.", ready ? 1 : 0);
     sink.gauge(
         PREFIX + "head_bytes_max",
-        "Memory that the Heads of all shards may take before writes are turned away.",
+        "Memory limit for the Heads of all shards, above which writes are rejected.",
         headBytesMax);
     for (ShardReplica replica : shards) {
       MetricSink own = sink.with("shard", Integer.toString(replica.shard()));
@@ -34,7 +34,7 @@ public record ShardMetrics(ReplicaSlot slot, long headBytesMax) implements Metri
           PREFIX + "raft_listeners", "Members that do not vote yet.", present.listeners().size());
       head(own, replica.storage().stats());
       long memory = replica.storage().memoryBytes();
-      own.gauge(PREFIX + "head_bytes", "Memory that the Head takes.", memory);
+      own.gauge(PREFIX + "head_bytes", "Memory used by the Head.", memory);
       attachments(own, replica.storage().attachmentStats());
       replica.metrics().forEach(metric -> own(own, metric));
     }
@@ -43,17 +43,23 @@ public record ShardMetrics(ReplicaSlot slot, long headBytesMax) implements Metri
   private static void raft(MetricSink sink, ReplicaStatus status) {
     long committed = status.commitIndex();
     long applied = status.appliedIndex();
-    sink.gauge(PREFIX + "raft_term", "The current term.", status.term());
+    sink.gauge(PREFIX + "raft_term", "Current Raft term.", status.term());
     sink.gauge(
         PREFIX + "raft_leader",
-        "Whether this node leads.",
+        "Whether this node is the leader.",
         status.role() == ReplicaStatus.Role.LEADER ? 1 : 0);
     sink.gauge(
         PREFIX + "raft_has_leader",
         "Whether this node knows a leader.",
         status.leader() == null ? 0 : 1);
-    sink.gauge(PREFIX + "raft_commit_index", "Last entry known to be committed.", committed);
-    sink.gauge(PREFIX + "raft_applied_index", "Last entry that queries see.", applied);
+    sink.gauge(
+        PREFIX + "raft_commit_index",
+        "Index of the last log entry known to be committed.",
+        committed);
+    sink.gauge(
+        PREFIX + "raft_applied_index",
+        "Index of the last log entry that is applied and visible to queries.",
+        applied);
     sink.gauge(
         PREFIX + "raft_apply_lag_entries",
         "Entries known to be committed and not applied.",
@@ -78,12 +84,12 @@ public record ShardMetrics(ReplicaSlot slot, long headBytesMax) implements Metri
 
   private static void attachments(MetricSink sink, AttachmentStats stats) {
     sink.gauge(PREFIX + "exemplars", "Exemplars kept.", stats.exemplarCount());
-    sink.gauge(PREFIX + "exemplars_bytes", "Memory for them.", stats.exemplarBytes());
+    sink.gauge(PREFIX + "exemplars_bytes", "Memory used by exemplars.", stats.exemplarBytes());
     sink.gauge(
         PREFIX + "metadata_families",
         "Metric families whose metadata is known.",
         stats.metadataCount());
-    sink.gauge(PREFIX + "metadata_bytes", "Memory for it.", stats.metadataBytes());
+    sink.gauge(PREFIX + "metadata_bytes", "Memory used by metric metadata.", stats.metadataBytes());
   }
 
   private static void own(MetricSink sink, ReplicaMetric metric) {

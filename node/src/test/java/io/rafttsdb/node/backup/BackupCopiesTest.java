@@ -108,7 +108,7 @@ final class BackupCopiesTest {
   }
 
   @Test
-  void onlyWhatIsNotThereIsCopied() throws Exception {
+  void onlyNewBlocksAreCopied() throws Exception {
     long all = copy(1);
     long more = copy(2);
 
@@ -123,7 +123,7 @@ final class BackupCopiesTest {
 
   /** Names of one second say no order. */
   @Test
-  void ofTwoInOneSecondTheLaterOneIsTheNewest() throws Exception {
+  void backupsWithinOneSecondAreOrdered() throws Exception {
     copy(1);
     Files.setLastModifiedTime(
         archive.resolve(name(1)).resolve(BackupDirectory.DESCRIPTION), FileTime.from(NOW));
@@ -146,7 +146,7 @@ final class BackupCopiesTest {
   }
 
   @Test
-  void aDamagedBlockIsCopiedAnew() throws Exception {
+  void aDamagedBlockIsCopiedAgain() throws Exception {
     copy(1);
     byte[] damaged = sound();
     damaged[damaged.length / 2] ^= 1;
@@ -180,7 +180,7 @@ final class BackupCopiesTest {
   }
 
   @Test
-  void oneThatBreaksOffLeavesItsBlocksToTheNext() throws Exception {
+  void theBlocksOfAnInterruptedBackupAreReused() throws Exception {
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
       assertThatThrownBy(() -> turn.copy(described(1), without("tombstones")))
           .hasMessage("lost tombstones");
@@ -195,7 +195,7 @@ final class BackupCopiesTest {
   }
 
   @Test
-  void theTurnOfOneThatEndedIsTakenOver() throws Exception {
+  void anAbandonedBackupLockIsTakenOver() throws Exception {
     String cluster = description.clusterId();
     Turn ended = copies.claim(cluster).orElseThrow();
     BackupCopies other = another();
@@ -213,7 +213,7 @@ final class BackupCopiesTest {
   }
 
   @Test
-  void oldOnesGoByNumberAndAgeButNeverTheNewest() throws Exception {
+  void backupsExpireByCountAndAgeExceptTheNewest() throws Exception {
     String cluster = description.clusterId();
     for (int day = 1; day <= 5; day++) {
       copy(day);
@@ -248,9 +248,9 @@ final class BackupCopiesTest {
   }
 
   @Test
-  void aDirectoryThatIsNotThereIsNotMade() {
+  void aMissingDirectoryIsNotCreated() {
     archive = archive.resolve("not-mounted");
-    assertThatThrownBy(() -> another().newest("any")).hasMessageContaining("Is its volume mounted");
+    assertThatThrownBy(() -> another().newest("any")).hasMessageContaining("its volume is mounted");
     assertThat(archive).doesNotExist();
   }
 }

@@ -60,7 +60,7 @@ final class BackupDescriptionTest {
   }
 
   @Test
-  void itIsReadAsItWasWritten() throws IOException {
+  void aDescriptionRoundTrips() throws IOException {
     assertThat(BackupDescription.parse(BACKUP.toBytes())).isEqualTo(BACKUP);
     assertThat(BACKUP.upToMs()).isEqualTo(1_700_000_000_001L);
     assertThat(BACKUP.blocks()).extracting(BackupBlock::minMs).isSorted();
@@ -112,7 +112,7 @@ final class BackupDescriptionTest {
   }
 
   @Test
-  void anyOtherByteIsFound() {
+  void everyCorruptByteIsDetected() {
     byte[] bytes = WITH_STATE.toBytes();
     for (int i = 0; i < bytes.length; i++) {
       byte[] damaged = bytes.clone();

@@ -34,7 +34,7 @@ final class BackupScheduleTest {
   }
 
   @Test
-  void backupsComeAndGoByThemselves() throws Exception {
+  void backupsAreCreatedAndExpiredOnSchedule() throws Exception {
     Path volume = directory.resolve("volume");
     String settings =
         "backup { directory = \"%s\", interval = 1s, keep = 2 }, storage.free-bytes-margin = 1MiB"

@@ -18,7 +18,7 @@ class StagingsTest {
   private final Stagings stagings = new Stagings();
 
   @Test
-  void aBlockThatTakesLongerThanARequestIsGotOnceAndAskedForAgain() throws Exception {
+  void aSlowBlockIsFetchedOnceAcrossRepeatedRequests() throws Exception {
     AtomicInteger begun = new AtomicInteger();
     CountDownLatch came = new CountDownLatch(1);
     Stagings.Staging slow =
@@ -35,7 +35,7 @@ class StagingsTest {
   }
 
   @Test
-  void whatFailedIsTriedAgain() throws Exception {
+  void aFailedFetchIsRetried() throws Exception {
     CountDownLatch asked = new CountDownLatch(1);
     Stagings.Staging broken =
         () -> {

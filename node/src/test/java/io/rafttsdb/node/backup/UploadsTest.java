@@ -18,7 +18,7 @@ final class UploadsTest {
   @TempDir private Path data;
 
   @Test
-  void piecesMayComeAgainButNotWithoutThoseBefore() throws Exception {
+  void slicesMayBeResentButMayNotLeaveGaps() throws Exception {
     Uploads uploads = new Uploads(data);
     uploads.sweep();
     assertThat(uploads.sizes(BLOCK)).isEmpty();
@@ -67,7 +67,7 @@ final class UploadsTest {
   }
 
   @Test
-  void nothingElseIsWritten() {
+  void onlyBlockFilesCanBeUploaded() {
     Uploads uploads = new Uploads(data);
     for (String name : new String[] {"../identity", "chunks/1", "/etc/passwd", "", "index/x"}) {
       assertThatThrownBy(() -> uploads.take(BLOCK, name, 0, bytes("x")))
@@ -78,13 +78,13 @@ final class UploadsTest {
   }
 
   @Test
-  void thereAreOnlySoManyAtATime() throws Exception {
+  void concurrentUploadsAreLimited() throws Exception {
     Uploads uploads = new Uploads(data);
     for (int i = 0; i < 16; i++) {
       long _ = uploads.take(new Upload(new Ulid(0, i), null), "index", 0, bytes("x"));
     }
     assertThatThrownBy(() -> uploads.take(BLOCK, "index", 0, bytes("x")))
-        .hasMessageContaining("wait to be imported");
+        .hasMessageContaining("waiting to be imported");
     uploads.delete(new Upload(new Ulid(0, 3), null));
     assertThat(uploads.take(BLOCK, "index", 0, bytes("x"))).isOne();
     uploads.sweep();

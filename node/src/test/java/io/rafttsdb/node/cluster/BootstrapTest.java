@@ -49,7 +49,7 @@ final class BootstrapTest {
 
   /** The whole run is repeated once for each point of it, with the acting node's crash there. */
   @Test
-  void aCrashAtAnyPointIsTakenUp() {
+  void bootstrapResumesAfterACrashAtAnyPoint() {
     int points = pointsOfACleanRun();
     assertThat(points).isGreaterThan(20);
     for (int crashAt = 0; crashAt < points; crashAt++) {
@@ -114,7 +114,9 @@ final class BootstrapTest {
       nodes.nodes.get(wiped).wipe();
       nodes.nodes.get(wiped).start();
 
-      assertThat(waiting(nodes, wiped)).contains("its data was lost").contains("put back");
+      assertThat(waiting(nodes, wiped))
+          .contains("its data was lost")
+          .contains("restore its data directory");
       assertThat(nodes.clusterIds()).hasSize(2);
     }
   }
@@ -226,7 +228,7 @@ final class BootstrapTest {
    * second attempt decides anew. The late list must not make node3 a member of the first cluster.
    */
   @Test
-  void aListOfALostDecisionIsTooLate() {
+  void aMemberListFromALostAttemptIsStale() {
     SimulatedNodes nodes = started(3);
     Node coordinator = nodes.nodes.get(0);
     coordinator.round();

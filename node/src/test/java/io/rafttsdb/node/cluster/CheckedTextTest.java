@@ -12,7 +12,7 @@ class CheckedTextTest {
   }
 
   @Test
-  void whatCouldNotBeReadIsNotWritten() throws Exception {
+  void textThatCouldNotBeReadBackIsRejected() throws Exception {
     String longest = "x".repeat(CheckedText.BYTES_MAX - text("").length);
 
     assertThat(CheckedText.parse("identity", text(longest)).one("field")).isEqualTo(longest);

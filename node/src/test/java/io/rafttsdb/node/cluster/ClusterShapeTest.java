@@ -26,35 +26,36 @@ final class ClusterShapeTest {
   }
 
   @Test
-  void aNewClusterHasWhatItsConfigurationSaysAndElseOneShard() throws Exception {
+  void aNewClusterUsesTheConfiguredShapeAndDefaultsToOneShard() throws Exception {
     assertThat(ClusterShape.of(config(""))).isEqualTo(new ClusterShape(7_200_000, 1));
     assertThat(ClusterShape.of(config("shards = 4, storage.min-block-duration = 2h")))
         .isEqualTo(SHAPE);
   }
 
   @Test
-  void whatAClusterCameIntoBeingWithStays() throws Exception {
+  void theShapeCannotChangeAfterBootstrap() throws Exception {
     assertThat(SHAPE.refusal(config(""))).isEmpty();
     assertThat(SHAPE.refusal(config("shards = 4"))).isEmpty();
-    assertThat(SHAPE.refusal(config("shards = 2")))
+    assertThat(SHAPE.refusal(config("shards = 2")).orElseThrow().reason())
         .isEqualTo(
-            "shards is 2, but the cluster came into being with 4, which stays; leave it out or give"
-                + " that");
-    assertThat(SHAPE.refusal(config("storage.min-block-duration = 1h")))
+            "shards is 2, but the cluster was created with 4, which cannot be changed;"
+                + " remove the setting or use that value");
+    assertThat(SHAPE.refusal(config("storage.min-block-duration = 1h")).orElseThrow().reason())
         .contains("min-block-duration is 1h");
   }
 
   @Test
-  void coordinatorAndMemberAgreeOnAll() {
+  void coordinatorAndMemberMustHaveTheSameShape() {
     assertThat(SHAPE.disagreement(new ClusterShape(7_200_000, 4))).isEmpty();
-    assertThat(SHAPE.disagreement(new ClusterShape(7_200_000, 1)))
+    assertThat(SHAPE.disagreement(new ClusterShape(7_200_000, 1)).orElseThrow().reason())
         .isEqualTo(
             "its configuration has 4 shards, the coordinator's 1; make it equal on every node");
-    assertThat(SHAPE.disagreement(new ClusterShape(1000, 4))).contains("min-block-duration");
+    assertThat(SHAPE.disagreement(new ClusterShape(1000, 4)).orElseThrow().reason())
+        .contains("min-block-duration");
   }
 
   @Test
-  void numbersThatNoClusterCanHaveAreRefused() {
+  void invalidShapesAreRejected() {
     for (String shards : new String[] {"0", "17", "many"}) {
       assertThatThrownBy(() -> config("shards = " + shards))
           .isInstanceOf(ConfigError.class)

@@ -66,7 +66,7 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void aSecondHolderIsRefused() throws Exception {
+  void aLockedDirectoryCannotBeOpenedAgain() throws Exception {
     try (DataDirectory first = DataDirectory.open(temporary, "node1")) {
       assertThat(first.load()).isInstanceOf(Identity.Empty.class);
       assertThatThrownBy(() -> DataDirectory.open(temporary, "node1"))
@@ -92,7 +92,7 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void anUnfinishedFileOfACrashIsSweptAway() throws Exception {
+  void aTemporaryFileLeftByACrashIsDeleted() throws Exception {
     Files.writeString(temporary.resolve("identity.tmp"), "raft-tsdb iden");
 
     try (DataDirectory directory = DataDirectory.open(temporary, "node1")) {
@@ -123,7 +123,7 @@ final class DataDirectoryTest {
       Files.writeString(file, text.replace("127.0.0.1:9090", "127.0.0.2:9090"));
       assertThatThrownBy(directory::load)
           .isInstanceOf(StartRefused.class)
-          .hasMessageContaining("says crc32c = ");
+          .hasMessageContaining("has the checksum crc32c = ");
 
       Files.writeString(file, text.replace("identity 1", "identity 2"));
       assertThatThrownBy(directory::load)

@@ -73,21 +73,21 @@ final class DiskMonitorTest {
   }
 
   @Test
-  void theLessRoomTheMoreOftenItIsMeasured() {
+  void diskSpaceIsCheckedMoreOftenAsItShrinks() {
     assertThat(DiskMonitor.pause(Long.MAX_VALUE)).hasMillis(1000);
     assertThat(DiskMonitor.pause(2L << 30)).hasMillis(500);
     assertThat(DiskMonitor.pause(-1)).hasMillis(200);
   }
 
   @Test
-  void whoIsSilentIsNotHeldToBeFull() {
+  void anUnresponsiveMemberIsNotCountedAsFull() {
     monitor.measure(0);
     assertThat(monitor.decideAsLeader(VOTERS, "n1", SILENCE, heard(3))).isEmpty();
     assertThat(gauge.refusal()).isEmpty();
   }
 
   @Test
-  void aWordCountsForTenSeconds() {
+  void aDiskReportExpiresAfterTenSeconds() {
     monitor.measure(0);
     monitor.decideAsLeader(VOTERS, "n1", said(false, "n2", "n3"), heard(3));
     assertThat(gauge.refusal())
@@ -102,7 +102,7 @@ final class DiskMonitorTest {
   }
 
   @Test
-  void whoIsGoneForRaftTooCannotMakeUpForAFullOne() {
+  void anUnreachableMemberDoesNotCompensateForAFullOne() {
     monitor.measure(0);
     Map<String, RaftGroupAdmin.Contact> contacts = new HashMap<>(heard(3));
     contacts.put(VOTERS.get(2).id(), new RaftGroupAdmin.Contact(5, 60_000));

@@ -13,7 +13,7 @@ final class LeaderWatchTest {
   private final ReplicaSlot slot = new ReplicaSlot(nanos::get);
 
   @Test
-  void anElectionIsNoReasonToGoElsewhere() {
+  void anElectionDoesNotTurnClientsAway() {
     long patience = ReplicaSlot.LEADERLESS_MAX.toNanos();
     nanos.addAndGet(patience - 1);
     assertThat(slot.checkLeader()).isTrue();

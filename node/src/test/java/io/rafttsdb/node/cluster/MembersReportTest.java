@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class MembersReportTest {
 
   @Test
-  void whatIsToldIsReadBack() throws Exception {
+  void aReportRoundTrips() throws Exception {
     Member one = new Member("node1", "a1", "h1:10090", "h1:9090");
     Member two = new Member("node2", "a2", "[::1]:10090", "[::1]:9090");
     MembersReport report =
@@ -46,7 +46,7 @@ final class MembersReportTest {
         "{\"clusterId\":\"x\",\"index\":7,\"settled\":true,\"change\":\"\",\"members\":[{}]}",
         "{\"clusterId\":\"x\",\"index\":7,\"settled\":true,\"members\":[]}"
       })
-  void anythingElseIsAnErrorOfTheAnswer(String json) {
+  void aMalformedReportIsRejected(String json) {
     assertThatThrownBy(() -> MembersReport.parse(json.getBytes(UTF_8)))
         .isInstanceOf(IOException.class);
   }

@@ -6,9 +6,11 @@ import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.Refusal;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,30 +45,32 @@ final class MembershipRulesTest {
     "node4, 0.0.0.0:9090, h4:10090, no other node can reach",
     "node2, h4:9090, h4:10090, the cluster has a member node2"
   })
-  void whoMayComeToThree(String name, String http, String raft, String refusal) {
-    String found = MembershipRules.addRefusal(voters(3), node(name, http, raft), "b4");
+  void additionsToAThreeNodeClusterAreValidated(
+      String name, String http, String raft, String refusal) {
+    Optional<Refusal> found = MembershipRules.addRefusal(voters(3), node(name, http, raft), "b4");
     if (refusal.isEmpty()) {
       assertThat(found).isEmpty();
     } else {
-      assertThat(found).contains(refusal);
+      assertThat(found.orElseThrow().reason()).contains(refusal);
     }
   }
 
   @Test
-  void aMemberThatIsToldAgainIsRefusedNothing() {
+  void addingAnExistingMemberAgainIsAllowed() {
     assertThat(MembershipRules.addRefusal(voters(3), node("node2", "h2:9090", "h2:10090"), "a2"))
         .isEmpty();
   }
 
   @Test
-  void thereAreNoMoreThanNine() {
+  void aClusterIsLimitedToNineMembers() {
     MemberAddress node = node("node10", "h10:9090", "h10:10090");
     assertThat(MembershipRules.addRefusal(voters(8), node, "b")).isEmpty();
-    assertThat(MembershipRules.addRefusal(voters(9), node, "b")).contains("9 members, at most 9");
+    assertThat(MembershipRules.addRefusal(voters(9), node, "b").orElseThrow().reason())
+        .contains("9 members, and the limit is 9");
   }
 
   @Test
-  void theReplacedMayKeepItsAddresses() {
+  void aReplacementMayReuseTheAddresses() {
     MemberAddress same = node("node2", "h2:9090", "h2:10090");
     assertThat(MembershipRules.addressRefusal(voters(3), same)).isEmpty();
   }
@@ -85,20 +89,20 @@ final class MembershipRulesTest {
     "4, 4, a1 a2 a4,  false, ''",
     "4, 4, a1 a4,     false, '3 voters, of which 1 answers'",
     "5, 5, a1 a2 a3,  false, ''",
-    "5, 3, a1 a2 a3,  false, '4 voters, of which 2 answer: no majority'"
+    "5, 3, a1 a2 a3,  false, '4 voters, of which 2 answer: without a majority'"
   })
-  void whoMayGo(int count, int leaving, String alive, boolean forced, String refusal) {
+  void removalsAreValidated(int count, int leaving, String alive, boolean forced, String refusal) {
     Set<String> answering = new HashSet<>();
     for (String incarnation : alive.split(" ", -1)) {
       answering.add("node" + incarnation.substring(1) + "-" + incarnation);
     }
-    String found =
+    Optional<Refusal> found =
         MembershipRules.removeRefusal(
             voters(count), member(leaving, "h" + leaving), answering, forced);
     if (refusal.isEmpty()) {
       assertThat(found).isEmpty();
     } else {
-      assertThat(found).contains(refusal);
+      assertThat(found.orElseThrow().reason()).contains(refusal);
     }
   }
 }

@@ -93,7 +93,7 @@ final class PeerClientTest {
   }
 
   @Test
-  void aNodeThatIsNotThereIsNamed() throws Exception {
+  void anUnreachableNodeIsReported() throws Exception {
     Bootstrap coordinator = start(0, null);
     start(1, null);
 
@@ -108,7 +108,7 @@ final class PeerClientTest {
     start(2, Duration.ofMinutes(30));
 
     assertThat(reason(coordinator))
-        .contains("node3 at " + members.get(2).http() + " can't take part")
+        .contains("node3 at " + members.get(2).http() + " refused to create the cluster")
         .contains("min-block-duration 30m, the coordinator's 2h");
     assertThat(coordinator.identity()).isInstanceOf(Identity.Prepared.class);
   }
@@ -119,7 +119,7 @@ final class PeerClientTest {
     start(1, null);
     listen(members.get(2).http(), Router.builder().get("/", r -> HttpReply.text(200, "hello")));
 
-    assertThat(reason(coordinator)).contains("what listens there is no raft-tsdb node");
+    assertThat(reason(coordinator)).contains("the server at that address is not a raft-tsdb node");
   }
 
   @Test
@@ -130,11 +130,11 @@ final class PeerClientTest {
     new BootstrapEndpoints(second).register(router);
     listen(members.get(2).http(), router);
 
-    assertThat(reason(coordinator)).contains("says that it is node2");
+    assertThat(reason(coordinator)).contains("is named node2");
   }
 
   @Test
-  void aHostNameThatNobodyKnowsIsNamed() throws Exception {
+  void anUnresolvableHostNameIsReported() throws Exception {
     members.set(
         1, new MemberAddress("node2", new Address("nobody.invalid", 1), members.get(1).raft()));
 
@@ -151,7 +151,7 @@ final class PeerClientTest {
           config(0, null, members), directory, new SplittableRandom(1), peers); // no word of it
       assertThat(refusal(config(0, Duration.ofHours(1), List.of(members.get(0))), directory))
           .contains("min-block-duration is 1h")
-          .contains("came into being with 2h");
+          .contains("was created with 2h");
       MemberAddress moved =
           new MemberAddress("node1", members.get(1).http(), members.get(0).raft());
       assertThat(refusal(config(0, null, List.of(moved)), directory))
@@ -193,7 +193,7 @@ final class PeerClientTest {
   }
 
   @Test
-  void aNodeComesWhereItIsInvitedAndWaitedForThat() throws Exception {
+  void aNodeWaitingToJoinAcceptsAnInvitation() throws Exception {
     MemberAddress node = members.get(1);
     Bootstrap founder = start(0, null);
     Bootstrap waiting = start(1, null, true);
@@ -236,7 +236,7 @@ final class PeerClientTest {
   }
 
   @Test
-  void aWipedFounderComesToTheClusterThatHadItAndToNoOther() throws Exception {
+  void aWipedFounderRejoinsOnlyItsOwnCluster() throws Exception {
     NodeConfig alone = config(0, null, List.of(members.get(0)));
     DataDirectory directory = DataDirectory.open(alone.storagePath(), "node1");
     open.add(directory);
@@ -276,7 +276,7 @@ final class PeerClientTest {
 
   /** It refuses JSON, and answers with texts whatever it is asked for. */
   @Test
-  void aNodeOfTheFirstReleaseIsAskedInItsTexts() throws Exception {
+  void requestsToTheFirstReleaseUseItsFormat() throws Exception {
     MemberAddress node = members.get(1);
     UUID cluster = new UUID(3, 4);
     ClusterMember member = new ClusterMember(node, "0123456789abcdef");
@@ -303,7 +303,7 @@ final class PeerClientTest {
 
   /** It says neither what it sends nor what it takes. */
   @Test
-  void aNodeOfTheFirstReleaseIsAnsweredInItsTexts() throws Exception {
+  void responsesToTheFirstReleaseUseItsFormat() throws Exception {
     start(1, null, true);
     MemberAddress node = members.get(1);
     Invitation invitation = new Invitation(new UUID(3, 4), SHAPE, node, List.of());

@@ -55,7 +55,7 @@ final class PeerMessageTest {
   }
 
   @Test
-  void allIsReadAsItWasWritten() throws Exception {
+  void messagesRoundTrip() throws Exception {
     UUID cluster = new UUID(3, 4);
     for (Identity identity :
         List.of(
@@ -79,7 +79,7 @@ final class PeerMessageTest {
   }
 
   @Test
-  void startsAreReadAsTheyWereWritten() throws Exception {
+  void startHistoriesRoundTrip() throws Exception {
     StartMark start = new StartMark(7, "0123456789abcdef", 3);
     for (StartMessage message :
         List.of(
@@ -91,7 +91,7 @@ final class PeerMessageTest {
   }
 
   @Test
-  void theTextsAreThoseOfTheFirstRelease() {
+  void theFormatMatchesTheFirstRelease() {
     assertThat(new String(PeerMessage.CONSISTENCY.text(REPORT), UTF_8))
         .startsWith(
             "raft-tsdb check 1\napplied = 17\nsettled = 9\nstate = 5 " + ULID + " " + DIGEST);
@@ -105,7 +105,7 @@ final class PeerMessageTest {
   }
 
   @Test
-  void anotherTextIsNone() {
+  void malformedMessagesAreRejected() {
     byte[] report = PeerMessage.CONSISTENCY.text(REPORT);
     for (int i = 0; i < report.length - 1; i++) {
       byte[] damaged = report.clone();

@@ -28,7 +28,7 @@ class PeerMonitorTest {
   }
 
   @Test
-  void aNodeThatFallsSilentIsToldOnceAndItsReturnToo() {
+  void anOutageAndItsEndAreEachLoggedOnce() {
     callAfter(0, BOTH);
     callAfter(4, ONE);
     assertThat(lines.all()).isEmpty();
@@ -38,7 +38,7 @@ class PeerMonitorTest {
     callAfter(2, BOTH);
     callAfter(4, ONE);
     assertThat(lines.all())
-        .containsExactly("node3 has not answered for 5 s", "node3 answers again, after 67 s");
+        .containsExactly("node3 has not answered for 5 s", "node3 is reachable again after 67 s");
   }
 
   @Test
@@ -74,7 +74,7 @@ class PeerMonitorTest {
   }
 
   @Test
-  void aNodeThatNeverAnsweredIsToldToo() {
+  void aNodeThatNeverAnsweredIsLogged() {
     callAfter(0, ONE);
     callAfter(5, ONE);
     assertThat(lines.all()).containsExactly("node3 has not answered for 5 s");
@@ -89,7 +89,7 @@ class PeerMonitorTest {
   }
 
   @Test
-  void eachChangeOfALeaderIsTold() {
+  void everyLeaderChangeIsLogged() {
     leaders.update(0, null, 1);
     leaders.update(0, "node1", 2);
     leaders.update(1, "node2", 2);

@@ -87,7 +87,7 @@ class RollbackDetectorTest {
   }
 
   @Test
-  void aNodeThatIsStartedAgainIsWhereTheOthersRememberIt() throws Exception {
+  void aNormalRestartIsNotARollback() throws Exception {
     Node a = new Node("a").start();
     Node b = new Node("b").start();
     for (int i = 0; i < 2 * StartHistory.STARTS_MAX; i++) {
@@ -105,7 +105,7 @@ class RollbackDetectorTest {
   }
 
   @Test
-  void anOlderCopyIsToldByWhoeverRemembersMore() throws Exception {
+  void aPeerThatSawALaterStartDetectsARollback() throws Exception {
     Node a = new Node("a").start();
     Node b = new Node("b").start();
     Node c = new Node("c").start();
@@ -116,7 +116,8 @@ class RollbackDetectorTest {
     assertThat(a.detector.takePart()).as("nobody who answered knew better").isTrue();
 
     b.start().tell(a);
-    assertThat(a.detector.refusal()).contains("b-0000", "its start 2 ", "replace-node a");
+    assertThat(a.detector.refusal().orElseThrow().reason())
+        .contains("b-0000", "its start 2 ", "replace-node a");
     assertThat(failures).as("it stops at once").hasSize(1);
     assertThat(b.detector.refusal()).isEmpty();
 
@@ -125,7 +126,7 @@ class RollbackDetectorTest {
   }
 
   @Test
-  void aCopyThatWasStartedAsOftenIsStillAnother() throws Exception {
+  void aRollbackIsDetectedDespiteAnEqualStartCount() throws Exception {
     Node a = new Node("a").start();
     Node b = new Node("b").start();
     a.copyDisk("night");
@@ -135,12 +136,12 @@ class RollbackDetectorTest {
       a.start();
     }
     a.tell(b);
-    assertThat(a.detector.refusal()).contains("older copy");
+    assertThat(a.detector.refusal().orElseThrow().reason()).contains("older copy");
   }
 
   /** As a hypervisor puts a machine back that has run for months. */
   @Test
-  void aCopyOfARunningNodesDiskIsOldAfterABeat() throws Exception {
+  void aCopyOfARunningNodesDiskIsStaleAfterAHeartbeat() throws Exception {
     Node a = new Node("a").start();
     Node b = new Node("b").start();
     a.tell(b);
@@ -149,11 +150,11 @@ class RollbackDetectorTest {
     a.tell(b);
     a.putBack("night");
     a.start().tell(b);
-    assertThat(a.detector.refusal()).contains("older copy");
+    assertThat(a.detector.refusal().orElseThrow().reason()).contains("older copy");
   }
 
   @Test
-  void copiesOfAllNodesOfOneTimeStartAgain() throws Exception {
+  void aSimultaneousCopyOfAllNodesCanStart() throws Exception {
     List<Node> nodes = List.of(new Node("a").start(), new Node("b").start(), new Node("c").start());
     for (Node node : nodes) {
       for (Node other : nodes) {
@@ -182,8 +183,7 @@ class RollbackDetectorTest {
 
   /** A copy from before an upgrade has no such file, nor has a node that was never told. */
   @Test
-  void whoKnowsNothingProvesNothingAndADiskWithoutAHistoryIsOneTheOthersDoNotKnow()
-      throws Exception {
+  void aMissingHistoryIsARollbackOnlyIfAPeerRemembersOne() throws Exception {
     Node a = new Node("a");
     a.copyDisk("before");
     a.start();
@@ -192,11 +192,11 @@ class RollbackDetectorTest {
     assertThat(a.detector.refusal()).isEmpty();
     a.putBack("before");
     a.start().tell(b);
-    assertThat(a.detector.refusal()).contains("older copy");
+    assertThat(a.detector.refusal().orElseThrow().reason()).contains("older copy");
   }
 
   @Test
-  void aDamagedFileIsNoHistory() throws Exception {
+  void aDamagedHistoryFileIsRejected() throws Exception {
     Node a = new Node("a").start();
     Path file = a.disk.resolve("starts");
     byte[] bytes = Files.readAllBytes(file);

@@ -59,7 +59,7 @@ final class ShardMembershipReconcilerTest {
   }
 
   @Test
-  void aLostVoterGoesInTheStepInWhichItsReplacementVotes() {
+  void aLostVoterIsRemovedAsItsReplacementIsPromoted() {
     Membership home = members(List.of(A, B, C_ANEW));
     Membership before = members(List.of(A, B, C));
     Membership listening = members(List.of(A, B, C), C_ANEW);
@@ -80,7 +80,7 @@ final class ShardMembershipReconcilerTest {
   }
 
   @Test
-  void nobodyElseWaitsForWhatANewNodeReceives() {
+  void aNewNodeCatchingUpBlocksNoOtherChange() {
     Membership removed = members(List.of(A, B), D);
     assertThat(ReconcileStep.next(removed, members(List.of(A, B, C)), ALL, ALL))
         .contains(step(List.of(A, B)));
@@ -92,7 +92,7 @@ final class ShardMembershipReconcilerTest {
   }
 
   @Test
-  void whatANewNodeReceivesMayTakeLongWhileItAnswers() {
+  void catchUpMayTakeLongWhileTheNewNodeResponds() {
     long[] now = {0};
     AtomicBoolean answers = new AtomicBoolean(true);
     AtomicReference<Membership> home = new AtomicReference<>(members(List.of(A, B), C, D));
@@ -146,7 +146,7 @@ final class ShardMembershipReconcilerTest {
   }
 
   @Test
-  void aRemovedMemberGoes() {
+  void aRemovedMemberLeavesTheShard() {
     Membership home = members(List.of(A, B));
     assertThat(ReconcileStep.next(home, members(List.of(A, B, C)), ALL, NONE))
         .contains(step(List.of(A, B)));
@@ -157,7 +157,7 @@ final class ShardMembershipReconcilerTest {
 
   /** From any members to any others, there is an end, and it is right. */
   @Test
-  void stepsEndAtTheMembersOfTheFirstShard() {
+  void membershipConvergesToThatOfTheFirstShard() {
     Random random = new Random(1);
     for (int i = 0; i < 2000; i++) {
       Membership home = random(random);
@@ -196,7 +196,7 @@ final class ShardMembershipReconcilerTest {
   }
 
   @Test
-  void whoLeadsTwoMoreThanAnotherHandsOver() {
+  void aNodeLeadingTwoMoreShardsThanAnotherTransfersOne() {
     assertThat(moves(List.of("a", "a", "a", "a"), "a", "b", "c"))
         .containsExactly(new Move(3, "b"), new Move(2, "c"));
     assertThat(moves(List.of("a", "a", "b"), "a", "b", "c")).containsExactly(new Move(1, "c"));
@@ -218,7 +218,7 @@ final class ShardMembershipReconcilerTest {
   }
 
   @Test
-  void itComesToAnEndWhereverItBegins() {
+  void balancingConvergesFromAnyState() {
     Random random = new Random(1);
     List<String> nodes = List.of("a", "b", "c", "d", "e");
     for (int i = 0; i < 500; i++) {

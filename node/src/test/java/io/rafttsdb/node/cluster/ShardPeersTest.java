@@ -150,7 +150,7 @@ class ShardPeersTest {
   }
 
   @Test
-  void whatIsNotThereIsAnError() throws IOException {
+  void aMissingFileIsAnError() throws IOException {
     int end = ofSnapshot("head").length;
     assertThatThrownBy(() -> source.of(peer).openSnapshotFile("3_41", "head", 0))
         .isInstanceOf(IOException.class)
@@ -174,7 +174,7 @@ class ShardPeersTest {
   }
 
   @Test
-  void noNameLeadsOutOfTheLists() throws Exception {
+  void onlyListedFilesAreServed() throws Exception {
     Files.writeString(root.resolve("secret"), "secret");
     String file = "/api/v1/cluster/snapshot/file?snapshot=";
     for (String bad :

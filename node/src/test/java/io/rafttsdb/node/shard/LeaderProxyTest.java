@@ -27,7 +27,7 @@ final class LeaderProxyTest {
 
   /** As one that stands still: the kernel takes connections and requests for it. */
   @Test
-  void aLeaderThatNeverAnswersIsLeftWhenAnotherOneIsElected() throws Exception {
+  void aHungRequestIsAbandonedWhenANewLeaderIsElected() throws Exception {
     List<Integer> asked = new ArrayList<>();
     try (HttpClient http = HttpClient.newHttpClient();
         ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -50,14 +50,14 @@ final class LeaderProxyTest {
                   leader::get, ASKED, () -> http.send(request, BodyHandlers.ofString())))
           .isInstanceOf(LeaderChanged.class)
           .hasMessage(
-              "a had not answered when b became the leader; it may have done what it was asked");
+              "a had not answered when b became the leader; the request may or may not have been applied");
       voters.join();
       assertThat(asked).startsWith((int) 'G');
     }
   }
 
   @Test
-  void anAnswerCountsWhoeverLeads() throws Exception {
+  void aResponseIsUsedEvenIfTheLeaderChanged() throws Exception {
     leader.set(null);
     assertThat(LeaderProxy.awaitAnswer(leader::get, ASKED, () -> "done")).isEqualTo("done");
     assertThatThrownBy(() ->

@@ -157,7 +157,8 @@ public final class LeaderDuties {
       if (isDone) {
         cleaning.done.complete(new CommandResult.Done());
       } else if (!leads) {
-        cleaning.done.complete(new CommandResult.Refused("this node leads no more; ask again"));
+        cleaning.done.complete(
+            new CommandResult.Refused("this node is no longer the leader; try again"));
       }
       return isDone || !leads;
     });
@@ -176,8 +177,8 @@ public final class LeaderDuties {
     int split = (int) manifest.pendingBlocks().stream().filter(votes::isSplit).count();
     if (split > 0 && split != splitBlocks) {
       LOG.error(
-          "{} blocks were built with different bytes, and no majority has the same: compare the"
-              + " nodes' disks and memory",
+          "{} blocks have different checksums on different nodes, and no majority"
+              + " agrees: check the nodes' disks and memory",
           split);
     }
     splitBlocks = split;
@@ -195,8 +196,8 @@ public final class LeaderDuties {
     ManifestPart newest = due.heldBackBy().orElse(null);
     if (newest != null && !retentionHeldBack) {
       LOG.warn(
-          "nothing is dropped: the newest block {} ends at {} ms, after the present by this node's"
-              + " clock",
+          "retention is paused: the newest block {} ends at {} ms, which is in the"
+              + " future; check this node's clock",
           newest.ulid(),
           newest.endMs());
     }
@@ -225,9 +226,9 @@ public final class LeaderDuties {
           quorum.propose(command).get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
       return result instanceof CommandResult.Done;
     } catch (ExecutionException e) {
-      LOG.warn("{} was not carried out: {}", command, String.valueOf(e.getCause()));
+      LOG.warn("maintenance command {} failed: {}", command, String.valueOf(e.getCause()));
     } catch (TimeoutException e) {
-      LOG.warn("{} has no answer after {}", command, ANSWER_LIMIT);
+      LOG.warn("maintenance command {} timed out after {}", command, ANSWER_LIMIT);
     }
     return false;
   }
@@ -282,8 +283,8 @@ public final class LeaderDuties {
       for (Ulid each : ordered) {
         if (!overdue.contains(each) && !manifest.compaction(each).orElseThrow().isBuilt()) {
           LOG.error(
-              "block {} was to be built {} ago, and no majority has it: look for what the nodes"
-                  + " log about it; other blocks are merged meanwhile",
+              "block {} was scheduled {} ago, but no majority has built it: search the"
+                  + " nodes' logs for it; other compactions continue",
               each,
               LIMIT);
         }

@@ -27,7 +27,7 @@ public record CommitMark(long term, long index) {
 
   public CommitMark {
     if (term < 0 || index < -1) {
-      throw new IllegalArgumentException("commit mark of term " + term + ", index " + index);
+      throw new IllegalArgumentException("invalid commit mark: term " + term + ", index " + index);
     }
   }
 
@@ -42,12 +42,12 @@ public record CommitMark(long term, long index) {
     }
     ByteBuffer bytes = ByteBuffer.wrap(content);
     if (bytes.getInt(0) != MAGIC || bytes.getInt(4) != VERSION) {
-      throw new DamagedLog(file, "no commit mark of version " + VERSION);
+      throw new DamagedLog(file, "not a commit mark of version " + VERSION);
     }
     int expected = bytes.getInt(CHECKSUM_OFFSET);
     int found = checksum(content);
     if (expected != found) {
-      throw new DamagedLog(file, "checksum " + expected + ", its bytes give " + found);
+      throw new DamagedLog(file, "checksum " + expected + ", but the computed one is " + found);
     }
     return Optional.of(new CommitMark(bytes.getLong(TERM_OFFSET), bytes.getLong(INDEX_OFFSET)));
   }

@@ -55,7 +55,8 @@ public record DirectoryOwner(int user, int group) {
       Files.walkFileTree(directory.toRealPath(), new Handover(sinceMs));
     } catch (IOException e) {
       LOG.warn(
-          "files that root has made in {} could not be given to its owner: {}; chown -R does it",
+          "restoring the owner of the files that root created in {} failed: {}; fix it"
+              + " with chown -R",
           directory,
           e.toString());
     }

@@ -21,9 +21,9 @@ public abstract sealed class DirectoryRefused extends Exception {
 
   /** The advice for a replica whose files can no longer be trusted. */
   static final String REBUILD =
-      "If the other members form a majority, they have this data: stop this node, set its"
-          + " directory aside, and let it join anew (raft-tsdb replace-node). If this is the only"
-          + " node, raft-tsdb repair shows what is left.";
+      "If the other members form a majority, they have this data: stop this node,"
+          + " move its directory aside, and replace it (raft-tsdb replace-node). If this"
+          + " is the only node, raft-tsdb repair shows what is left.";
 
   /** Another process, or another replica of this one, works on the directory. */
   public static final class DirectoryInUse extends DirectoryRefused {
@@ -113,8 +113,8 @@ public abstract sealed class DirectoryRefused extends Exception {
       return new AccessDenied(
           String.format(
               Locale.ROOT,
-              "%s is not there and can't be made: %s belongs to %s, and this process runs as"
-                  + " %s. Make the directory and give it to %s (chown), or choose another one",
+              "%s does not exist and can't be created: %s belongs to %s, and this process"
+                  + " runs as %s. Create the directory and give it to %s (chown), or choose another one",
               directory.toAbsolutePath(),
               there,
               owner(there),
@@ -170,7 +170,7 @@ public abstract sealed class DirectoryRefused extends Exception {
       try {
         return Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).getName();
       } catch (IOException | UnsupportedOperationException e) {
-        return "somebody else";
+        return "another user";
       }
     }
   }

@@ -105,7 +105,10 @@ public final class LogCheck {
     }
     long term = Math.max(lastTerm, snapshotTerm);
     if (HardState.term(directory).orElse(term) < term) {
-      LOG.warn("this node's term in {} is below that of its log; it is now {}", directory, term);
+      LOG.warn(
+          "the Raft term stored in {} was lower than that of the log; raised it to {}",
+          directory,
+          term);
       HardState.raise(directory, term);
     }
     return new Checked(List.copyOf(repairs), Set.copyOf(voters), HardState.isIn(directory));
@@ -152,7 +155,8 @@ public final class LogCheck {
             && filed.getIndex() > Math.max(lastIndex, snapshotIndex);
     if (!voters.isEmpty() && (isUnreadable || contradictsMembers || isBeyondLog)) {
       Path file = directory.resolve(HardState.MEMBERS_FILE_NAME);
-      repairs.add(new Repair(file, 0, 0, "it is damaged, and the log has the members"));
+      repairs.add(
+          new Repair(file, 0, 0, "it is damaged, and the membership can be read from the log"));
     } else if (filed != null) {
       noteVoters(filed);
     }
@@ -170,7 +174,7 @@ public final class LogCheck {
     }
     Files.move(foreign, hidden, StandardCopyOption.ATOMIC_MOVE);
     DurableFiles.force(directory);
-    LOG.warn("{} is no file of the log; it is called {} now", foreign, hidden.getFileName());
+    LOG.warn("{} is not a Raft log file; renamed it to {}", foreign, hidden.getFileName());
   }
 
   /** Without the file of term and vote, this node could vote twice in a term. */
@@ -223,7 +227,7 @@ public final class LogCheck {
             "segment " + segment.path().getFileName() + " does not follow index " + (next - 1));
       }
       if (segment.isOpen() && i < segments.size() - 1) {
-        throw damaged(segment.path(), 0, next, "an open segment before another one");
+        throw damaged(segment.path(), 0, next, "an open segment is not the last segment");
       }
       next = checkSegment(segment, i == segments.size() - 1) + 1;
     }
@@ -236,7 +240,7 @@ public final class LogCheck {
       if (segment.startIndex() <= coveredDamage) {
         delete(
             segment,
-            "the log is damaged up to index " + coveredDamage + ", and the snapshot holds it");
+            "the log is damaged up to index " + coveredDamage + ", which the snapshot covers");
       }
     }
     long last = Math.max(next - 1, snapshotIndex);
@@ -266,7 +270,8 @@ public final class LogCheck {
           // Ratis drops uncommitted entries by shortening their segment, and then renames it.
           Path open = segment.path().resolveSibling("log_inprogress_" + segment.startIndex());
           repairs.add(
-              new Repair(segment.path(), reader.soundBytes(), bad, "it was being shortened", open));
+              new Repair(
+                  segment.path(), reader.soundBytes(), bad, "a truncation was interrupted", open));
           return reader.lastIndex();
         }
         if (segment.endIndex() > snapshotIndex) {
@@ -334,7 +339,7 @@ public final class LogCheck {
     @Override
     public String toString() {
       String done =
-          keptBytes == 0 ? "deleted " + file : "cut " + file + " to " + keptBytes + " bytes";
+          keptBytes == 0 ? "deleted " + file : "truncated " + file + " to " + keptBytes + " bytes";
       return done + ", from index " + firstIndex + " on: " + reason;
     }
   }

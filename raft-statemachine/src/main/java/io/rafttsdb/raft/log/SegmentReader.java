@@ -63,7 +63,9 @@ final class SegmentReader implements AutoCloseable {
   /** Why {@link #next} gave no entry; null if the records just end, where the name says. */
   @Nullable String flaw() {
     boolean isShort = !segment.isOpen() && lastIndex < segment.endIndex();
-    return flaw == null && isShort ? "the records end before the name says" : flaw;
+    return flaw == null && isShort
+        ? "the segment ends before the last index in its file name"
+        : flaw;
   }
 
   /** Whether the last record is whole, although the segment's name may promise more. */
@@ -157,7 +159,7 @@ final class SegmentReader implements AutoCloseable {
     while (record[prefix - 1] < 0) {
       int next = in.read();
       if (next < 0 || prefix == VARINT_BYTES_MAX) {
-        return end("the record's length is cut or no number");
+        return end("the record's length is truncated or invalid");
       }
       record[prefix++] = (byte) next;
     }
@@ -166,7 +168,8 @@ final class SegmentReader implements AutoCloseable {
       length = length << 7 | (record[i] & 0x7f);
     }
     if (length > entryBytesMax) {
-      return end("the record's length is " + length + ", at most " + entryBytesMax);
+      return end(
+          "the record's length is " + length + ", which exceeds the limit of " + entryBytesMax);
     }
     int bodyEnd = prefix + (int) length;
     int total = bodyEnd + CHECKSUM_BYTES;
@@ -183,7 +186,10 @@ final class SegmentReader implements AutoCloseable {
     if (expected != found) {
       return end(
           String.format(
-              Locale.ROOT, "the record's checksum is %x, its bytes give %x", expected, found));
+              Locale.ROOT,
+              "the record's checksum is %x, but the computed one is %x",
+              expected,
+              found));
     }
     return parse(prefix, (int) length);
   }
@@ -196,7 +202,7 @@ final class SegmentReader implements AutoCloseable {
     try {
       entry = LogEntryProto.parseFrom(body);
     } catch (InvalidProtocolBufferException e) {
-      return end("the record is no log entry: " + e.getMessage());
+      return end("the record is not a valid log entry: " + e.getMessage());
     }
     if (entry.getIndex() != lastIndex + 1) {
       return end("the record has index " + entry.getIndex() + ", expected " + (lastIndex + 1));
@@ -217,7 +223,7 @@ final class SegmentReader implements AutoCloseable {
     for (int read = in.read(rest); read >= 0; read = in.read(rest)) {
       for (int i = 0; i < read; i++) {
         if (rest[i] != 0) {
-          return (zeros + i) + " zero bytes, then others";
+          return (zeros + i) + " zero bytes followed by unexpected data";
         }
       }
       zeros += read;

@@ -38,7 +38,7 @@ class BlockVotesTest {
   }
 
   @Test
-  void votesAreSplitOnceNoMajorityCanComeAbout() {
+  void votesAreSplitOnceNoMajorityIsPossible() {
     assertThat(votes(3, WRONG, RIGHT).isSplit(BLOCK)).isFalse();
     assertThat(votes(3, WRONG, RIGHT, THIRD).isSplit(BLOCK)).isTrue();
     assertThat(votes(2, WRONG, RIGHT).isSplit(BLOCK)).isTrue();

@@ -65,7 +65,7 @@ class OverdueCompactionsTest {
   }
 
   @Test
-  void othersWaitForAnHourAndNoLonger() {
+  void anOverdueCompactionBlocksOthersForAtMostAnHour() {
     enterBlocks(6);
     assertThat(order()).containsExactly(block(0), block(1));
     assertThat(order()).isEmpty();
@@ -77,7 +77,7 @@ class OverdueCompactionsTest {
   }
 
   @Test
-  void theNextLeaderWaitsAnew() {
+  void theTimeoutRestartsWithANewLeader() {
     enterBlocks(6);
     assertThat(order()).isNotEmpty();
     assertThat(order()).isEmpty();

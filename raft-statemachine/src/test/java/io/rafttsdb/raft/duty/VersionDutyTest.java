@@ -72,7 +72,7 @@ class VersionDutyTest {
   }
 
   @Test
-  void aNewShardHasItBeforeItsSettings() throws InterruptedException {
+  void aNewShardGetsItsVersionBeforeItsSettings() throws InterruptedException {
     for (int version = 1; version <= ClusterVersions.KNOWN; version++) {
       assertThat(duty.isSettled()).isFalse();
       assertThat(duty.step()).isTrue();
@@ -84,7 +84,7 @@ class VersionDutyTest {
   }
 
   @Test
-  void anOldMemberHoldsItBackAndNobodyWaits() throws InterruptedException {
+  void anOldMemberHoldsBackTheVersionWithoutBlocking() throws InterruptedException {
     group.known = OptionalInt.of(ClusterVersions.NONE);
     assertThat(duty.step()).isFalse();
     assertThat(duty.isSettled()).isTrue();
@@ -92,7 +92,7 @@ class VersionDutyTest {
   }
 
   @Test
-  void aNewShardWaitsForASilentMemberOnlySoLong() throws InterruptedException {
+  void aNewShardTimesOutWaitingForASilentMember() throws InterruptedException {
     group.known = OptionalInt.empty();
     assertThat(duty.step()).isFalse();
     pass(VersionDuty.SILENCE_MAX.minusNanos(1));
@@ -105,7 +105,7 @@ class VersionDutyTest {
   }
 
   @Test
-  void aShardThatServesAsksNowAndThen() throws InterruptedException {
+  void aRunningShardPollsVersionsPeriodically() throws InterruptedException {
     configure();
     group.known = OptionalInt.of(ClusterVersions.NONE);
     assertThat(duty.step()).isFalse();
@@ -127,14 +127,14 @@ class VersionDutyTest {
   }
 
   @Test
-  void onlyTheLeaderRaisesIt() throws InterruptedException {
+  void onlyTheLeaderRaisesTheVersion() throws InterruptedException {
     group.leads = false;
     assertThat(duty.step()).isFalse();
     assertThat(group.proposed).isEmpty();
   }
 
   @Test
-  void aStepThatIsNotTheNextIsRefused() {
+  void skippingAVersionIsRejected() {
     assertThat(tsdb.raiseTo(2)).isFalse();
     assertThat(tsdb.raiseTo(0)).isFalse();
     assertThat(tsdb.raiseTo(1)).isTrue();

@@ -71,7 +71,7 @@ final class CommittedEntriesTest {
 
   /** Ratis closes the open segment, and cuts off what was never committed, while this reads. */
   @Test
-  void whatRatisRenamesIsReadAllTheSame() throws Exception {
+  void aSegmentRenamedByRatisIsStillRead() throws Exception {
     write(log.resolve("log_0-4"), 0, 4);
     write(log.resolve("log_5-9"), 5, 9);
     write(log.resolve("log_inprogress_10"), 10, 12);
@@ -88,7 +88,7 @@ final class CommittedEntriesTest {
 
   /** A failing disk gives other bytes than it gave when the log was checked. */
   @Test
-  void nothingAfterAnUnreadableEntryIsGiven() throws Exception {
+  void readingStopsAtAnUnreadableEntry() throws Exception {
     write(log.resolve("log_0-4"), 0, 2);
     write(log.resolve("log_inprogress_5"), 5, 7);
     try (CommittedEntries entries =
@@ -101,7 +101,7 @@ final class CommittedEntriesTest {
   }
 
   @Test
-  void anEntryThatTwoSegmentsHaveIsGivenOnce() throws Exception {
+  void anEntryInTwoSegmentsIsReturnedOnce() throws Exception {
     write(log.resolve("log_0-4"), 0, 4);
     write(log.resolve("log_inprogress_3"), 3, 6);
     try (CommittedEntries entries =

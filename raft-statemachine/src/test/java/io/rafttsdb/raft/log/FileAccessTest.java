@@ -63,7 +63,7 @@ final class FileAccessTest {
         "chunks_head/1",
         LOG + "log_inprogress_6"
       })
-  void whatIsOutOfReachIsNamed(String name) throws Exception {
+  void anInaccessibleFileIsReported(String name) throws Exception {
     skipUnless(!IS_ROOT, "skipped: nothing is out of reach for root");
     Path file = directory.resolve(name);
     FileAccess.check(directory, GROUP);
@@ -87,7 +87,7 @@ final class FileAccessTest {
         LOG + "log.tar",
         LOG + "log_inprogress_6.bak"
       })
-  void whatIsNotTheNodesMayBeOutOfReach(String name) throws Exception {
+  void foreignFilesMayBeInaccessible(String name) throws Exception {
     skipUnless(!IS_ROOT, "skipped: nothing is out of reach for root");
     Path foreign = Files.createDirectory(directory.resolve(name));
     Files.setPosixFilePermissions(foreign, PosixFilePermissions.fromString("---------"));
@@ -97,7 +97,7 @@ final class FileAccessTest {
   }
 
   @Test
-  void whatRootHasMadeBecomesTheOwners() throws IOException {
+  void filesCreatedByRootAreGivenToTheDirectoryOwner() throws IOException {
     skipUnless(IS_ROOT, "skipped: needs root");
     Files.setAttribute(directory, "unix:uid", SERVICE);
     Files.setAttribute(directory, "unix:gid", SERVICE);
@@ -115,7 +115,7 @@ final class FileAccessTest {
 
   /** Such as a file of the system that somebody has given a second name here. */
   @Test
-  void whatIsOlderStaysRoots() throws IOException {
+  void olderFilesOfRootKeepTheirOwner() throws IOException {
     skipUnless(IS_ROOT, "skipped: needs root");
     FileTime old = created("lock");
     Awaitility.await()
@@ -137,7 +137,7 @@ final class FileAccessTest {
   }
 
   @Test
-  void rootsOwnDirectoryStaysRoots() throws IOException {
+  void aDirectoryOwnedByRootIsUnchanged() throws IOException {
     skipUnless(IS_ROOT, "skipped: needs root");
 
     DirectoryOwner.of(directory).takeNew(directory);
