@@ -39,7 +39,11 @@ import java.util.stream.Stream;
  */
 @AnalyzeClasses(
     packages = "io.rafttsdb",
-    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class, ArchitectureTest.NotGenerated.class})
+    importOptions = {
+      ImportOption.DoNotIncludeTests.class,
+      WithoutTestJars.class,
+      ArchitectureTest.NotGenerated.class
+    })
 final class ArchitectureTest {
 
   private static final String ROOT = "io.rafttsdb.";
