@@ -60,21 +60,43 @@ final class CommandApplier {
             LOG.debug("entry {}: {}", index, outcome);
             yield AppliedEntry.of(new CommandResult.Committed(outcome));
           }
-          default -> {
-            CommandResult result = change(tsdb, command);
-            if (result instanceof CommandResult.Refused) {
-              commandsRefused.increment();
-            }
-            // The version rises one step at a time; only the last step is news.
-            boolean isStep =
-                command instanceof LogCommand.ClusterVersion(int version)
-                    && version < ClusterVersions.KNOWN;
-            if (!isStep) {
-              LOG.info("entry {}: {}", index, CommandText.of(command, result));
-            }
-            LOG.debug("entry {}: {}: {}", index, command, result);
-            yield AppliedEntry.of(result);
-          }
+          case LogCommand.Configure(Settings settings) ->
+              reported(
+                  index,
+                  command,
+                  tsdb.configure(settings)
+                      ? new CommandResult.Done()
+                      : new CommandResult.Refused("expected the present block range"));
+          case LogCommand.CutHead(long upToMs, Ulid ulid) ->
+              reported(index, command, result(tsdb.cut(upToMs, ulid)));
+          case LogCommand.CutOutOfOrder(List<ImmutableHeadRange> ranges) ->
+              reported(index, command, result(tsdb.cutOutOfOrder(ranges)));
+          case LogCommand.BlockBuilt(Ulid ulid, BlockFacts facts) ->
+              reported(index, command, result(tsdb.built(ulid, facts)));
+          case LogCommand.Compact(Ulid result, List<Ulid> sources) ->
+              reported(index, command, result(tsdb.compact(result, sources)));
+          case LogCommand.Split(BlockSplit split) ->
+              reported(index, command, result(tsdb.split(split)));
+          case LogCommand.DropBlocks(List<Ulid> ulids) ->
+              reported(index, command, result(tsdb.drop(ulids)));
+          case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
+              reported(index, command, result(tsdb.delete(matchers, minMs, maxMs)));
+          case LogCommand.ClusterVersion(int version) ->
+              reported(
+                  index,
+                  command,
+                  tsdb.raiseTo(version)
+                      ? new CommandResult.Done()
+                      : new CommandResult.Refused(
+                          "expected cluster version "
+                              + (tsdb.clusterVersion() + 1)
+                              + ", got "
+                              + version));
+          case LogCommand.Freeze freeze -> reported(index, command, new CommandResult.Done());
+          case LogCommand.ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) ->
+              reported(index, command, result(tsdb.importBlock(ulid, minMs, endMs, facts)));
+          case LogCommand.Restore(long upToMs, long newestMs) ->
+              reported(index, command, result(tsdb.restore(upToMs, newestMs)));
         };
     tsdb.publish(index);
     if (!(command instanceof LogCommand.Append || command instanceof LogCommand.Commit)) {
@@ -83,36 +105,20 @@ final class CommandApplier {
     return applied;
   }
 
-  private static CommandResult change(Shard tsdb, LogCommand command) {
-    return switch (command) {
-      case LogCommand.Configure(Settings settings) ->
-          tsdb.configure(settings)
-              ? new CommandResult.Done()
-              : new CommandResult.Refused("expected the present block range");
-      case LogCommand.CutHead(long upToMs, Ulid ulid) -> result(tsdb.cut(upToMs, ulid));
-      case LogCommand.CutOutOfOrder(List<ImmutableHeadRange> ranges) ->
-          result(tsdb.cutOutOfOrder(ranges));
-      case LogCommand.BlockBuilt(Ulid ulid, BlockFacts facts) -> result(tsdb.built(ulid, facts));
-      case LogCommand.Compact(Ulid result, List<Ulid> sources) ->
-          result(tsdb.compact(result, sources));
-      case LogCommand.Split(BlockSplit split) -> result(tsdb.split(split));
-      case LogCommand.DropBlocks(List<Ulid> ulids) -> result(tsdb.drop(ulids));
-      case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
-          result(tsdb.delete(matchers, minMs, maxMs));
-      case LogCommand.ClusterVersion(int version) ->
-          tsdb.raiseTo(version)
-              ? new CommandResult.Done()
-              : new CommandResult.Refused(
-                  "expected cluster version " + (tsdb.clusterVersion() + 1) + ", got " + version);
-      case LogCommand.Freeze freeze -> new CommandResult.Done();
-      case LogCommand.ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) ->
-          result(tsdb.importBlock(ulid, minMs, endMs, facts));
-      case LogCommand.Restore(long upToMs, long newestMs) -> result(tsdb.restore(upToMs, newestMs));
-      case LogCommand.Commit commit -> throw new IllegalArgumentException("unexpected transaction");
-      case LogCommand.Append append -> throw new IllegalArgumentException("unexpected append");
-      case LogCommand.Malformed bytes ->
-          throw new IllegalArgumentException("unexpected malformed command");
-    };
+  /** Logs the result of a command that is rare enough for that, and counts a refusal. */
+  private AppliedEntry reported(long index, LogCommand command, CommandResult result) {
+    if (result instanceof CommandResult.Refused) {
+      commandsRefused.increment();
+    }
+    // The version rises one step at a time; only the last step is news.
+    boolean isStep =
+        command instanceof LogCommand.ClusterVersion(int version)
+            && version < ClusterVersions.KNOWN;
+    if (!isStep) {
+      LOG.info("entry {}: {}", index, CommandText.of(command, result));
+    }
+    LOG.debug("entry {}: {}: {}", index, command, result);
+    return AppliedEntry.of(result);
   }
 
   private static CommandResult result(CutResult cut) {
