@@ -5,6 +5,7 @@ import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.SnapshotTaker.Schedule;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -124,7 +125,8 @@ final class BenchShard implements Closeable {
       snapshot.writeBlocks(exported, name);
     }
     try (BlockImport foreign =
-        Shard.beginImport(exported.resolve(name.toString()), BlockLabels.NONE, List.of(tsdb))) {
+        ShardFiles.beginImport(
+            exported.resolve(name.toString()), BlockLabels.NONE, List.of(tsdb.files()))) {
       SplittableRandom random = new SplittableRandom(name.low());
       Staged staged = foreign.stage(0, () -> new Ulid(random.nextLong() >>> 1, random.nextLong()));
       for (BackupBlock block : staged.pieces()) {

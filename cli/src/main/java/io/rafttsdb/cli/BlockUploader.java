@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.Ulid;
@@ -46,7 +46,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
 
   /** Whether the cluster is sure to have all samples of a block, without seeing it. */
   boolean isKnown(Path block, BlockLabels labels) throws IOException, InterruptedException {
-    Ulid id = Shard.importId(block, labels);
+    Ulid id = ShardFiles.importId(block, labels);
     return cluster.request("GET", UPLOAD).with("block", id).data().bool("known");
   }
 

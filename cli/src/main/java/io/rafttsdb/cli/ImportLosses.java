@@ -8,7 +8,7 @@ import io.rafttsdb.cli.RetentionCheck.Loss;
 import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BlockImport;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
@@ -61,7 +61,7 @@ final class ImportLosses {
   /** The range of a block's samples, which may be wider than its meta.json says. */
   static BlockImport.Range rangeOf(Path block) throws IOException {
     try {
-      return Shard.importRange(block);
+      return ShardFiles.importRange(block);
     } catch (IOException e) {
       // The block is refused later, with the reason, by the backup's verification or the node.
       JsonObject meta = JsonObject.parse(Files.readAllBytes(block.resolve("meta.json")));

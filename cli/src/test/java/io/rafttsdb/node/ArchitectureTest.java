@@ -18,7 +18,6 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
-import io.rafttsdb.storage.Shard;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -195,10 +194,11 @@ final class ArchitectureTest {
 
   /** So the other classes of its package are no further doors. Records are values. */
   @ArchTest
-  static void onlyTheShardHandsOutTheRestOfItsPackage(JavaClasses classes) {
+  static void onlyTheShardAndItsViewsHandOutTheRestOfItsPackage(JavaClasses classes) {
     assertThat(publicCodeOfTheDoor(classes))
-        .filteredOn(
-            code -> !code.getOwner().isRecord() && !code.getOwner().isEquivalentTo(Shard.class))
+        .filteredOn(code ->
+            !code.getOwner().isRecord()
+                && !code.getOwner().getSimpleName().matches("Shard(Reader|Files)?"))
         .isNotEmpty()
         .filteredOn(
             code -> code.isConstructor() || code.getModifiers().contains(JavaModifier.STATIC))
@@ -277,4 +277,6 @@ final class ArchitectureTest {
           .because("handlers take an HttpRequest and give an HttpReply");
 
   @ArchTest static final ArchTests bans = ArchTests.in(Bans.class);
+
+  @ArchTest static final ArchTests node = ArchTests.in(NodeBoundaries.class);
 }

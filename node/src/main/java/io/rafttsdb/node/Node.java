@@ -62,8 +62,8 @@ import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderProxy;
-import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.node.shard.ShardMetrics;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.web.WebPage;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -73,7 +73,6 @@ import io.rafttsdb.raft.OpenFiles;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.ServedFiles;
-import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -108,7 +107,7 @@ public final class Node implements AutoCloseable {
   private final ActivityTracker tracker;
   private final Bootstrap bootstrap;
   private final StartExchange starts;
-  private final ReplicaSlot slot = new ReplicaSlot();
+  private final ShardTable table = new ShardTable();
   private final DiskGauge disk = new DiskGauge();
   private final ClockGauge clockGauge;
   private final CpuGauge cpu = new CpuGauge();
@@ -163,25 +162,30 @@ public final class Node implements AutoCloseable {
         new PeerTransport(security == null ? null : security.ofClient(), this::areMembersNamed);
     this.peers = new PeerClient(transport);
     this.bootstrap = Bootstrap.of(config, directory, random, peers);
-    this.starts = new StartExchange(directory.path(), bootstrap, slot, random, peers, fatal);
+    this.starts = new StartExchange(directory.path(), bootstrap, table, random, peers, fatal);
 
     this.clockGauge = new ClockGauge(clock, System::nanoTime);
-    this.head = new HeadGauge(slot::shards, config.headBytesMax(), System::nanoTime);
+    this.head = new HeadGauge(table::localReplicas, config.headBytesMax(), System::nanoTime);
     this.monitor =
         new PeerMonitor(
-            slot, peers, diskMonitor(freeSpace, random), clockGauge, head, config.leaderPriority());
+            table,
+            peers,
+            diskMonitor(freeSpace, random),
+            clockGauge,
+            head,
+            config.leaderPriority());
 
     HaActivity activity = new HaActivity(System::nanoTime);
     this.write =
         new WriteEndpoint(
-            slot, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
-    this.store = new ClusterStore(slot, transport, new TransactionAppender(head));
+            table, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
+    this.store = new ClusterStore(table, transport, new TransactionAppender(head));
     this.settings =
-        new SettingsEndpoint(slot, new LeaderProxy(transport), store, config.settings());
-    this.replicas = new HaEndpoint(slot, activity, peers, settings, clock);
+        new SettingsEndpoint(table, new LeaderProxy(transport), store, config.settings());
+    this.replicas = new HaEndpoint(table, activity, peers, settings, clock);
     this.queries =
         new ReadEndpoints(
-            slot,
+            table,
             clock,
             config.features(),
             config.queries(),
@@ -190,7 +194,7 @@ public final class Node implements AutoCloseable {
             HeapPlan.ofThisProcess(config.headBytesMax()));
     this.rules =
         new Rules(
-            slot,
+            table,
             store,
             queries.ofRules(),
             new PromQl(QueryLimits.DEFAULT, config.features()),
@@ -204,7 +208,7 @@ public final class Node implements AutoCloseable {
         new Backups(directory.path(), peers, clock, config.blockPolicy().bytesPerSecond());
     this.backups =
         new BackupEndpoints(
-            slot,
+            table,
             localBackups,
             peers,
             directory.path(),
@@ -213,9 +217,9 @@ public final class Node implements AutoCloseable {
             config.adminApi(),
             config.backups().isApiEnabled() || security != null);
     this.backupSchedule =
-        new BackupSchedule(config.backups(), localBackups, bootstrap, slot, disk, clock);
-    this.members = new MembersEndpoints(bootstrap, slot, peers, new LeaderProxy(transport));
-    this.shardMembers = new ShardMembershipReconciler(slot, peers);
+        new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock);
+    this.members = new MembersEndpoints(bootstrap, table, peers, new LeaderProxy(transport));
+    this.shardMembers = new ShardMembershipReconciler(table, peers);
     this.metrics = metrics();
 
     this.raft =
@@ -224,7 +228,7 @@ public final class Node implements AutoCloseable {
             directory,
             bootstrap,
             starts,
-            slot,
+            table,
             transport,
             new RaftLifecycle.Resources(
                 new UlidSource(clock, random, clockGauge::isTrusted),
@@ -252,7 +256,7 @@ public final class Node implements AutoCloseable {
     return new NodeMetrics(
         List.of(
             security == null ? sink -> {} : security,
-            new ShardMetrics(slot, config.headBytesMax()),
+            new ShardMetrics(table, config.headBytesMax()),
             new ResourceMetrics(disk, clockGauge, cpu, connections, head),
             monitor,
             write.messageMemory(),
@@ -278,7 +282,7 @@ public final class Node implements AutoCloseable {
         httpLimits(config),
         new HttpMetrics(instruments),
         security == null ? null : security.ofServer(),
-        new HttpServer.NodeHooks(filter, connections, slot::isElsewhereBetter, tracker),
+        new HttpServer.NodeHooks(filter, connections, table::isElsewhereBetter, tracker),
         transport);
   }
 
@@ -327,7 +331,7 @@ public final class Node implements AutoCloseable {
 
   /** Polls, because readiness is computed on demand from the state of all shards. */
   private Duration logOnceReady() {
-    if (slot.notReadyReason().isEmpty()) {
+    if (table.notReadyReason().isEmpty()) {
       String version = Node.class.getPackage().getImplementationVersion();
       log.info(
           "{} is ready: raft-tsdb {} at {}://{}, TLS is {}",
@@ -363,18 +367,17 @@ public final class Node implements AutoCloseable {
     write.register(router);
     new OtlpEndpoint(write.writer(), clock).register(router);
     new ImportEndpoint(write.writer(), clock).register(router);
-    new InfluxEndpoint(write.writer(), queries, clock, slot::notReadyReason).register(router);
+    new InfluxEndpoint(write.writer(), queries, clock, table::notReadyReason).register(router);
 
     queries.register(router);
-    new ServerStatusEndpoints(config, this::clusterSettings, this::damagedBlocks, clock)
-        .register(router);
-    new AdminEndpoints(slot, queries, transport, config.adminApi()).register(router);
+    new ServerStatusEndpoints(config, table::settings, this::damagedBlocks, clock).register(router);
+    new AdminEndpoints(table, queries, transport, config.adminApi()).register(router);
     backups.register(router);
 
     rules.register(router);
 
-    new HealthEndpoints(slot).register(router);
-    new StatusEndpoint(bootstrap, slot, disk, clockGauge, cpu, head, config.leaderPriority())
+    new HealthEndpoints(table).register(router);
+    new StatusEndpoint(bootstrap, table, disk, clockGauge, cpu, head, config.leaderPriority())
         .register(router);
     settings.register(router);
     store.register(router);
@@ -384,30 +387,19 @@ public final class Node implements AutoCloseable {
     new BootstrapEndpoints(bootstrap).register(router);
     starts.register(router);
     new SnapshotEndpoints(this::servedFiles).register(router);
-    new ConsistencyEndpoints(slot).register(router);
-    new CommandEndpoints(slot, config.adminApi()).register(router);
-    new LostBlocks(slot, peers, config.adminApi()).register(router);
+    new ConsistencyEndpoints(table).register(router);
+    new CommandEndpoints(table, config.adminApi()).register(router);
+    new LostBlocks(table, peers, config.adminApi()).register(router);
     return router.build();
   }
 
   /** Whether all members send the peer name headers; false while that is not known. */
   private boolean areMembersNamed() {
-    return slot.replica()
-        .filter(replica -> replica.storage().clusterVersion() >= NAMES_VERSION)
-        .isPresent();
-  }
-
-  /** The cluster's current settings; null until this node knows them. */
-  private @Nullable Settings clusterSettings() {
-    return slot.replica().map(replica -> replica.storage().settings()).orElse(null);
+    return table.clusterVersion() >= NAMES_VERSION;
   }
 
   private long damagedBlocks() {
-    return slot.shards().stream()
-        .flatMap(shard -> shard.metrics().stream())
-        .filter(metric -> metric.name().equals("blocks_damaged_total"))
-        .mapToLong(metric -> (long) metric.value().getAsDouble())
-        .sum();
+    return table.localReplicas().stream().mapToLong(ShardReplica::damagedBlocks).sum();
   }
 
   private String refusal() {
@@ -416,7 +408,7 @@ public final class Node implements AutoCloseable {
   }
 
   private Optional<ServedFiles> servedFiles(HttpRequest request) {
-    return slot.replica(request).map(ShardReplica::servedFiles);
+    return table.replica(request).map(ShardReplica::servedFiles);
   }
 
   /**
@@ -432,7 +424,7 @@ public final class Node implements AutoCloseable {
               self.httpAddress(),
               monitor::ledVoters,
               clock,
-              () -> slot.notReadyReason().isEmpty(),
+              () -> table.notReadyReason().isEmpty(),
               request -> write.write(request.body()),
               instruments);
       selfMonitor.start(interval);
@@ -459,7 +451,7 @@ public final class Node implements AutoCloseable {
 
   /** The first shard's replica, for tests that need more than the API allows. */
   Optional<ShardReplica> replica() {
-    return slot.replica();
+    return table.home();
   }
 
   /** All routes, for the test that checks who may access each. */

@@ -16,7 +16,8 @@ import io.rafttsdb.node.cluster.ShardPeers;
 import io.rafttsdb.node.cluster.StartExchange;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.http.PeerTransport;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Member;
@@ -54,7 +55,7 @@ final class RaftLifecycle implements AutoCloseable {
   private final DataDirectory directory;
   private final Bootstrap bootstrap;
   private final StartExchange starts;
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final PeerTransport transport;
   private final Resources resources;
   private final Consumer<Member> serving;
@@ -76,7 +77,7 @@ final class RaftLifecycle implements AutoCloseable {
       DataDirectory directory,
       Bootstrap bootstrap,
       StartExchange starts,
-      ReplicaSlot slot,
+      ShardTable table,
       PeerTransport transport,
       Resources resources,
       Consumer<Member> serving,
@@ -85,7 +86,7 @@ final class RaftLifecycle implements AutoCloseable {
     this.directory = directory;
     this.bootstrap = bootstrap;
     this.starts = starts;
-    this.slot = slot;
+    this.table = table;
     this.transport = transport;
     this.resources = resources;
     this.serving = serving;
@@ -101,15 +102,15 @@ final class RaftLifecycle implements AutoCloseable {
     try {
       while (true) {
         Identity.Joined joined = awaitJoined();
-        slot.waiting("checking the log and the snapshots");
+        table.waiting("checking the log and the snapshots");
         List<CheckedShard> checked = CheckedShard.all(shards(joined));
-        slot.waiting("checking with the other members that this disk was not rolled back");
+        table.waiting("checking with the other members that this disk was not rolled back");
         Optional<Refusal> refusal = starts.awaitOthers(joined);
         if (refusal.isPresent()) {
-          slot.waiting(refusal.get().reason());
+          table.waiting(refusal.get().reason());
           return;
         }
-        slot.waiting("loading the newest snapshot");
+        table.waiting("loading the newest snapshot");
         try (HeapWatchdog _ = watchHeap()) {
           RaftNode started =
               RaftNode.start(
@@ -118,7 +119,8 @@ final class RaftLifecycle implements AutoCloseable {
           handleEnd(
               joined,
               started,
-              new MembershipWatch(new PeerClient(transport), joined, started.shards()).awaitEnd());
+              new MembershipWatch(new PeerClient(transport), joined, new ShardMap(started.shards()))
+                  .awaitEnd());
         }
       }
     } catch (InterruptedException e) {
@@ -143,7 +145,7 @@ final class RaftLifecycle implements AutoCloseable {
         new HeapWatchdog(
             HeapUse.ofThisProcess(),
             Runtime.getRuntime().maxMemory(),
-            () -> Progress.of(slot.shards()),
+            () -> Progress.of(table.localReplicas()),
             reason -> end.accept(new NodeEnd(NodeEnd.Kind.START_REFUSED, reason)));
     watch.start();
     return watch;
@@ -166,7 +168,7 @@ final class RaftLifecycle implements AutoCloseable {
 
   private synchronized void leave(RaftNode ended, String reason) throws IOException {
     if (!closed) {
-      slot.waiting(reason);
+      table.waiting(reason);
       running = null;
       ended.close();
       silentSinceNanos = System.nanoTime();
@@ -182,7 +184,7 @@ final class RaftLifecycle implements AutoCloseable {
           return joined;
         }
         case Outcome.Waiting(String reason) -> {
-          slot.waiting(reason);
+          table.waiting(reason);
           if (!reason.equals(logged)) {
             log.info("{}", reason);
             logged = reason;
@@ -233,14 +235,15 @@ final class RaftLifecycle implements AutoCloseable {
       started.close();
       return;
     }
-    for (ShardReplica shard : started.shards()) {
+    ShardMap shards = new ShardMap(started.shards());
+    for (ShardReplica shard : shards.localReplicas()) {
       shard.repairs().forEach(repair -> log.warn("{}", repair));
     }
-    int voters = started.shards().getFirst().membership().present().voters().size();
+    int voters = shards.members().voters().size();
     MembersWarnings.ofClusterSize(config, voters).ifPresent(log::warn);
     running = started;
-    slot.running(started);
-    serving.accept(started.shards().getFirst().self());
+    table.running(started);
+    serving.accept(shards.self());
   }
 
   /** The latest time at which a previous process can have taken part in Raft. */

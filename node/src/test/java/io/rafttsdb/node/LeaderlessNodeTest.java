@@ -3,7 +3,7 @@ package io.rafttsdb.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -53,12 +53,12 @@ final class LeaderlessNodeTest {
     assertThat(refused.headers().firstValue("connection")).hasValue("close");
 
     AtomicLong nanos = new AtomicLong();
-    ReplicaSlot slot = new ReplicaSlot(nanos::get);
-    slot.running(List.of(replica));
-    assertThat(slot.isElsewhereBetter()).isTrue();
+    ShardTable table = new ShardTable(nanos::get);
+    table.running(List.of(replica));
+    assertThat(table.isElsewhereBetter()).isTrue();
     nanos.addAndGet(Duration.ofMillis(9999).toNanos());
-    assertThat(slot.notReadyReason()).isEmpty();
+    assertThat(table.notReadyReason()).isEmpty();
     nanos.addAndGet(Duration.ofMillis(1).toNanos());
-    assertThat(slot.notReadyReason()).contains("no leader for 10 s");
+    assertThat(table.notReadyReason()).contains("no leader for 10 s");
   }
 }

@@ -59,7 +59,7 @@ final class StateReplacedTest {
         .until(() -> nodes.stream().allMatch(node -> status(node, r -> r.status().ready())));
     Node wrong =
         nodes.stream().filter(node -> status(node, r -> !r.isLeader())).findFirst().orElseThrow();
-    Shard tsdb = wrong.replica().orElseThrow().storage();
+    Shard tsdb = (Shard) wrong.replica().orElseThrow().storage();
     SampleBatch beside =
         new SampleBatch.Builder()
             .series(Labels.of("__name__", "only_here"))

@@ -15,6 +15,8 @@ import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.ScrubReport;
 import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.RemoteShard;
@@ -288,8 +290,18 @@ public final class ShardReplica implements AutoCloseable {
     }
   }
 
-  public Shard storage() {
+  /** What this replica has applied. Call {@link #awaitReadable} first for a linearizable read. */
+  public ShardReader storage() {
     return storage;
+  }
+
+  public ShardFiles files() {
+    return storage.files();
+  }
+
+  /** How many damaged blocks this replica has quarantined since it started. */
+  public long damagedBlocks() {
+    return storage.blocks().stats().quarantined();
   }
 
   public ReplicaStatus status() {

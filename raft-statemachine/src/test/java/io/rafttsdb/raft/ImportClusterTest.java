@@ -10,6 +10,7 @@ import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Settings;
@@ -117,14 +118,14 @@ class ImportClusterTest {
   }
 
   private static BlockImport begin(ShardReplica replica, Path block) throws IOException {
-    return Shard.beginImport(block, BlockLabels.NONE, List.of(replica.storage()));
+    return ShardFiles.beginImport(block, BlockLabels.NONE, List.of(replica.files()));
   }
 
   private static long samples(ShardReplica replica) {
     Matcher all = new Matcher(Matcher.Type.EQUAL, "__name__", "a");
     Selection selection = new Selection(List.of(all), Long.MIN_VALUE, Long.MAX_VALUE);
     long count = 0;
-    try (SelectedSeries selected = replica.storage().select(List.of(selection), 10)) {
+    try (SelectedSeries selected = replica.prepared().storage.select(List.of(selection), 10)) {
       for (SeriesView series : selected.series().getFirst()) {
         for (SampleCursor cursor = series.samples(); cursor.next(); ) {
           count++;
@@ -142,14 +143,12 @@ class ImportClusterTest {
     BackupBlock block = rewritten(here, 0);
     cluster
         .replica(other)
-        .storage()
-        .blocks()
-        .stage(block.ulid(), block.facts(), cluster.replica(other).on(here.self()));
+        .files()
+        .stageBlock(block.ulid(), block.facts(), cluster.replica(other).on(here.self()));
     cluster
         .replica(other)
-        .storage()
-        .blocks()
-        .stage(block.ulid(), block.facts(), cluster.replica(other).on(here.self())); // again
+        .files()
+        .stageBlock(block.ulid(), block.facts(), cluster.replica(other).on(here.self())); // again
     assertThat(cluster.replica(other).hasBlock(block.ulid())).isTrue();
     assertThat(samples(here)).isZero();
     assertThat(result(cluster.leader().importBlock(block))).isEqualTo(new CommandResult.Done());
@@ -171,8 +170,7 @@ class ImportClusterTest {
                     .importBlock(
                         new BackupBlock(block.ulid(), block.minMs(), block.endMs(), wrong))))
         .isInstanceOf(CommandResult.Refused.class);
-    assertThatThrownBy(
-            () -> here.storage().blocks().stage(block.ulid(), wrong, here.on(here.self())))
+    assertThatThrownBy(() -> here.files().stageBlock(block.ulid(), wrong, here.on(here.self())))
         .isInstanceOf(IOException.class);
     cluster.assertEqualStates();
   }
@@ -201,14 +199,13 @@ class ImportClusterTest {
     BackupBlock block = rewritten(cluster.replica(lost), 2);
     cluster
         .leader()
-        .storage()
-        .blocks()
-        .stage(block.ulid(), block.facts(), cluster.leader().on(cluster.members.get(lost)));
+        .files()
+        .stageBlock(block.ulid(), block.facts(), cluster.leader().on(cluster.members.get(lost)));
     cluster
         .replica(other)
-        .storage()
-        .blocks()
-        .stage(block.ulid(), block.facts(), cluster.replica(other).on(cluster.members.get(lost)));
+        .files()
+        .stageBlock(
+            block.ulid(), block.facts(), cluster.replica(other).on(cluster.members.get(lost)));
     cluster.stop(lost);
     cluster.start(lost);
     await()

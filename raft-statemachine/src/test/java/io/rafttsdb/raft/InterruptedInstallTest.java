@@ -31,7 +31,7 @@ class InterruptedInstallTest {
         cluster.write(batch("a", i, i));
       }
       long index = leader.status().appliedIndex();
-      leader.storage().snapshots().request(index);
+      leader.prepared().storage.snapshots().request(index);
       await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
 
       PreparedShard stopped =
@@ -77,14 +77,14 @@ class InterruptedInstallTest {
       while (leader.raft().firstLogIndex() < stoppedAt + 5 || other.status().snapshotIndex() < 0) {
         cluster.write(batch("a", ++written, 1));
       }
-      other.storage().snapshots().end();
+      other.prepared().storage.snapshots().end();
       cluster.write(batch("a", ++written, 1));
       cluster.write(batch("a", ++written, 1));
       long last = leader.status().appliedIndex();
       await()
           .atMost(PATIENCE)
           .until(() -> {
-            leader.storage().snapshots().request(last);
+            leader.prepared().storage.snapshots().request(last);
             return leader.status().snapshotIndex() >= last;
           });
       ShardReplica replica = cluster.start(behind);

@@ -323,7 +323,7 @@ final class TestCluster implements AutoCloseable {
 
   /** No entry may be under way: only the apply thread may freeze. */
   static String stateHash(ShardReplica replica) {
-    try (ShardSnapshot snapshot = replica.storage().snapshot()) {
+    try (ShardSnapshot snapshot = replica.prepared().storage.snapshot()) {
       return HexFormat.of().formatHex(snapshot.stateHash());
     }
   }

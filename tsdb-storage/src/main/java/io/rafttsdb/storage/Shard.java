@@ -1,7 +1,6 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.AppendResult;
-import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
@@ -14,15 +13,10 @@ import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
-import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
-import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
-import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.api.Transaction;
-import io.rafttsdb.storage.block.merge.JoinedSeries;
-import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
@@ -45,7 +39,6 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.ForeignBlock;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.Blocks;
 import io.rafttsdb.storage.snapshot.LoadedSnapshot;
@@ -61,7 +54,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +62,8 @@ import org.jspecify.annotations.Nullable;
  * #install}); callers keep using the same object.
  *
  * <p>It starts no background work itself. Its owner runs the steps of {@link #blocks} and {@link
- * #snapshots}, and gives it the network and the clock in a {@link Setup}.
+ * #snapshots}, and gives it the network and the clock in a {@link Setup}. Everyone else gets a
+ * {@link ShardReader} or its {@link #files}.
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseTo}, {@link #append},
  * {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built}, {@link
@@ -84,7 +77,7 @@ import org.jspecify.annotations.Nullable;
  * #append} throws an {@link java.io.UncheckedIOException} with the batch partly applied, and the
  * node must stop.
  */
-public final class Shard implements Closeable {
+public final class Shard implements ShardReader, Closeable {
 
   public static final long NOTHING_PUBLISHED = Head.NOTHING_PUBLISHED;
 
@@ -127,7 +120,8 @@ public final class Shard implements Closeable {
 
   /**
    * A shard without a directory, for recovery and tests. Like one in memory it has no {@link
-   * #blocks}, {@link #snapshots} or {@link #servedFiles}, and can't {@link #pull}: these throw.
+   * #blocks}, {@link #files}, {@link #snapshots} or {@link #servedFiles}, and can't {@link #pull}:
+   * these throw.
    */
   public Shard(ShardState state) {
     this.state = state;
@@ -154,46 +148,6 @@ public final class Shard implements Closeable {
   public static StoppedShard inspect(Path directory, UUID id, Predicate<IOException> isOutOfFiles)
       throws IOException {
     return new StoppedShard(directory, id, isOutOfFiles);
-  }
-
-  /** Opens a block of another system, to be split among all shards of a node, given in order. */
-  public static BlockImport beginImport(Path block, BlockLabels labels, List<Shard> shards)
-      throws IOException {
-    List<ShardDirectory> directories = shards.stream().map(Shard::directory).toList();
-    return new BlockImport(ForeignBlock.open(block, labels, shards.size()), directories);
-  }
-
-  /** The range that an import of this block covers, whatever its meta.json says. */
-  public static BlockImport.Range importRange(Path block) throws IOException {
-    try (ForeignBlock foreign = ForeignBlock.open(block, BlockLabels.NONE, 1)) {
-      return new BlockImport.Range(foreign.meta().minMs(), foreign.endMs());
-    }
-  }
-
-  /** Identifies the samples of a block that is to be imported with these labels. */
-  public static Ulid importId(Path block, BlockLabels labels) throws IOException {
-    return ForeignBlock.idOf(block, labels);
-  }
-
-  /**
-   * Whether the shards of a node, given in order, are sure to have all samples of the block with
-   * this {@link #importId}. If not, they may still have them: only an import compares.
-   */
-  public static boolean hasImported(Ulid id, List<Shard> shards) {
-    int count = shards.size();
-    return IntStream.range(0, count)
-        .allMatch(
-            i -> BlockImport.isKnown(ShardRouting.partOf(id, i, count), shards.get(i).directory()));
-  }
-
-  /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */
-  public static BackupDirectory backups(Path root) {
-    return new BackupDirectory(root, new LocalDisk());
-  }
-
-  /** Reads selected series as one, under the given labels. On equal timestamps the first wins. */
-  public static SeriesView joined(Labels labels, List<SeriesView> series) {
-    return new JoinedSeries(labels, series);
   }
 
   // ---- apply
@@ -435,6 +389,10 @@ public final class Shard implements Closeable {
     return directory().served;
   }
 
+  public ShardFiles files() {
+    return new ShardFiles(directory(), blocks());
+  }
+
   public BlockWork blocks() {
     return Objects.requireNonNull(blocks, IN_MEMORY);
   }
@@ -535,83 +493,77 @@ public final class Shard implements Closeable {
     return state.head().forLog(batch, agreedNextRef);
   }
 
+  @Override
   public long publishedIndex() {
     return state.published().publishedIndex();
   }
 
-  /** Identifies the state after the last published entry, for {@link #changedFromMs}. */
+  @Override
   public SampleChanges.Mark mark() {
     return state.published().mark();
   }
 
-  /**
-   * Returns the time before which {@link #select} gives the same samples as at the mark: {@link
-   * Long#MAX_VALUE} if nothing changed, {@link Long#MIN_VALUE} if anything may have. Stored samples
-   * are tracked exactly, cuts and merges change nothing, and deletes, imports and all other entries
-   * count as changing everything.
-   */
+  @Override
   public long changedFromMs(SampleChanges.Mark since) {
     return state.published().changedFromMs(since);
   }
 
+  @Override
   public @Nullable Settings settings() {
     return state.published().settings();
   }
 
-  /**
-   * The version that all members support; initially {@link
-   * io.rafttsdb.storage.api.ClusterVersions#NONE}.
-   */
+  @Override
   public int clusterVersion() {
     return state.published().clusterVersion();
   }
 
-  /** Returns the key-values whose keys start with the prefix, sorted by key. */
+  @Override
   public List<KeyValue> keyValues(String prefix) {
     return state.head().keyValues(prefix);
   }
 
-  /** Samples before this time were cut off; {@link Long#MIN_VALUE} before the first cut. */
+  @Override
   public long cutUpToMs() {
     return state.published().cutUpToMs();
   }
 
-  /** The immutable heads that have no block in the manifest yet, in cut order. */
+  @Override
   public List<ImmutableHeadRange> waiting() {
     return state.published().waiting();
   }
 
+  @Override
   public Manifest manifest() {
     return state.manifest();
   }
 
-  /** Whether samples that were cut off are still in memory. */
+  @Override
   public boolean hasImmutableHead() {
     return !state.published().parts().isEmpty();
   }
 
+  @Override
   public LabelCounts labelCounts() {
     return state.published().labelCounts();
   }
 
-  /** Size of the Head, without the immutable heads. */
+  @Override
   public HeadStats stats() {
     return state.published().stats();
   }
 
-  /** A low estimate of the Head's memory on this node, without the immutable heads. */
+  @Override
   public long memoryBytes() {
     return state.head().memoryBytes();
   }
 
+  @Override
   public AttachmentStats attachmentStats() {
     return state.published().attachmentStats();
   }
 
-  /**
-   * Returns the exemplars in [minMs, maxMs] of the series that match any selector. They come from
-   * one published state, at least as new as the one that {@link #select} would see.
-   */
+  @Override
   public SelectedExemplars exemplars(
       List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
     return state.published().exemplars(selectors, minMs, maxMs, budget);
@@ -622,22 +574,17 @@ public final class Shard implements Closeable {
     return exemplars(selectors, minMs, maxMs, BudgetScope.unlimited());
   }
 
+  @Override
   public @Nullable MetricMetadata metadataOf(String family) {
     return state.published().metadataOf(family);
   }
 
+  @Override
   public SelectedMetadata metadata() {
     return state.published().metadata();
   }
 
-  /**
-   * Returns the series of each selection, sorted by labels, all from one published state. A series
-   * is included if one of its chunks overlaps the time range, so it may have no sample in that
-   * range. The result stays charged until it is closed.
-   *
-   * @throws LimitExceeded on more than seriesMax series, counted once per selection
-   * @throws QueryOvertaken if writes overtook the query too often; it may be retried
-   */
+  @Override
   public SelectedSeries select(List<Selection> selections, int seriesMax, RequestBudget budget) {
     return state.queries().select(selections, seriesMax, budget);
   }
@@ -659,7 +606,7 @@ public final class Shard implements Closeable {
     }
   }
 
-  /** Returns the label names of the selected series, sorted bytewise. They stay charged. */
+  @Override
   public List<String> labelNames(List<Selection> selections, BudgetScope budget) {
     return state.queries().labelNames(selections, budget);
   }
@@ -669,7 +616,7 @@ public final class Shard implements Closeable {
     return labelNames(selections, BudgetScope.unlimited());
   }
 
-  /** Returns the values of a label in the selected series, sorted bytewise. They stay charged. */
+  @Override
   public List<String> labelValues(String name, List<Selection> selections, BudgetScope budget) {
     return state.queries().labelValues(name, selections, budget);
   }
@@ -679,54 +626,47 @@ public final class Shard implements Closeable {
     return labelValues(name, selections, BudgetScope.unlimited());
   }
 
-  /**
-   * Returns the ref of a label set, or {@link SampleBatch#NO_REF}. May see an unpublished entry.
-   */
+  @Override
   public long refOf(Labels labels) {
     return state.head().refOf(labels);
   }
 
-  /**
-   * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown
-   * ref. May see an unpublished entry.
-   */
+  @Override
   public long newestMsOf(long ref) {
     return state.head().newestMsOf(ref);
   }
 
-  /**
-   * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
-   */
+  @Override
   public HaVerdict judge(long ref, HaSender replica, long timestampMs) {
     return state.head().judge(ref, replica, timestampMs);
   }
 
-  /** How long the owner of a series may be silent before it is late; 0 if there is no owner. */
+  @Override
   public long lateMsOf(long ref) {
     return state.head().lateMsOf(ref);
   }
 
-  /** A series' scrape interval if it is only guessed from late owners, else 0. */
+  @Override
   public long guessedIntervalMsOf(long ref) {
     return state.head().guessedIntervalMsOf(ref);
   }
 
-  /** Whether the newest sample of a series is 0. May see an unpublished entry. */
+  @Override
   public boolean isZero(long ref) {
     return state.head().isZero(ref);
   }
 
-  /** Counts owned series and takeovers per HA replica. Scans all series. */
+  @Override
   public List<HaSenderStats> replicaStats() {
     return state.head().replicaStats();
   }
 
-  /** Returns the labels of a series, or null if the ref is unpublished, unknown or dropped. */
+  @Override
   public @Nullable Labels labelsOf(long ref) {
     return state.head().labelsOf(ref);
   }
 
-  /** Returns the canonical bytes of each label, not to be modified; null for an unknown ref. */
+  @Override
   public byte @Nullable [][] labelBytesOf(long ref) {
     return state.head().labelBytesOf(ref);
   }

@@ -17,7 +17,7 @@ class BackupDirectoryTest {
   @Test
   void aBackupHasItsNameOnlyWhenItIsDone() throws Exception {
     Path backups = root.resolve("backups");
-    BackupDirectory directory = Shard.backups(backups);
+    BackupDirectory directory = ShardFiles.backups(backups);
     directory.sweep(); // nothing there yet
     Path begun = directory.begin("20261125T081500Z-0f3a77c1d2e4b596");
     Files.createDirectory(begun.resolve("block"));
@@ -31,7 +31,7 @@ class BackupDirectoryTest {
 
   @Test
   void whatIsUnfinishedGoes() throws Exception {
-    BackupDirectory directory = Shard.backups(root);
+    BackupDirectory directory = ShardFiles.backups(root);
     Path crashed = directory.begin("crashed");
     Files.createDirectory(crashed.resolve("block"));
     Path abandoned = directory.begin("abandoned");
@@ -62,7 +62,7 @@ class BackupDirectoryTest {
 
   @Test
   void aNameIsNoPath() {
-    assertThatThrownBy(() -> Shard.backups(root).begin("../x"))
+    assertThatThrownBy(() -> ShardFiles.backups(root).begin("../x"))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

@@ -124,7 +124,8 @@ final class BlockImportTest {
 
   /** Stops after some pieces, as an import that is interrupted. */
   private Staged importBlock(Path block, int piecesMax) throws Exception {
-    try (BlockImport begun = Shard.beginImport(block, BlockLabels.NONE, List.of(tsdb))) {
+    try (BlockImport begun =
+        ShardFiles.beginImport(block, BlockLabels.NONE, List.of(tsdb.files()))) {
       Staged staged = begun.stage(0, this::name);
       for (BackupBlock piece : staged.pieces().stream().limit(piecesMax).toList()) {
         assertThat(entered.add(piece.ulid())).as("a new name").isTrue();
@@ -138,7 +139,8 @@ final class BlockImportTest {
   }
 
   private boolean isKnown(Path block) throws IOException {
-    return Shard.hasImported(Shard.importId(block, BlockLabels.NONE), List.of(tsdb));
+    return ShardFiles.hasImported(
+        ShardFiles.importId(block, BlockLabels.NONE), List.of(tsdb.files()));
   }
 
   private void delete(String series, long minMs, long maxMs) {
@@ -397,7 +399,8 @@ final class BlockImportTest {
     shard.block(0);
     Place place = new Place("s0", BlockShard.BASE_MS);
     Path block = foreign(Map.of(place, 7L)).directory;
-    try (BlockImport begun = Shard.beginImport(block, BlockLabels.NONE, List.of(tsdb))) {
+    try (BlockImport begun =
+        ShardFiles.beginImport(block, BlockLabels.NONE, List.of(tsdb.files()))) {
       BackupBlock piece = begun.stage(0, this::name).pieces().getFirst();
       writeLateAndCut(place, 1);
       shard.apply(t -> t.importBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts()));
@@ -544,7 +547,8 @@ final class BlockImportTest {
   void piecesThatRepeatTheIndexOfLongLivedSeriesMayNotFitWhereTheBlockWould() throws Exception {
     Foreign block = foreign(samples(20, 0, 16 * RANGE_MS, RANGE_MS));
     retain(Settings.UNLIMITED, 2 * sizeOf(block.directory));
-    try (BlockImport begun = Shard.beginImport(block.directory, BlockLabels.NONE, List.of(tsdb))) {
+    try (BlockImport begun =
+        ShardFiles.beginImport(block.directory, BlockLabels.NONE, List.of(tsdb.files()))) {
       assertThat(begun.fits(0, begun.stage(0, this::name).pieces())).isFalse();
     }
   }
@@ -561,7 +565,8 @@ final class BlockImportTest {
           return named.getLast();
         };
     shard.roomBytes = 1 << 30;
-    try (BlockImport begun = Shard.beginImport(block.directory, BlockLabels.NONE, List.of(tsdb))) {
+    try (BlockImport begun =
+        ShardFiles.beginImport(block.directory, BlockLabels.NONE, List.of(tsdb.files()))) {
       assertThatIOException()
           .isThrownBy(() -> begun.stage(0, names))
           .withMessageContaining("not enough disk space");
@@ -615,7 +620,8 @@ final class BlockImportTest {
     shard.store.remove(own);
 
     Path corrected = withOtherValue(first.samples, new Place("s0", 3)).directory;
-    try (BlockImport begun = Shard.beginImport(corrected, BlockLabels.NONE, List.of(tsdb))) {
+    try (BlockImport begun =
+        ShardFiles.beginImport(corrected, BlockLabels.NONE, List.of(tsdb.files()))) {
       assertThat(begun.stage(0, this::name).pieces()).hasSize(1);
       assertThat(begun.notCompared(0)).containsExactly(own);
     }

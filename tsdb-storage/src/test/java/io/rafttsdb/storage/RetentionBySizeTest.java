@@ -84,7 +84,8 @@ class RetentionBySizeTest {
       }
     }
     try (BlockImport begun =
-        Shard.beginImport(root.resolve(block.toString()), BlockLabels.NONE, List.of(tsdb))) {
+        ShardFiles.beginImport(
+            root.resolve(block.toString()), BlockLabels.NONE, List.of(tsdb.files()))) {
       for (BackupBlock piece : begun.stage(0, this::name).pieces()) {
         shard.apply(t -> t.importBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts()));
       }

@@ -22,7 +22,7 @@ import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.SelfMonitor;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -446,7 +446,7 @@ final class DeployFilesTest {
 
   private static Router health() {
     Router.Builder router = Router.builder();
-    new HealthEndpoints(new ReplicaSlot()).register(router);
+    new HealthEndpoints(new ShardTable()).register(router);
     return router.build();
   }
 

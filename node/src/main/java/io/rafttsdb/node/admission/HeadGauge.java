@@ -52,7 +52,7 @@ public final class HeadGauge {
 
   private static final long RESERVATION_STEP_BYTES = 16 << 10;
 
-  private final Supplier<List<ShardReplica>> shards;
+  private final Supplier<List<ShardReplica>> localReplicas;
   private final long ownLimitBytes;
   private final LongSupplier nanoTime;
   private final RateLimit series;
@@ -87,8 +87,9 @@ public final class HeadGauge {
   }
 
   /** {@code limitBytes} applies to the Heads of all shards together. */
-  public HeadGauge(Supplier<List<ShardReplica>> shards, long limitBytes, LongSupplier nanoTime) {
-    this.shards = shards;
+  public HeadGauge(
+      Supplier<List<ShardReplica>> localReplicas, long limitBytes, LongSupplier nanoTime) {
+    this.localReplicas = localReplicas;
     this.ownLimitBytes = limitBytes;
     this.limitBytes = limitBytes;
     this.nanoTime = nanoTime;
@@ -105,7 +106,7 @@ public final class HeadGauge {
     Level before = room.level();
     HeadRoom now = room();
     boolean isLarge = now.level() != Level.ROOM;
-    List<ShardReplica> present = shards.get();
+    List<ShardReplica> present = localReplicas.get();
     present.forEach(shard -> shard.cutEarly(isLarge));
     if (isLarge) {
       countSeries();
@@ -120,7 +121,7 @@ public final class HeadGauge {
   /** Counts which metric and label fill the Heads, at most once in {@link #CARDINALITY_PERIOD}. */
   private void countSeries() {
     if (cardinality.tryAcquire()) {
-      filledBy = largest(shards.get().stream().map(s -> s.storage().labelCounts()).toList());
+      filledBy = largest(localReplicas.get().stream().map(s -> s.storage().labelCounts()).toList());
     }
   }
 
@@ -131,7 +132,7 @@ public final class HeadGauge {
   public HeadRoom room() {
     long bytes = 0;
     boolean hasImmutableHead = false;
-    for (ShardReplica shard : shards.get()) {
+    for (ShardReplica shard : localReplicas.get()) {
       bytes += shard.storage().memoryBytes();
       hasImmutableHead |= shard.storage().hasImmutableHead();
     }

@@ -1,29 +1,31 @@
 package io.rafttsdb.node.api;
 
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.query.Reads;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
 import java.util.List;
 
-public record AdminApi(ReplicaSlot slot, boolean isEnabled) {
+public record AdminApi(ShardTable table, boolean isEnabled) {
 
-  public List<ShardReplica> shards() throws ApiError {
+  public ShardMap shards() throws ApiError {
     requireEnabled();
-    return Reads.readyShards(slot);
+    return ReadyShards.of(table);
   }
 
   /** The shard that the request names, or all shards. */
-  public List<ShardReplica> shards(HttpRequest request) throws ApiError {
-    List<ShardReplica> shards = shards();
-    if (request.parameter(ReplicaSlot.SHARD_PARAMETER) == null) {
-      return shards;
+  public List<ShardReplica> replicas(HttpRequest request) throws ApiError {
+    ShardMap shards = shards();
+    if (request.parameter(ShardTable.SHARD_PARAMETER) == null) {
+      return shards.requireAllReplicas();
     }
     return List.of(
-        slot.replica(request)
+        table
+            .replica(request)
             .orElseThrow(() ->
                 ApiError.badParameter(
-                    ReplicaSlot.SHARD_PARAMETER, "the cluster has " + shards.size() + " shards")));
+                    ShardTable.SHARD_PARAMETER,
+                    "the cluster has " + shards.shardCount() + " shards")));
   }
 
   public void requireEnabled() throws ApiError {

@@ -3,7 +3,7 @@ package io.rafttsdb.node.backup;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ public sealed interface BackupCatalog {
     }
     List<Entry> backups = new ArrayList<>();
     if (Files.isDirectory(directory)) {
-      Shard.backups(directory).copies().forEach(backup -> backups.add(entry(backup)));
+      ShardFiles.backups(directory).copies().forEach(backup -> backups.add(entry(backup)));
     }
     return new Many(backups);
   }

@@ -4,7 +4,7 @@ import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,7 +67,7 @@ public final class BackupCopies {
       InstantSource clock,
       LongSupplier nanoTime) {
     this.directory = directory;
-    this.shared = Shard.backups(directory);
+    this.shared = ShardFiles.backups(directory);
     this.beforeRead = beforeRead;
     this.silenceMax = silenceMax;
     this.clock = clock;

@@ -15,7 +15,8 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.ReadParameters;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
@@ -69,7 +70,7 @@ public final class BackupEndpoints {
    * @param allowsBackups whether the routes for backups work without the admin API
    */
   public BackupEndpoints(
-      ReplicaSlot slot,
+      ShardTable table,
       Backups backups,
       PeerClient peers,
       Path data,
@@ -82,8 +83,8 @@ public final class BackupEndpoints {
     this.imports = new Imports(peers, clock);
     this.uploads = new Uploads(data);
     this.disk = disk;
-    this.admin = new AdminApi(slot, isOpen);
-    this.backupApi = new AdminApi(slot, isOpen || allowsBackups);
+    this.admin = new AdminApi(table, isOpen);
+    this.backupApi = new AdminApi(table, isOpen || allowsBackups);
     backups.sweep();
     uploads.sweep();
   }
@@ -104,7 +105,7 @@ public final class BackupEndpoints {
         .add("POST", UPLOAD, handler(this::upload));
   }
 
-  private List<ShardReplica> shardsForBackup() throws ApiError {
+  private ShardMap shardsForBackup() throws ApiError {
     if (!backupApi.isEnabled()) {
       throw new ApiError(
           ApiError.Type.DISABLED,
@@ -157,7 +158,7 @@ public final class BackupEndpoints {
   private HttpReply snapshot(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     try {
-      List<ShardReplica> shards = fit(shardsForBackup());
+      ShardMap shards = fit(shardsForBackup());
       Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
       String name =
           flag(request, "temporary")
@@ -181,7 +182,7 @@ public final class BackupEndpoints {
 
   private HttpReply importBlocks(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
-    List<ShardReplica> shards = shards();
+    ShardMap shards = shards();
     boolean isSent = request.parameter("block") != null;
     List<Imports.Done> blocks =
         isSent
@@ -199,7 +200,7 @@ public final class BackupEndpoints {
   }
 
   /** Imports an uploaded block, then deletes it unless the import may be retried. */
-  private List<Imports.Done> importUploaded(List<ShardReplica> shards, HttpRequest request)
+  private List<Imports.Done> importUploaded(ShardMap shards, HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     Upload upload = uploadOf(request);
     Imports.Options options = importOptions(request);
@@ -300,7 +301,7 @@ public final class BackupEndpoints {
    */
   private HttpReply restore(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
-    List<ShardReplica> shards = shards();
+    ShardMap shards = shards();
     Path directory = directory(request);
     // Any other body may be a form with the dir parameter.
     boolean isSent = HttpReply.BINARY.equals(request.header("Content-Type"));
@@ -365,13 +366,13 @@ public final class BackupEndpoints {
     }
   }
 
-  /** The replicas in shard order; throws unless this node can import and export blocks now. */
-  private List<ShardReplica> shards() throws ApiError {
+  /** Throws unless this node can import and export blocks now. */
+  private ShardMap shards() throws ApiError {
     return fit(admin.shards());
   }
 
-  private List<ShardReplica> fit(List<ShardReplica> shards) throws ApiError {
-    for (ShardReplica shard : shards) {
+  private ShardMap fit(ShardMap shards) throws ApiError {
+    for (ShardReplica shard : shards.localReplicas()) {
       if (shard.isDiverged()) {
         throw new ApiError(ApiError.Type.UNAVAILABLE, shard.status().reason());
       }

@@ -8,7 +8,7 @@ import io.rafttsdb.node.cluster.Identity;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupDirectory;
 import java.io.IOException;
@@ -58,7 +58,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   private final BackupPolicy policy;
   private final Backups backups;
   private final Bootstrap bootstrap;
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final DiskGauge disk;
   private final InstantSource clock;
   private final @Nullable BackupCopies copies;
@@ -84,13 +84,13 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       BackupPolicy policy,
       Backups backups,
       Bootstrap bootstrap,
-      ReplicaSlot slot,
+      ShardTable table,
       DiskGauge disk,
       InstantSource clock) {
     this.policy = policy;
     this.backups = backups;
     this.bootstrap = bootstrap;
-    this.slot = slot;
+    this.table = table;
     this.disk = disk;
     this.clock = clock;
     Path directory = policy.directory();
@@ -189,7 +189,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
 
   /** The extra delay on a leader, so that another node normally makes the backup. */
   private Duration leaderWait() {
-    List<ShardReplica> shards = slot.shards();
+    List<ShardReplica> shards = table.localReplicas();
     boolean isAlone =
         shards.stream().allMatch(shard -> shard.membership().present().voters().size() == 1);
     return isAlone || shards.stream().noneMatch(ShardReplica::isLeader)
@@ -198,8 +198,8 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   }
 
   private boolean isFit() {
-    return slot.notReadyReason().isEmpty()
-        && slot.shards().stream().noneMatch(ShardReplica::isDiverged)
+    return table.notReadyReason().isEmpty()
+        && table.localReplicas().stream().noneMatch(ShardReplica::isDiverged)
         && disk.state().level() == DiskState.Level.ROOM;
   }
 
@@ -216,7 +216,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
         retryAt = null;
         return; // another node made one between the check and the claim
       }
-      Path staged = backups.stage(slot.shards());
+      Path staged = backups.stage(table.current());
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
         Path copy = turn.copy(description, BackupCopies.sourceOf(staged));

@@ -2,11 +2,12 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.SnapshotRequests;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -83,8 +84,8 @@ public final class Backups {
   /** {@code bytesPerSecond} limits reading when a backup is copied elsewhere. */
   public Backups(Path data, PeerClient peers, InstantSource clock, long bytesPerSecond) {
     this.root = data.resolve(DIRECTORY);
-    this.directory = Shard.backups(root);
-    this.staged = Shard.backups(root.resolve(STAGED));
+    this.directory = ShardFiles.backups(root);
+    this.staged = ShardFiles.backups(root.resolve(STAGED));
     this.pulled = new PulledBackups(staged, clock);
     this.commands = new ShardCommands(peers);
     this.clock = clock;
@@ -100,7 +101,7 @@ public final class Backups {
     directory.sweep();
   }
 
-  String take(List<ShardReplica> shards, Extent extent)
+  String take(ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     String name = take(directory, shards, extent);
     log.info("created backup {}", root.resolve(name));
@@ -108,7 +109,7 @@ public final class Backups {
   }
 
   /** Makes a backup that expires if it is no longer read, and that a restart removes. */
-  String takeTemporary(List<ShardReplica> shards, Extent extent)
+  String takeTemporary(ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
     String name = take(staged, shards, extent);
@@ -121,7 +122,7 @@ public final class Backups {
   }
 
   /** Makes a full backup to be copied elsewhere. It stays until {@link #unstage}. */
-  Path stage(List<ShardReplica> shards) throws BackupFailure, IOException, InterruptedException {
+  Path stage(ShardMap shards) throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
     return root.resolve(STAGED).resolve(take(staged, shards, Extent.ALL));
   }
@@ -198,7 +199,7 @@ public final class Backups {
     return TIME.parse(name.substring(0, name.indexOf('-')), Instant::from);
   }
 
-  private String take(BackupDirectory into, List<ShardReplica> shards, Extent extent)
+  private String take(BackupDirectory into, ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
@@ -210,17 +211,17 @@ public final class Backups {
     }
   }
 
-  private String takeExclusively(BackupDirectory into, List<ShardReplica> shards, Extent extent)
+  private String takeExclusively(BackupDirectory into, ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
-    String suffix = HexFormat.of().toHexDigits(shards.getFirst().newUlid().low());
+    String suffix = HexFormat.of().toHexDigits(shards.home().newUlid().low());
     String name = TIME.format(clock.instant()) + "-" + suffix;
     List<SnapshotRequests.Ticket> tickets = new ArrayList<>();
     try {
-      for (ShardReplica shard : shards) {
+      for (ShardReplica shard : shards.requireAllReplicas()) {
         tickets.add(shard.requestSnapshot());
       }
-      for (int i = 0; i < shards.size(); i++) {
-        commands.freeze(shards.get(i), tickets.get(i).name());
+      for (int i = 0; i < shards.shardCount(); i++) {
+        commands.freeze(shards.requireReplica(i), tickets.get(i).name());
       }
       for (SnapshotRequests.Ticket ticket : tickets) {
         ticket.await(APPLY_LIMIT);
@@ -241,20 +242,22 @@ public final class Backups {
   private static void write(
       BackupDirectory into,
       String name,
-      List<ShardReplica> shards,
+      ShardMap shards,
       List<SnapshotRequests.Ticket> tickets,
       Extent extent)
       throws IOException, InterruptedException {
     Path blocks = into.begin(name);
     try {
       List<ShardBackup> written = new ArrayList<>();
-      for (int i = 0; i < shards.size(); i++) {
+      for (int i = 0; i < shards.shardCount(); i++) {
         Optional<Ulid> head =
-            extent == Extent.ALL ? Optional.of(shards.get(i).newUlid()) : Optional.empty();
+            extent == Extent.ALL
+                ? Optional.of(shards.requireReplica(i).newUlid())
+                : Optional.empty();
         written.add(tickets.get(i).write(blocks, head));
       }
-      String cluster = shards.getFirst().clusterId().toString();
-      String node = shards.getFirst().self().name();
+      String cluster = shards.clusterId().toString();
+      String node = shards.self().name();
       BackupState state = BackupState.of(tickets.getFirst().state());
       BackupDescription description = new BackupDescription(name, cluster, node, written, state);
       byte[] bytes = description.toBytes();

@@ -4,8 +4,8 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.shard.ReplicaSlot;
-import io.rafttsdb.node.shard.ReplicaSlot.ShardHandler;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.ShardTable.ShardHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
@@ -43,13 +43,13 @@ public final class CommandEndpoints {
   private static final int UNAVAILABLE = 503;
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final boolean isOpen;
   private final Stagings stagings = new Stagings();
 
   /** The commands that change data are refused unless {@code isOpen}. */
-  public CommandEndpoints(ReplicaSlot slot, boolean isOpen) {
-    this.slot = slot;
+  public CommandEndpoints(ShardTable table, boolean isOpen) {
+    this.table = table;
     this.isOpen = isOpen;
   }
 
@@ -69,7 +69,7 @@ public final class CommandEndpoints {
   }
 
   private Router.Handler handler(ShardHandler handler) {
-    return slot.handler((replica, request) -> {
+    return table.handler((replica, request) -> {
       try {
         return handler.handle(replica, request);
       } catch (IllegalArgumentException e) {
@@ -117,7 +117,7 @@ public final class CommandEndpoints {
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException(from + " is not a member"));
     Stagings.Staging staging =
-        () -> replica.storage().blocks().stage(block.ulid(), block.facts(), replica.on(source));
+        () -> replica.files().stageBlock(block.ulid(), block.facts(), replica.on(source));
     try {
       return stagings.await(block.ulid(), staging, ANSWER_LIMIT)
           ? HttpReply.text(200, "staged")

@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
@@ -9,7 +10,7 @@ import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -61,17 +62,22 @@ final class Imports {
     this.clock = clock;
   }
 
-  /** Whether the cluster is sure to have all samples of a block; see {@link Shard#importId}. */
-  static boolean isKnown(List<ShardReplica> shards, Ulid id)
-      throws BackupFailure, InterruptedException {
+  /**
+   * Whether the cluster is sure to have all samples of a block; see {@link ShardFiles#importId}.
+   */
+  static boolean isKnown(ShardMap shards, Ulid id) throws BackupFailure, InterruptedException {
     try {
-      for (ShardReplica shard : shards) {
+      for (ShardReplica shard : shards.requireAllReplicas()) {
         long _ = shard.awaitReadable(BARRIER_LIMIT); // a delete may just have been acknowledged
       }
     } catch (ReplicaFailure.Unavailable e) {
       throw new BackupFailure(Kind.NOT_NOW, String.valueOf(e.getMessage()));
     }
-    return Shard.hasImported(id, shards.stream().map(ShardReplica::storage).toList());
+    return ShardFiles.hasImported(id, files(shards));
+  }
+
+  private static List<ShardFiles> files(ShardMap shards) {
+    return shards.requireAllReplicas().stream().map(ShardReplica::files).toList();
   }
 
   enum Result {
@@ -109,10 +115,10 @@ final class Imports {
   record Options(Map<String, String> extraLabels, boolean checksSize) {}
 
   /** Prepares all shards for the blocks of a backup. Idempotent. */
-  void restore(List<ShardReplica> shards, BackupDescription backup)
+  void restore(ShardMap shards, BackupDescription backup)
       throws BackupFailure, InterruptedException {
     if (backup.upToMs() != Long.MIN_VALUE) {
-      for (ShardReplica shard : shards) {
+      for (ShardReplica shard : shards.requireAllReplicas()) {
         commands.restore(shard, backup.upToMs(), backup.newestMs());
       }
     }
@@ -133,7 +139,7 @@ final class Imports {
   }
 
   /** Imports the blocks oldest first. If one fails, those before it stay imported. */
-  List<Done> run(List<ShardReplica> shards, Path directory, Options options)
+  List<Done> run(ShardMap shards, Path directory, Options options)
       throws BackupFailure, InterruptedException {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(
@@ -210,15 +216,14 @@ final class Imports {
     return Ulid.isUlid(String.valueOf(directory.getFileName())) && Files.isDirectory(directory);
   }
 
-  private Done importBlock(List<ShardReplica> all, Ulid ulid, Path directory, Options options)
+  private Done importBlock(ShardMap all, Ulid ulid, Path directory, Options options)
       throws BackupFailure, IOException, InterruptedException {
     ThanosMeta thanos = ThanosMeta.read(directory);
     if (thanos.isDownsampled()) {
       throw new BackupFailure(Kind.REFUSED, "block " + ulid + " " + thanos.whyNotTaken());
     }
     BlockLabels labels = BlockLabels.of(thanos.labels(), options.extraLabels());
-    List<Shard> storages = all.stream().map(ShardReplica::storage).toList();
-    try (BlockImport foreign = Shard.beginImport(directory, labels, storages)) {
+    try (BlockImport foreign = ShardFiles.beginImport(directory, labels, files(all))) {
       Instant end = Instant.ofEpochMilli(foreign.endMs());
       if (end.isAfter(clock.instant().plus(AHEAD_MAX))) {
         throw new BackupFailure(
@@ -229,9 +234,9 @@ final class Imports {
                 + end
                 + ", which is in the future; check the source's clock");
       }
-      List<ShardReplica> shards = foreign.shards().stream().map(all::get).toList();
+      List<ShardReplica> targets = foreign.shards().stream().map(all::requireReplica).toList();
       try {
-        Map<ShardReplica, Staged> stagedByShard = stage(shards, foreign, options);
+        Map<ShardReplica, Staged> stagedByShard = stage(targets, foreign, options);
         enter(stagedByShard, foreign);
         Done done = Done.of(ulid, stagedByShard.values());
         log.info("{} block {} of {} {}", done.result(), ulid, directory, labels);
@@ -250,11 +255,11 @@ final class Imports {
 
   /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
   private Map<ShardReplica, Staged> stage(
-      List<ShardReplica> shards, BlockImport foreign, Options options)
+      List<ShardReplica> targets, BlockImport foreign, Options options)
       throws BackupFailure, IOException, ReplicaFailure.Unavailable, InterruptedException {
     Map<ShardReplica, Staged> stagedByShard = new LinkedHashMap<>();
     try {
-      for (ShardReplica shard : shards) {
+      for (ShardReplica shard : targets) {
         long _ = shard.awaitReadable(BARRIER_LIMIT);
         Staged staged = foreign.stage(shard.shard(), shard::newUlid);
         List<Ulid> lost = foreign.notCompared(shard.shard());
@@ -274,7 +279,7 @@ final class Imports {
       }
       return stagedByShard;
     } finally {
-      if (stagedByShard.size() < shards.size()) {
+      if (stagedByShard.size() < targets.size()) {
         foreign.release();
       }
     }

@@ -12,7 +12,8 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.ReadParameters;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
@@ -54,14 +55,14 @@ public final class LostBlocks {
   /** A search reads each copy of the block in full. */
   private static final Duration SEARCH_LIMIT = Duration.ofHours(2);
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final AdminApi admin;
   private final PeerClient peers;
   private final Permits permits = new Permits("lost-blocks", 4);
 
-  public LostBlocks(ReplicaSlot slot, PeerClient peers, boolean isEnabled) {
-    this.slot = slot;
-    this.admin = new AdminApi(slot, isEnabled);
+  public LostBlocks(ShardTable table, PeerClient peers, boolean isEnabled) {
+    this.table = table;
+    this.admin = new AdminApi(table, isEnabled);
     this.peers = peers;
   }
 
@@ -69,14 +70,14 @@ public final class LostBlocks {
     router
         .get(LIST, PrometheusApi.handler(_ -> permits.call(Permits.WAIT_MAX, this::list)))
         .post(DROP, PrometheusApi.handler(r -> permits.call(Permits.WAIT_MAX, () -> drop(r))))
-        .post(MISSING, slot.handler(LostBlocks::answerMissing));
+        .post(MISSING, table.handler(LostBlocks::answerMissing));
   }
 
   private HttpReply list() throws ApiError, InterruptedException {
     List<JsonObject> lost = new ArrayList<>();
-    for (ShardReplica shard : admin.shards()) {
+    for (ShardReplica shard : admin.shards().requireAllReplicas()) {
       awaitReadable(shard);
-      List<Ulid> missing = shard.storage().blocks().missing();
+      List<Ulid> missing = shard.files().missingBlocks();
       List<Report> reports = missing.isEmpty() ? List.of() : reports(peers, shard, null);
       for (Ulid ulid : missing) {
         if (holders(reports, ulid).isEmpty()) {
@@ -93,11 +94,11 @@ public final class LostBlocks {
   }
 
   private HttpReply drop(HttpRequest request) throws ApiError, InterruptedException {
-    List<ShardReplica> shards = admin.shards();
+    ShardMap shards = admin.shards();
     ReadParameters parameters = new ReadParameters(request);
     Ulid ulid = block(parameters);
     boolean acceptsLoss = acceptsLoss(parameters);
-    for (ShardReplica shard : shards) {
+    for (ShardReplica shard : shards.requireAllReplicas()) {
       awaitReadable(shard);
       Optional<ManifestPart> part = shard.storage().manifest().part(ulid);
       if (part.isPresent()) {
@@ -236,9 +237,9 @@ public final class LostBlocks {
       throws IOException, ReplicaFailure.Unavailable, InterruptedException {
     long _ = shard.awaitReadable(BARRIER_LIMIT);
     if (searched != null) {
-      shard.storage().blocks().search(searched);
+      shard.files().searchBlock(searched);
     }
-    return shard.storage().blocks().missing().stream()
+    return shard.files().missingBlocks().stream()
         .filter(ulid -> searched == null || ulid.equals(searched))
         .map(Ulid::toString)
         .toList();

@@ -7,7 +7,7 @@ import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.DigestReport;
 import io.rafttsdb.raft.ShardReplica;
@@ -27,7 +27,7 @@ import java.util.OptionalLong;
  * and {@code check} the state hashes at certain log entries. A POST to {@code scrub} starts reading
  * all blocks of a shard, and a GET reports the progress.
  */
-public record ConsistencyEndpoints(ReplicaSlot slot) {
+public record ConsistencyEndpoints(ShardTable table) {
 
   static final String BLOCKS_PATH = "/api/v1/cluster/blocks";
   static final String CHECK_PATH = "/api/v1/cluster/check";
@@ -40,12 +40,12 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
 
   public void register(Router.Builder router) {
     router
-        .get(BLOCKS_PATH, slot.handler((replica, _) -> blocks(replica)))
-        .get(BUILT_PATH, slot.handler(ConsistencyEndpoints::built))
-        .get(CHECK_PATH, slot.handler(ConsistencyEndpoints::check))
-        .get(DIGEST_PATH, slot.handler(ConsistencyEndpoints::digest))
-        .get(SCRUB_PATH, slot.handler((replica, _) -> json(replica.scrubReport())))
-        .post(SCRUB_PATH, slot.handler((replica, _) -> scrub(replica)));
+        .get(BLOCKS_PATH, table.handler((replica, _) -> blocks(replica)))
+        .get(BUILT_PATH, table.handler(ConsistencyEndpoints::built))
+        .get(CHECK_PATH, table.handler(ConsistencyEndpoints::check))
+        .get(DIGEST_PATH, table.handler(ConsistencyEndpoints::digest))
+        .get(SCRUB_PATH, table.handler((replica, _) -> json(replica.scrubReport())))
+        .post(SCRUB_PATH, table.handler((replica, _) -> scrub(replica)));
   }
 
   private static HttpReply built(ShardReplica replica, HttpRequest request) {

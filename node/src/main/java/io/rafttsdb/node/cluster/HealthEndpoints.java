@@ -2,7 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import java.util.Set;
@@ -11,7 +11,7 @@ import java.util.Set;
  * {@code /-/healthy} is 200 while a restart would not help: a node that waits is healthy. {@code
  * /-/ready} is 200 while it can serve, else 503 with the reason.
  */
-public record HealthEndpoints(ReplicaSlot slot) {
+public record HealthEndpoints(ShardTable table) {
 
   /** States that a Ratis division never leaves. */
   private static final Set<String> DEAD = Set.of("CLOSING", "CLOSED", "EXCEPTION");
@@ -27,7 +27,7 @@ public record HealthEndpoints(ReplicaSlot slot) {
   }
 
   private HttpReply healthy() {
-    return slot.shards().stream()
+    return table.localReplicas().stream()
         .map(ShardReplica::status)
         .filter(status -> status.logFailed() || DEAD.contains(status.lifecycle()))
         .findFirst()
@@ -40,7 +40,7 @@ public record HealthEndpoints(ReplicaSlot slot) {
   }
 
   private HttpReply ready() {
-    String reason = slot.notReadyReason();
+    String reason = table.notReadyReason();
     return reason.isEmpty()
         ? HttpReply.text(200, "raft-tsdb is Ready.")
         : HttpReply.text(503, "raft-tsdb is not ready: " + reason)

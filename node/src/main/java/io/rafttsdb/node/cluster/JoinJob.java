@@ -8,6 +8,7 @@ import io.rafttsdb.node.cluster.MembershipChanges.RoleChange;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
@@ -68,7 +69,7 @@ final class JoinJob {
 
   private final JoinGoal goal;
   private final Identity.Joined cluster;
-  private final List<ShardReplica> shards;
+  private final ShardMap shards;
   private final ShardReplica replica;
   private final PeerClient peers;
   private volatile String step = "contacting the node";
@@ -77,11 +78,11 @@ final class JoinJob {
   /** When the present wait began or last saw progress. Owned by the job's thread. */
   private long progressNanos;
 
-  JoinJob(JoinGoal goal, Identity.Joined cluster, List<ShardReplica> shards, PeerClient peers) {
+  JoinJob(JoinGoal goal, Identity.Joined cluster, ShardMap shards, PeerClient peers) {
     this.goal = goal;
     this.cluster = cluster;
     this.shards = shards;
-    this.replica = shards.getFirst();
+    this.replica = shards.home();
     this.peers = peers;
   }
 
@@ -194,7 +195,7 @@ final class JoinJob {
     }
     step = "the node receives the log";
     give(node, RoleChange.Role.LISTENER);
-    for (ShardReplica shard : shards) {
+    for (ShardReplica shard : shards.requireAllReplicas()) {
       awaitListed(node, shard);
       awaitCaughtUp(node, shard);
     }
@@ -255,7 +256,7 @@ final class JoinJob {
       applied = stateOf(node, shard).map(NodeState::appliedIndex).orElse(applied);
       step =
           "the node is catching up"
-              + (shards.size() == 1 ? ", " : " in shard " + shard.shard() + ", ")
+              + (shards.shardCount() == 1 ? ", " : " in shard " + shard.shard() + ", ")
               + Math.max(0, committed - applied)
               + " entries are left";
       if (applied > before) {

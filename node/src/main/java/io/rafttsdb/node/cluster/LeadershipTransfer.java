@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
@@ -125,9 +126,9 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
       this.peers = peers;
     }
 
-    void round(List<ShardReplica> shards, String self, int priority, Map<String, Integer> fit)
+    void round(ShardMap shards, String self, int priority, Map<String, Integer> fit)
         throws InterruptedException {
-      List<String> now = shards.stream().map(LeaderBalancer::leader).toList();
+      List<String> now = shards.requireAllReplicas().stream().map(LeaderBalancer::leader).toList();
       if (!now.equals(leaders)) {
         leaders = now;
         sinceNanos = System.nanoTime();
@@ -138,7 +139,8 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
       }
       sinceNanos = System.nanoTime(); // even if nothing moves
       for (Move move : plan(now, self, priority, fit)) {
-        LeadershipTransfer transfer = new LeadershipTransfer(shards.get(move.shard()), peers);
+        LeadershipTransfer transfer =
+            new LeadershipTransfer(shards.requireReplica(move.shard()), peers);
         List<Member> candidates = transfer.others(move.to());
         if (!candidates.isEmpty()) {
           transfer.tryHandOver(candidates, HAND_OVER_LIMIT);

@@ -11,7 +11,8 @@ import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.shard.LeaderProxy;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
@@ -43,15 +44,15 @@ public final class MembersEndpoints implements AutoCloseable {
   private static final int RAFT_PORT_OFFSET = 1000;
 
   private final Bootstrap bootstrap;
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final MembershipChanges changes;
   private final PeerClient peers;
   private final LeaderProxy proxy;
 
   public MembersEndpoints(
-      Bootstrap bootstrap, ReplicaSlot slot, PeerClient peers, LeaderProxy proxy) {
+      Bootstrap bootstrap, ShardTable table, PeerClient peers, LeaderProxy proxy) {
     this.bootstrap = bootstrap;
-    this.slot = slot;
+    this.table = table;
     this.changes = new MembershipChanges(peers);
     this.peers = peers;
     this.proxy = proxy;
@@ -68,8 +69,7 @@ public final class MembersEndpoints implements AutoCloseable {
   }
 
   /** The identity and the replicas of this node, once it has joined a cluster. */
-  private record LocalNode(
-      Identity.Joined identity, ShardReplica replica, List<ShardReplica> shards) {}
+  private record LocalNode(Identity.Joined identity, ShardReplica replica, ShardMap shards) {}
 
   @FunctionalInterface
   private interface LeaderAction {
@@ -86,11 +86,11 @@ public final class MembersEndpoints implements AutoCloseable {
   }
 
   private HttpReply members(HttpRequest request) throws InterruptedException {
-    List<ShardReplica> shards = slot.shards();
+    ShardMap shards = table.current();
     if (shards.isEmpty()) {
-      return HttpReply.unavailable(slot.refusal());
+      return HttpReply.unavailable(table.refusal());
     }
-    ShardReplica replica = shards.getFirst();
+    ShardReplica replica = shards.home();
     if (replica.isLeader()) {
       return HttpReply.json(MembersReport.full(peers, shards, changes.text()).toJson());
     }
@@ -111,9 +111,9 @@ public final class MembersEndpoints implements AutoCloseable {
    * network.
    */
   private HttpReply status(HttpRequest request) throws InterruptedException {
-    ShardReplica replica = slot.replica().orElse(null);
+    ShardReplica replica = table.home().orElse(null);
     if (replica == null) {
-      return HttpReply.unavailable(slot.refusal());
+      return HttpReply.unavailable(table.refusal());
     }
     String name = request.segment("name");
     String incarnation = request.parameter("incarnation");
@@ -160,12 +160,12 @@ public final class MembersEndpoints implements AutoCloseable {
   private @Nullable HttpReply tryOnce(HttpRequest request, LeaderAction action, Duration wait)
       throws BadParameter, ConnectException, WrongNode, InterruptedException {
     ShardReplica replica =
-        (request.path().equals(LEADER_PATH) ? slot.replica(request) : slot.replica()).orElse(null);
-    List<ShardReplica> shards = slot.shards();
+        (request.path().equals(LEADER_PATH) ? table.replica(request) : table.home()).orElse(null);
+    ShardMap shards = table.current();
     if (replica == null
         || shards.isEmpty()
         || !(bootstrap.identity() instanceof Identity.Joined joined)) {
-      return HttpReply.unavailable(slot.refusal());
+      return HttpReply.unavailable(table.refusal());
     }
     if (replica.isLeader()) {
       return reply(action.run(request, new LocalNode(joined, replica, shards), wait));

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
@@ -57,31 +58,30 @@ public record MembersReport(
   }
 
   /** A report from local state only; does not block. */
-  static MembersReport local(List<ShardReplica> shards) {
+  static MembersReport local(ShardMap shards) {
     return report(shards, "", Map.of());
   }
 
   /** A report with the applied index of each member; asks them all in parallel. */
-  static MembersReport full(PeerClient peers, List<ShardReplica> shards, String change)
+  static MembersReport full(PeerClient peers, ShardMap shards, String change)
       throws InterruptedException {
     Map<String, Long> applied = new HashMap<>();
-    ShardReplica replica = shards.getFirst();
+    ShardReplica replica = shards.home();
     peers
         .states(replica.clusterId(), replica.membership().present().all())
         .forEach((member, state) -> applied.put(member.id(), state.appliedIndex()));
     return report(shards, change, applied);
   }
 
-  private static String following(List<ShardReplica> shards) {
+  private static String following(ShardMap shards) {
     return ShardMembershipReconciler.lagging(shards)
         .filter(shard -> shard.shard() > 0)
         .map(shard -> "shard " + shard.shard() + " is applying the membership change")
         .orElse("");
   }
 
-  private static MembersReport report(
-      List<ShardReplica> shards, String change, Map<String, Long> applied) {
-    ShardReplica replica = shards.getFirst();
+  private static MembersReport report(ShardMap shards, String change, Map<String, Long> applied) {
+    ShardReplica replica = shards.home();
     Membership present = replica.membership().present();
     ReplicaStatus status = replica.status();
     Map<String, RaftGroupAdmin.Contact> contacts = replica.membership().contacts();

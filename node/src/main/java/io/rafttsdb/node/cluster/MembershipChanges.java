@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;
@@ -85,8 +86,7 @@ final class MembershipChanges implements AutoCloseable {
   }
 
   /** Starts making a node a voter, or waits for the job that is already doing so. */
-  ChangeResult join(
-      JoinGoal goal, Identity.Joined cluster, List<ShardReplica> shards, Duration wait)
+  ChangeResult join(JoinGoal goal, Identity.Joined cluster, ShardMap shards, Duration wait)
       throws InterruptedException {
     Running mine;
     synchronized (this) {
@@ -133,8 +133,7 @@ final class MembershipChanges implements AutoCloseable {
    * Removes a member, or cancels the addition or replacement of that name. After a cancellation the
    * lost voter stays a member.
    */
-  ChangeResult remove(String name, boolean forced, List<ShardReplica> shards)
-      throws InterruptedException {
+  ChangeResult remove(String name, boolean forced, ShardMap shards) throws InterruptedException {
     Optional<Running> underway = underway();
     try {
       if (underway.isEmpty()) {
@@ -151,9 +150,9 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  private ChangeResult removeMember(String name, boolean forced, List<ShardReplica> shards)
+  private ChangeResult removeMember(String name, boolean forced, ShardMap shards)
       throws NotLeader, Unavailable, InterruptedException {
-    ShardReplica replica = shards.getFirst();
+    ShardReplica replica = shards.home();
     Membership now = replica.membership().present();
     List<Member> named = now.named(name);
     if (named.isEmpty() && !ShardMembershipReconciler.areSettled(shards)) { // a retry
@@ -187,11 +186,11 @@ final class MembershipChanges implements AutoCloseable {
   }
 
   /** Cancels a job and removes its node if that is already a listener. */
-  private static ChangeResult cancel(Running running, List<ShardReplica> shards)
+  private static ChangeResult cancel(Running running, ShardMap shards)
       throws NotLeader, Unavailable, InterruptedException {
     running.thread.interrupt();
     running.thread.join();
-    ShardReplica replica = shards.getFirst();
+    ShardReplica replica = shards.home();
     JoinGoal goal = running.job.goal();
     Member newcomer = running.job.newcomer();
     long deadline = deadline();
@@ -215,7 +214,7 @@ final class MembershipChanges implements AutoCloseable {
   }
 
   /** Waits until the other shards have the same members as the first. */
-  private static ChangeResult awaitShards(List<ShardReplica> shards, long deadline, String done)
+  private static ChangeResult awaitShards(ShardMap shards, long deadline, String done)
       throws InterruptedException {
     while (true) {
       Optional<ShardReplica> lagging = ShardMembershipReconciler.lagging(shards);

@@ -1,12 +1,12 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -14,11 +14,8 @@ import java.util.Set;
  * Detects that this node was removed from the cluster. When the leader dismisses it or is silent,
  * the node asks the other members, and believes one that has a later, settled membership without
  * it. Such an entry is written only after a majority has the change.
- *
- * @param shards in shard order; the members of the first shard are those of the cluster
  */
-public record MembershipWatch(
-    PeerClient peers, Identity.Joined identity, List<ShardReplica> shards) {
+public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardMap shards) {
 
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
@@ -39,12 +36,12 @@ public record MembershipWatch(
 
   /** Blocks while the node is a member, or on its way to become one. */
   public End awaitEnd() throws InterruptedException {
-    ShardReplica replica = shards.getFirst();
+    ShardReplica replica = shards.home();
     boolean wasMember = identity.origin() == Identity.Origin.FOUNDED;
     int stoppedRounds = 0;
     while (true) {
       Pause.of(PERIOD);
-      if (shards.stream().anyMatch(ShardReplica::isReplaced)) {
+      if (shards.localReplicas().stream().anyMatch(ShardReplica::isReplaced)) {
         return End.REPLACED;
       }
       Membership own = replica.membership().present();
@@ -52,16 +49,16 @@ public record MembershipWatch(
       boolean waits = replica.isWaitingToBegin();
       wasMember |=
           dismissed || (own.index() != Membership.NO_ENTRY && own.contains(identity.memberId()));
-      if (shards.stream().anyMatch(this::needsRestart)) {
+      if (shards.localReplicas().stream().anyMatch(this::needsRestart)) {
         return End.RESTART;
       }
       boolean silent = replica.membership().leaderSilenceMs() > SILENCE_MAX.toMillis();
       if ((dismissed || waits || silent) && wasMember && isRemoved(own)) {
         return End.REMOVED;
       }
-      boolean isStopped = shards.stream().anyMatch(ShardReplica::isDismissed);
+      boolean isStopped = shards.localReplicas().stream().anyMatch(ShardReplica::isDismissed);
       stoppedRounds = isStopped ? stoppedRounds + 1 : 0;
-      if (stoppedRounds > (shards.size() == 1 ? SILENCE_MAX : FOLLOW_MAX).toSeconds()) {
+      if (stoppedRounds > (shards.shardCount() == 1 ? SILENCE_MAX : FOLLOW_MAX).toSeconds()) {
         return End.STOPPED;
       }
     }

@@ -16,7 +16,7 @@ import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
@@ -247,7 +247,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
             + "?"
             + StatusEndpoint.BRIEF_PARAMETER
             + "=true&"
-            + ReplicaSlot.SHARD_PARAMETER
+            + ShardTable.SHARD_PARAMETER
             + "="
             + shard;
     Map<Member, NodeState> states = new ConcurrentHashMap<>();
@@ -353,8 +353,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   public CommandAnswer command(
       Member node, ShardReplica shard, String path, Map<String, String> parameters, Duration limit)
       throws IOException, InterruptedException {
-    StringBuilder query =
-        new StringBuilder("?" + ReplicaSlot.SHARD_PARAMETER + "=" + shard.shard());
+    StringBuilder query = new StringBuilder("?" + ShardTable.SHARD_PARAMETER + "=" + shard.shard());
     new TreeMap<>(parameters)
         .forEach((name, value) ->
             query.append('&').append(name).append('=').append(URLEncoder.encode(value, UTF_8)));

@@ -8,7 +8,8 @@ import io.rafttsdb.node.cluster.LeadershipTransfer.LeaderBalancer;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
@@ -42,7 +43,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
 
   private static final Duration HAND_OVER_PAUSE = Duration.ofSeconds(10);
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final PeerClient peers;
   private final DiskMonitor disk;
   private final ClockGauge clock;
@@ -62,13 +63,13 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   private long handedOverNanos = System.nanoTime() - HAND_OVER_PAUSE.toNanos();
 
   public PeerMonitor(
-      ReplicaSlot slot,
+      ShardTable table,
       PeerClient peers,
       DiskMonitor disk,
       ClockGauge clock,
       HeadGauge head,
       int priority) {
-    this.slot = slot;
+    this.table = table;
     this.peers = peers;
     this.disk = disk;
     this.clock = clock;
@@ -84,19 +85,19 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   }
 
   private long headBytes() {
-    List<ShardReplica> shards = slot.shards();
+    ShardMap shards = table.current();
     return shards.isEmpty()
         ? -1
-        : shards.stream().mapToLong(each -> each.storage().stats().bytes()).sum();
+        : shards.localReplicas().stream().mapToLong(each -> each.storage().stats().bytes()).sum();
   }
 
   /** Catches exceptions, since an uncaught one would cancel the schedule. */
   private void round() {
     try {
-      boolean _ = slot.checkLeader();
-      List<ShardReplica> shards = slot.shards();
+      boolean _ = table.checkLeader();
+      ShardMap shards = table.current();
       if (!shards.isEmpty()) {
-        evaluate(shards, shards.getFirst().self().name());
+        evaluate(shards, shards.self().name());
       } else {
         disk.clearPlan();
         health.update(Set.of(), Set.of()); // no peer is polled
@@ -109,25 +110,26 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     }
   }
 
-  private void evaluate(List<ShardReplica> shards, String self) throws InterruptedException {
-    List<Member> voters = shards.getFirst().membership().present().voters();
+  private void evaluate(ShardMap shards, String self) throws InterruptedException {
+    List<Member> voters = shards.members().voters();
     List<Member> others = voters.stream().filter(voter -> !voter.name().equals(self)).toList();
     DiskState ownDisk = disk.state(); // before the others are asked: see DiskPlan.ofFollower
     Map<String, NodeState> answers = new HashMap<>();
     health.pollStarted();
     peers
-        .states(shards.getFirst().clusterId(), others, 0, member -> health.answered(member.name()))
+        .states(shards.clusterId(), others, 0, member -> health.answered(member.name()))
         .forEach((member, state) -> answers.put(member.name(), state));
     health.update(others.stream().map(Member::name).collect(Collectors.toSet()), answers.keySet());
     peerStates = states(others, answers);
     head.update(answers.values().stream().mapToLong(NodeState::headLimitBytes));
-    for (ShardReplica shard : shards) {
+    for (ShardReplica shard : shards.localReplicas()) {
       ReplicaStatus status = shard.status();
       Member leader = status.leader();
       leaderLog.update(shard.shard(), leader == null ? null : leader.name(), status.term());
     }
     Set<String> rightClocks = comparison.judge(voters, self, answers);
-    List<ShardReplica> led = shards.stream().filter(ShardReplica::isLeader).toList();
+    List<ShardReplica> led =
+        shards.localReplicas().stream().filter(ShardReplica::isLeader).toList();
     if (led.isEmpty()) {
       disk.decideAsFollower(ownDisk, voters, self, answers);
       return;
@@ -196,8 +198,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
 
   /** The other voters by HTTP address; null unless this node leads the first shard. Any thread. */
   public @Nullable Map<String, PeerState> ledVoters() {
-    List<ShardReplica> shards = slot.shards();
-    if (shards.isEmpty() || !shards.getFirst().isLeader()) {
+    ShardMap shards = table.current();
+    if (shards.isEmpty() || !shards.home().isLeader()) {
       return null;
     }
     Map<Member, PeerState> polled = peerStates; // first: health knows a new voter before this does

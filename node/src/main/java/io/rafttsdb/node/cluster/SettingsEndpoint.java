@@ -9,13 +9,13 @@ import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderProxy;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.ProtocolSettings;
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * @param configured the settings that this node's file and flags name
  */
 public record SettingsEndpoint(
-    ReplicaSlot slot, LeaderProxy leader, ClusterStore store, SettingsChange configured) {
+    ShardTable table, LeaderProxy leader, ClusterStore store, SettingsChange configured) {
 
   private static final Logger log = LoggerFactory.getLogger(SettingsEndpoint.class);
 
@@ -63,11 +63,11 @@ public record SettingsEndpoint(
   }
 
   private HttpReply present(HttpRequest request) throws IOException {
-    ShardReplica replica = slot.replica(request).orElse(null);
-    return replica == null ? HttpReply.unavailable(slot.refusal()) : present(replica.storage());
+    ShardReplica replica = table.replica(request).orElse(null);
+    return replica == null ? HttpReply.unavailable(table.refusal()) : present(replica.storage());
   }
 
-  private HttpReply present(Shard storage) throws IOException {
+  private HttpReply present(ShardReader storage) throws IOException {
     long index = storage.publishedIndex(); // the settings are at least this new
     Settings settings = storage.settings();
     if (settings == null) {
@@ -192,9 +192,9 @@ public record SettingsEndpoint(
   /** Makes the change if this node leads, and otherwise forwards the request to the leader. */
   public HttpReply change(HttpRequest request, SettingsChange change)
       throws IOException, InterruptedException {
-    ShardReplica replica = slot.replica().orElse(null);
+    ShardReplica replica = table.home().orElse(null);
     if (replica == null) {
-      return HttpReply.unavailable(slot.refusal());
+      return HttpReply.unavailable(table.refusal());
     }
     if (!replica.isLeader()) {
       return pass(request, replica);
@@ -202,7 +202,7 @@ public record SettingsEndpoint(
     try {
       CommandResult result =
           ReplicaFailure.await(
-              replica.configure(change.ofShards(slot.shards().size())), CHANGE_LIMIT);
+              replica.configure(change.ofShards(table.shardCount())), CHANGE_LIMIT);
       return result instanceof CommandResult.Refused(String reason)
           ? HttpReply.unavailable(reason)
           : present(replica.storage());

@@ -1,7 +1,8 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.schedule.Rounds;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;
@@ -46,12 +47,12 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   private static final Duration SILENCE_MAX = Duration.ofSeconds(2);
   private static final Duration HAND_OVER_LIMIT = Duration.ofSeconds(4);
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final PeerClient peers;
   private final Rounds thread = new Rounds("shard-members", this::round);
 
-  public ShardMembershipReconciler(ReplicaSlot slot, PeerClient peers) {
-    this.slot = slot;
+  public ShardMembershipReconciler(ShardTable table, PeerClient peers) {
+    this.table = table;
     this.peers = peers;
   }
 
@@ -60,14 +61,14 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   }
 
   /** Whether all shards have the first one's members, as this node knows them. */
-  static boolean areSettled(List<ShardReplica> shards) {
+  static boolean areSettled(ShardMap shards) {
     return lagging(shards).isEmpty();
   }
 
   /** The first shard whose membership is unsettled or differs from the home shard's. */
-  static Optional<ShardReplica> lagging(List<ShardReplica> shards) {
-    Membership home = shards.getFirst().membership().present();
-    return shards.stream()
+  static Optional<ShardReplica> lagging(ShardMap shards) {
+    Membership home = shards.members();
+    return shards.requireAllReplicas().stream()
         .filter(shard -> {
           Membership present = shard.membership().present();
           return !present.settled() || !ReconcileStep.isSame(home, present);
@@ -78,17 +79,21 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   /** Catches exceptions, since an uncaught one would cancel the schedule. */
   private Duration round() {
     try {
-      List<ShardReplica> shards = slot.shards();
-      List<ShardReplica> led = shards.stream().skip(1).filter(ShardReplica::isReadyLeader).toList();
+      ShardMap shards = table.current();
+      List<ShardReplica> led =
+          shards.localReplicas().stream()
+              .filter(replica -> replica.shard() > 0)
+              .filter(ShardReplica::isReadyLeader)
+              .toList();
       if (!led.isEmpty()) {
-        reconcile(shards.getFirst(), led);
+        reconcile(shards.home(), led);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
       log.error("reconciling the membership of the shards failed; retrying", e);
     }
-    return slot.shards().size() == 1 ? ONE_SHARD_PERIOD : PERIOD;
+    return table.shardCount() == 1 ? ONE_SHARD_PERIOD : PERIOD;
   }
 
   private void reconcile(ShardReplica home, List<ShardReplica> led) throws InterruptedException {

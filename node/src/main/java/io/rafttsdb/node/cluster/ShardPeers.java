@@ -8,7 +8,7 @@ import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ConsistencyReport;
 import io.rafttsdb.raft.DigestReport;
@@ -117,7 +117,7 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
   }
 
   private String ofShard() {
-    return ReplicaSlot.SHARD_PARAMETER + "=" + shard;
+    return ShardTable.SHARD_PARAMETER + "=" + shard;
   }
 
   private static String blockPath(String pattern, Ulid ulid) {

@@ -8,11 +8,10 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Membership;
-import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,7 +52,7 @@ public final class StartExchange implements AutoCloseable {
 
   private final RollbackDetector detector;
   private final Bootstrap bootstrap;
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final RandomGenerator random;
   private final PeerClient peers;
   private final ScheduledExecutorService thread =
@@ -72,14 +71,14 @@ public final class StartExchange implements AutoCloseable {
   public StartExchange(
       Path directory,
       Bootstrap bootstrap,
-      ReplicaSlot slot,
+      ShardTable table,
       RandomGenerator random,
       PeerClient peers,
       FatalHandler fatal)
       throws IOException, StartRefused {
     this.detector = new RollbackDetector(directory, bootstrap.name(), fatal);
     this.bootstrap = bootstrap;
-    this.slot = slot;
+    this.table = table;
     this.random = random;
     this.peers = peers;
   }
@@ -178,9 +177,9 @@ public final class StartExchange implements AutoCloseable {
   /** Catches exceptions, since an uncaught one would cancel the schedule. */
   private void round() {
     try {
-      List<ShardReplica> shards = slot.shards();
-      if (!shards.isEmpty() && bootstrap.identity() instanceof Identity.Joined self) {
-        round(self, shards.getFirst().membership().present());
+      Membership members = table.members().orElse(null);
+      if (members != null && bootstrap.identity() instanceof Identity.Joined self) {
+        round(self, members);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

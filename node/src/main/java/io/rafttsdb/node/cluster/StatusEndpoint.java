@@ -12,7 +12,8 @@ import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
@@ -29,7 +30,7 @@ import java.util.stream.Collectors;
  */
 public record StatusEndpoint(
     Bootstrap bootstrap,
-    ReplicaSlot slot,
+    ShardTable table,
     DiskGauge disk,
     ClockGauge clock,
     CpuGauge cpu,
@@ -48,7 +49,7 @@ public record StatusEndpoint(
 
   /** What each voter asks of every other once a second. */
   private HttpReply brief(HttpRequest request) {
-    ReplicaStatus raft = slot.replica(request).map(ShardReplica::status).orElse(null);
+    ReplicaStatus raft = table.replica(request).map(ShardReplica::status).orElse(null);
     return HttpReply.json(
         new JsonObject()
             .with(
@@ -58,7 +59,7 @@ public record StatusEndpoint(
                     : null)
             .with("role", raft == null ? "none" : name(raft.role()))
             .with("appliedIndex", raft == null ? -1 : raft.appliedIndex())
-            .with("ready", slot.notReadyReason().isEmpty())
+            .with("ready", table.notReadyReason().isEmpty())
             .with("leaderPriority", leaderPriority)
             .with("disk", name(disk.state().level()))
             .with("headBytesMax", head.ownLimitBytes())
@@ -66,8 +67,8 @@ public record StatusEndpoint(
   }
 
   private HttpReply status(HttpRequest request) {
-    ShardReplica replica = slot.replica(request).orElse(null);
-    List<ShardReplica> shards = slot.shards();
+    ShardReplica replica = table.replica(request).orElse(null);
+    ShardMap shards = table.current();
     Identity identity = bootstrap.identity();
     Identity.Joined joined = identity instanceof Identity.Joined here ? here : null;
     JsonObject status =
@@ -81,7 +82,7 @@ public record StatusEndpoint(
     } else {
       raft(status, replica.status());
     }
-    String reason = slot.notReadyReason();
+    String reason = table.notReadyReason();
     status.with("ready", reason.isEmpty()).with("reason", reason);
     if (replica != null) {
       status
@@ -111,13 +112,13 @@ public record StatusEndpoint(
         .with("timeMs", clock.timeMs())
         .with("cpu", wait.isStarved() ? "starved" : "enough")
         .with("cpuWait", Math.round(wait.share() * 100) / 100.0)
-        .with("shards", shards, shard -> raft(new JsonObject(), shard.status()))
+        .with("shards", shards.localReplicas(), shard -> raft(new JsonObject(), shard.status()))
         .with("members", replica == null ? members(identity) : members(replica));
     return HttpReply.json(status);
   }
 
-  private static String warning(List<ShardReplica> shards) {
-    return shards.stream()
+  private static String warning(ShardMap shards) {
+    return shards.localReplicas().stream()
         .filter(shard -> !shard.warning().isEmpty())
         .map(shard -> "shard " + shard.shard() + ": " + shard.warning())
         .collect(Collectors.joining("; "));
@@ -127,12 +128,16 @@ public record StatusEndpoint(
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  private static long blocks(List<ShardReplica> shards) {
-    return shards.stream().mapToLong(shard -> shard.storage().manifest().parts().size()).sum();
+  private static long blocks(ShardMap shards) {
+    return shards.localReplicas().stream()
+        .mapToLong(shard -> shard.storage().manifest().parts().size())
+        .sum();
   }
 
-  private static long sum(List<ShardReplica> shards, ToLongFunction<HeadStats> of) {
-    return shards.stream().mapToLong(shard -> of.applyAsLong(shard.storage().stats())).sum();
+  private static long sum(ShardMap shards, ToLongFunction<HeadStats> of) {
+    return shards.localReplicas().stream()
+        .mapToLong(shard -> of.applyAsLong(shard.storage().stats()))
+        .sum();
   }
 
   private static JsonObject member(String name, String http, String raft) {

@@ -9,7 +9,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.HaSenderStats;
@@ -31,7 +31,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /api/v1/cluster/ha}: shows which replicas send each cluster's series, and sets an
@@ -44,19 +43,19 @@ public final class HaEndpoint implements MetricSource {
 
   private static final Duration PREFERENCE_MAX = Duration.ofDays(7);
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final HaActivity activity;
   private final PeerClient peers;
   private final SettingsEndpoint settings;
   private final InstantSource clock;
 
   public HaEndpoint(
-      ReplicaSlot slot,
+      ShardTable table,
       HaActivity activity,
       PeerClient peers,
       SettingsEndpoint settings,
       InstantSource clock) {
-    this.slot = slot;
+    this.table = table;
     this.activity = activity;
     this.peers = peers;
     this.settings = settings;
@@ -70,7 +69,7 @@ public final class HaEndpoint implements MetricSource {
   /** This node's view only. */
   private Map<HaSender, Known> local() {
     Map<HaSender, Known> known = activity.present();
-    for (ShardReplica shard : slot.shards()) {
+    for (ShardReplica shard : table.localReplicas()) {
       if (shard.isLeader()) {
         for (HaSenderStats stats : shard.storage().replicaStats()) {
           known.merge(
@@ -85,7 +84,7 @@ public final class HaEndpoint implements MetricSource {
 
   private HttpReply answer(HttpRequest request) throws InterruptedException {
     Map<HaSender, Known> known = local();
-    ShardReplica replica = slot.replica().orElse(null);
+    ShardReplica replica = table.home().orElse(null);
     if (replica != null && !"true".equals(request.parameter("local"))) {
       for (Map<HaSender, Known> other :
           peers.askOthers(replica, PATH + "?local=true", HaEndpoint::read)) {
@@ -99,13 +98,9 @@ public final class HaEndpoint implements MetricSource {
     return HttpReply.json(new JsonObject().with("clusters", clusters(known, preferredForMs)));
   }
 
-  private @Nullable Settings currentSettings() {
-    return slot.replica().map(replica -> replica.storage().settings()).orElse(null);
-  }
-
   /** The remaining time of each preference. */
   private Map<HaSender, Long> preferredForMs() {
-    Settings present = currentSettings();
+    Settings present = table.settings();
     Map<HaSender, Long> preferred = new HashMap<>();
     long now = clock.millis();
     for (Preference each :
@@ -186,9 +181,9 @@ public final class HaEndpoint implements MetricSource {
     if (length.compareTo(PREFERENCE_MAX) > 0) {
       return HttpReply.text(400, "for: expected at most 7d, got " + time);
     }
-    Settings present = currentSettings();
+    Settings present = table.settings();
     if (present == null) {
-      return HttpReply.text(503, "this node is not ready: " + slot.notReadyReason());
+      return HttpReply.text(503, "this node is not ready: " + table.notReadyReason());
     }
     long now = clock.millis();
     List<Preference> preferences = new ArrayList<>();
@@ -213,7 +208,7 @@ public final class HaEndpoint implements MetricSource {
   @Override
   public void collect(MetricSink sink) {
     Map<HaSender, Known> known = local();
-    Settings present = currentSettings();
+    Settings present = table.settings();
     Set<String> clusters = new HashSet<>();
     known.forEach((replica, each) -> {
       clusters.add(replica.cluster());

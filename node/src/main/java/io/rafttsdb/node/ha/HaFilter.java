@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ha;
 
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -28,7 +28,8 @@ public final class HaFilter {
   /** The label {@code __name__="up"} in canonical bytes. */
   private static final byte[] UP_NAME = {8, '_', '_', 'n', 'a', 'm', 'e', '_', '_', 2, 'u', 'p'};
 
-  private final ConcurrentMap<Shard, RecentDuplicates> recentDuplicates = new ConcurrentHashMap<>();
+  private final ConcurrentMap<ShardReader, RecentDuplicates> recentDuplicates =
+      new ConcurrentHashMap<>();
   private final HaActivity activity;
 
   public HaFilter(HaActivity activity) {
@@ -53,7 +54,7 @@ public final class HaFilter {
   /** What one replica sent of a series, in order. */
   private record Sent(HaSender replica, List<Sample> samples) {}
 
-  private RecentDuplicates of(Shard storage) {
+  private RecentDuplicates of(ShardReader storage) {
     return recentDuplicates.computeIfAbsent(storage, _ -> new RecentDuplicates());
   }
 
@@ -63,7 +64,7 @@ public final class HaFilter {
    * @param histogram null for a float
    */
   public Step judge(
-      Shard storage,
+      ShardReader storage,
       long ref,
       HaSender replica,
       long timestampMs,
@@ -109,7 +110,7 @@ public final class HaFilter {
    * Whether the sample that was just remembered follows its replica's previous one sooner than the
    * guessed scrape interval. Apply then corrects the interval by the two, and judges them again.
    */
-  private boolean disprovesGuess(Shard storage, long ref, long timestampMs) {
+  private boolean disprovesGuess(ShardReader storage, long ref, long timestampMs) {
     long guessedMs = storage.guessedIntervalMsOf(ref);
     Sent sent = guessedMs == 0 ? null : of(storage).after(ref, timestampMs - guessedMs);
     return sent != null
@@ -118,12 +119,12 @@ public final class HaFilter {
   }
 
   /** Whether the series is {@code up}, and another replica has just reached the target. */
-  private boolean isUpForOther(Shard storage, long ref, HaSender replica, long timestampMs) {
+  private boolean isUpForOther(ShardReader storage, long ref, HaSender replica, long timestampMs) {
     Sent other = isUp(storage, ref) ? standIn(storage, ref, replica, timestampMs) : null;
     return other != null && other.samples().getLast().valueBits() != DOWN;
   }
 
-  private static boolean isUp(Shard storage, long ref) {
+  private static boolean isUp(ShardReader storage, long ref) {
     byte[][] labels = storage.labelBytesOf(ref);
     return labels != null && Arrays.stream(labels).anyMatch(each -> Arrays.equals(each, UP_NAME));
   }
@@ -132,7 +133,7 @@ public final class HaFilter {
    * Another replica's recent samples of the series; null if none, or if the last one is stale. They
    * must be so recent that its next sample, which may be a marker too, follows the newest one.
    */
-  private @Nullable Sent standIn(Shard storage, long ref, HaSender owner, long timestampMs) {
+  private @Nullable Sent standIn(ShardReader storage, long ref, HaSender owner, long timestampMs) {
     long afterMs = timestampMs - storage.lateMsOf(ref);
     long newestMs = storage.newestMsOf(ref);
     if (newestMs > afterMs && newestMs < timestampMs) {
@@ -150,7 +151,7 @@ public final class HaFilter {
 
   /** Adds to the current row the recently dropped samples of the replica that is taking over. */
   public void addRecentDuplicates(
-      Shard storage, long ref, HaSender replica, long beforeMs, SampleBatch.Builder batch) {
+      ShardReader storage, long ref, HaSender replica, long beforeMs, SampleBatch.Builder batch) {
     long afterMs = Math.min(storage.newestMsOf(ref), beforeMs - storage.guessedIntervalMsOf(ref));
     Sent sent = of(storage).after(ref, afterMs);
     if (sent != null && sent.replica().equals(replica)) {
@@ -164,7 +165,7 @@ public final class HaFilter {
 
   /** Adds a row with another replica's samples of a target that the owner lost. */
   public void addStandIn(
-      Shard storage, long ref, HaSender owner, long timestampMs, SampleBatch.Builder batch) {
+      ShardReader storage, long ref, HaSender owner, long timestampMs, SampleBatch.Builder batch) {
     Sent sent = standIn(storage, ref, owner, timestampMs);
     if (sent != null) {
       batch.series(ref).sender(new Sender(sent.replica(), true));

@@ -10,7 +10,7 @@ import io.rafttsdb.node.ingest.RequestDecoder.Allowance;
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.ingest.WriteReply.Written;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
@@ -46,19 +46,19 @@ final class LogAppender {
 
   private static final AppendResult NOTHING_APPENDED = new AppendResult.Judged(0, 0, 0, List.of());
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final InstantSource clock;
   private final HeadGauge head;
   private final WriteMemory memory;
   private final BlockingQueue<RequestDecoder> decoders;
 
   LogAppender(
-      ReplicaSlot slot,
+      ShardTable table,
       InstantSource clock,
       HeadGauge head,
       WriteMemory memory,
       BlockingQueue<RequestDecoder> decoders) {
-    this.slot = slot;
+    this.table = table;
     this.clock = clock;
     this.head = head;
     this.memory = memory;
@@ -238,7 +238,7 @@ final class LogAppender {
     RequestDecoder decoder = take(decoders, write.deadlineNanos);
     try {
       long maxMs = clock.millis() + FUTURE_MAX.toMillis();
-      Home home = new Home(write.replica.shard(), slot.shards().size());
+      Home home = new Home(write.replica.shard(), table.shardCount());
       return decoder.decode(
           write.body, place, write.replica.storage(), maxMs, naming, home, refusals, allowance);
     } finally {

@@ -8,7 +8,7 @@ import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -173,7 +173,7 @@ public final class Refusals {
   }
 
   /** Adds what the log has refused of a batch. */
-  void addAll(AppendResult.Judged judged, SampleBatch batch, Shard storage) {
+  void addAll(AppendResult.Judged judged, SampleBatch batch, ShardReader storage) {
     int listed = Math.min(judged.refused().size(), MESSAGES_MAX);
     for (AppendResult.Refused refused : judged.refused().subList(0, listed)) {
       long ref = batch.ref(refused.row());

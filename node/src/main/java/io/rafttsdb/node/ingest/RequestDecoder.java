@@ -2,7 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Settings;
@@ -72,7 +72,7 @@ final class RequestDecoder {
    * support such entries.
    */
   private record Terms(
-      Shard storage,
+      ShardReader storage,
       long maxMs,
       Naming naming,
       Refusals refusals,
@@ -199,7 +199,7 @@ final class RequestDecoder {
   RequestBody.Part decode(
       RequestBody body,
       RequestBody.Place place,
-      Shard storage,
+      ShardReader storage,
       long maxMs,
       Naming naming,
       Home home,
@@ -372,7 +372,7 @@ final class RequestDecoder {
     }
   }
 
-  private void touchCache(int count, Shard storage) {
+  private void touchCache(int count, ShardReader storage) {
     for (int i = 0; i < count; i++) {
       if (refs[i] < 0) {
         touched += cache.touch(hashes[i], storage);
@@ -381,7 +381,7 @@ final class RequestDecoder {
   }
 
   /** Prefetches the labels of {@link #AHEAD} consecutive refs; null for a ref without a series. */
-  private byte[] @Nullable [][] labelsFrom(long firstRef, Shard storage) {
+  private byte[] @Nullable [][] labelsFrom(long firstRef, ShardReader storage) {
     byte[] @Nullable [][] labels = new byte[AHEAD][][];
     if (firstRef != SampleBatch.NO_REF) {
       for (int i = 0; i < AHEAD; i++) {
@@ -572,7 +572,7 @@ final class RequestDecoder {
     }
   }
 
-  private static boolean takesStarts(Shard storage) {
+  private static boolean takesStarts(ShardReader storage) {
     Settings settings = storage.settings();
     return storage.clusterVersion() >= ClusterVersions.START_TIMES
         && (settings == null || settings.ingest().protocols().startTimeZeros());

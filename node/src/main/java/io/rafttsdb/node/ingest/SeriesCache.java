@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -30,7 +30,7 @@ final class SeriesCache {
   private volatile int used;
 
   /** The ref of the series with exactly these labels, or {@link SampleBatch#NO_REF}. */
-  long find(long hash, byte[] message, int start, int end, Shard storage) {
+  long find(long hash, byte[] message, int start, int end, ShardReader storage) {
     long[] words = table;
     for (int way = 0; way < WAYS; way++) {
       int slot = slot(hash, way, words);
@@ -46,7 +46,7 @@ final class SeriesCache {
   }
 
   /** Prefetches the memory that {@link #find} will read for a hash. The result is meaningless. */
-  long touch(long hash, Shard storage) {
+  long touch(long hash, ShardReader storage) {
     long[] words = table;
     for (int way = 0; way < WAYS; way++) {
       int slot = slot(hash, way, words);
@@ -58,7 +58,7 @@ final class SeriesCache {
   }
 
   /** Prefetches the labels of a series, if it exists. */
-  private static long touchSeries(long ref, Shard storage) {
+  private static long touchSeries(long ref, ShardReader storage) {
     byte[][] labels = ref == SampleBatch.NO_REF ? null : storage.labelBytesOf(ref);
     long read = 0;
     if (labels != null) {

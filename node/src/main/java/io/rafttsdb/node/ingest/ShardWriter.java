@@ -18,7 +18,8 @@ import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.shard.LeaderProxy.LeaderChanged;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
@@ -76,7 +77,7 @@ public final class ShardWriter {
   private static final String RULES_CHANGED =
       "a change of receive_relabel_configs has not reached every node yet";
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final HeadGauge head;
   private final Supplier<String> refusal;
   private final LeaderForwarder forwarder;
@@ -104,7 +105,7 @@ public final class ShardWriter {
    * @param decodersMax requests that are decoded at once; each holds up to 16 MiB meanwhile
    */
   ShardWriter(
-      ReplicaSlot slot,
+      ShardTable table,
       InstantSource clock,
       HeadGauge head,
       Supplier<String> refusal,
@@ -112,7 +113,7 @@ public final class ShardWriter {
       Instruments instruments,
       HaActivity activity,
       int decodersMax) {
-    this.slot = slot;
+    this.table = table;
     this.head = head;
     this.refusal = refusal;
     this.forwarder = new LeaderForwarder(peers, instruments);
@@ -124,7 +125,7 @@ public final class ShardWriter {
       decoders.add(new RequestDecoder(cache, replicas));
     }
     this.memory = new WriteMemory(HeapPlan.ofThisProcess(head.ownLimitBytes()));
-    this.appender = new LogAppender(slot, clock, head, memory, decoders);
+    this.appender = new LogAppender(table, clock, head, memory, decoders);
   }
 
   /**
@@ -177,21 +178,21 @@ public final class ShardWriter {
   }
 
   UUID clusterId() throws TimeoutException {
-    List<ShardReplica> shards = slot.shards();
+    ShardMap shards = table.current();
     if (shards.isEmpty()) {
       throw new TimeoutException(notReady());
     }
-    return shards.getFirst().clusterId();
+    return shards.clusterId();
   }
 
   /** Null until this node knows the cluster's settings. */
   @Nullable Settings settings() throws InterruptedException {
-    List<ShardReplica> shards = slot.shards();
-    return knowsSettings(shards) ? shards.getFirst().storage().settings() : null;
+    ShardMap shards = table.current();
+    return knowsSettings(shards) ? shards.settings() : null;
   }
 
   String notReady() {
-    return "this node is not ready: " + slot.notReadyReason();
+    return "this node is not ready: " + table.notReadyReason();
   }
 
   /**
@@ -223,14 +224,14 @@ public final class ShardWriter {
    */
   WriteReply write(RequestBody block, @Nullable UserLabel user, long deadlineNanos)
       throws InterruptedException {
-    List<ShardReplica> shards = slot.shards();
+    ShardMap shards = table.current();
     if (!knowsSettings(shards)) {
       return WriteReply.unavailable(notReady());
     }
     LabelRewriter labels = rewriter(shards, user);
-    if (shards.size() == 1 && labels == null) {
+    if (shards.shardCount() == 1 && labels == null) {
       return write(
-          new Write(shards.getFirst(), block, deadlineNanos, "", false, RequestBudget.UNLIMITED));
+          new Write(shards.home(), block, deadlineNanos, "", false, RequestBudget.UNLIMITED));
     }
     AtomicInteger splits = new AtomicInteger();
     WriteReply reply =
@@ -255,11 +256,11 @@ public final class ShardWriter {
    */
   @Nullable CompletableFuture<Relay.Outcome> relay(
       RequestBody block, Function<WriteReply, HttpReply> answer) {
-    List<ShardReplica> shards = slot.shards();
-    if (shards.size() != 1) {
+    ShardMap shards = table.current();
+    if (shards.shardCount() != 1) {
       return null;
     }
-    ShardReplica replica = shards.getFirst();
+    ShardReplica replica = shards.home();
     Member leader = replica.isLeader() ? null : replica.leader();
     if (leader == null || !replica.hasCaughtUp() || !rules(shards).isEmpty()) {
       return null;
@@ -288,31 +289,32 @@ public final class ShardWriter {
   WriteReply writeForwarded(
       RequestBody block, int shard, @Nullable String rulesChecksum, long deadlineNanos)
       throws InterruptedException {
-    List<ShardReplica> shards = slot.shards();
+    ShardMap shards = table.current();
     if (shards.isEmpty()) {
       return WriteReply.unavailable(notReady());
     }
-    if (shard < 0 || shard >= shards.size()) {
+    if (shard < 0 || shard >= shards.shardCount()) {
       return WriteReply.refused(400, "the cluster has no shard " + shard);
     }
     if (rulesChecksum != null && !rulesChecksum.equals(LeaderForwarder.checksum(rules(shards)))) {
       return WriteReply.unavailable(RULES_CHANGED);
     }
     return write(
-        new Write(shards.get(shard), block, deadlineNanos, "", true, RequestBudget.UNLIMITED));
+        new Write(
+            shards.requireReplica(shard), block, deadlineNanos, "", true, RequestBudget.UNLIMITED));
   }
 
   /** Writes a message that this node built. The caller has charged it to the budget. */
   WriteReply writeMessage(
       RequestBody message, @Nullable UserLabel user, RequestBudget budget, long deadlineNanos)
       throws InterruptedException {
-    List<ShardReplica> shards = slot.shards();
+    ShardMap shards = table.current();
     if (!knowsSettings(shards)) {
       return WriteReply.unavailable(notReady());
     }
     LabelRewriter labels = rewriter(shards, user);
-    if (shards.size() == 1 && labels == null) {
-      return write(Write.of(message, shards.getFirst(), "", budget, deadlineNanos));
+    if (shards.shardCount() == 1 && labels == null) {
+      return write(Write.of(message, shards.home(), "", budget, deadlineNanos));
     }
     return write(message, shards, labels, budget, () -> {}, deadlineNanos);
   }
@@ -320,7 +322,7 @@ public final class ShardWriter {
   /** Relabels, splits and writes a body. Runs {@code whenSplit} before it waits for the log. */
   private WriteReply write(
       RequestBody body,
-      List<ShardReplica> shards,
+      ShardMap shards,
       @Nullable LabelRewriter labels,
       RequestBudget budget,
       Runnable whenSplit,
@@ -329,7 +331,7 @@ public final class ShardWriter {
     if (shards.isEmpty()) {
       return WriteReply.unavailable(notReady());
     }
-    Settings settings = shards.getFirst().storage().settings();
+    Settings settings = shards.settings();
     if (labels != null && settings != null && labels.enforces(settings.ingest().replicaLabel())) {
       return WriteReply.unavailable(
           ("the setting " + IngestSettings.REPLICA_LABEL + " names the label that this user is")
@@ -350,7 +352,7 @@ public final class ShardWriter {
           dropped = request.dropped();
           refusals = request.refusals();
         }
-        parts = decoder.split(relabelled, shards.size(), settings, budget);
+        parts = decoder.split(relabelled, shards.shardCount(), settings, budget);
         budget.release(labels == null ? 0 : relabelled.bytes().length);
       } finally {
         decoders.add(decoder.recycled());
@@ -365,38 +367,35 @@ public final class ShardWriter {
     String rules = labels == null ? "" : labels.rules();
     WriteReply reply =
         (parts.isEmpty()
-                ? nothingLeft(shards.getFirst(), rules)
+                ? nothingLeft(shards, rules)
                 : write(body, parts, shards, rules, budget, deadlineNanos))
             .plus(dropped);
     traceBack(reply, origins);
     budget.release(parts.stream().mapToLong(part -> part.message().length).sum());
     return refusals.isEmpty()
         ? reply
-        : WriteReply.joined(shards.getFirst().clusterId(), List.of(WriteReply.of(refusals), reply));
+        : WriteReply.joined(shards.clusterId(), List.of(WriteReply.of(refusals), reply));
   }
 
   /**
    * Answers a request that no series is left of. No leader sees it, so this node makes sure itself
    * that the rules that dropped them still hold.
    */
-  private static WriteReply nothingLeft(ShardReplica home, String rules)
-      throws InterruptedException {
+  private static WriteReply nothingLeft(ShardMap shards, String rules) throws InterruptedException {
     if (rules.isEmpty()) {
       return WriteReply.done();
     }
     try {
-      long _ = home.awaitReadable(READY_WAIT);
+      long _ = shards.home().awaitReadable(READY_WAIT);
     } catch (ReplicaFailure.Unavailable e) {
       return WriteReply.unavailable(e);
     }
-    return rules.equals(rules(List.of(home)))
-        ? WriteReply.done()
-        : WriteReply.unavailable(RULES_CHANGED);
+    return rules.equals(rules(shards)) ? WriteReply.done() : WriteReply.unavailable(RULES_CHANGED);
   }
 
   /** The relabeling rules as this node knows them; empty if there are none. */
-  private static String rules(List<ShardReplica> shards) {
-    Settings settings = shards.isEmpty() ? null : shards.getFirst().storage().settings();
+  private static String rules(ShardMap shards) {
+    Settings settings = shards.settings();
     String rules = settings == null ? "" : settings.ingest().relabelConfigs();
     return rules.isBlank() ? "" : rules;
   }
@@ -405,25 +404,25 @@ public final class ShardWriter {
    * The node that receives a write relabels it. Until it has caught up after a start, it has no
    * rules or outdated ones.
    */
-  private static boolean knowsSettings(List<ShardReplica> shards) throws InterruptedException {
+  private static boolean knowsSettings(ShardMap shards) throws InterruptedException {
     if (shards.isEmpty()) {
       return false;
     }
-    ShardReplica home = shards.getFirst();
+    ShardReplica home = shards.home();
     if (home.hasCaughtUp()) {
       return true;
     }
     try {
       return home.leader() != null
           && home.awaitReadable(READY_WAIT) >= 0
-          && home.storage().settings() != null;
+          && shards.settings() != null;
     } catch (ReplicaFailure.Unavailable e) {
       return false;
     }
   }
 
   /** The rewriter for a user's writes; null if the labels stay as they are. */
-  private @Nullable LabelRewriter rewriter(List<ShardReplica> shards, @Nullable UserLabel user) {
+  private @Nullable LabelRewriter rewriter(ShardMap shards, @Nullable UserLabel user) {
     String rules = rules(shards);
     if (rules.isEmpty() && user == null) {
       return null;
@@ -454,7 +453,7 @@ public final class ShardWriter {
   private WriteReply write(
       RequestBody whole,
       List<Part> parts,
-      List<ShardReplica> shards,
+      ShardMap shards,
       String rules,
       RequestBudget budget,
       long deadlineNanos)
@@ -464,7 +463,7 @@ public final class ShardWriter {
       Write write =
           Write.of(
               whole.derived(part.message()),
-              shards.get(part.shard()),
+              shards.requireReplica(part.shard()),
               rules,
               budget,
               deadlineNanos);
@@ -486,7 +485,7 @@ public final class ShardWriter {
     } finally {
       tasks.forEach(task -> task.cancel(true));
     }
-    return WriteReply.joined(shards.getFirst().clusterId(), replies);
+    return WriteReply.joined(shards.clusterId(), replies);
   }
 
   private static void traceBack(WriteReply reply, @Nullable SampleOrigins origins) {

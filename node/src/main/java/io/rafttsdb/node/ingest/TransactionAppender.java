@@ -5,7 +5,7 @@ import io.rafttsdb.node.admission.HeadGauge.Reservation;
 import io.rafttsdb.node.shard.ClusterStore.Proposal;
 import io.rafttsdb.node.shard.ClusterStore.Proposer;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.Labels;
@@ -42,7 +42,7 @@ public record TransactionAppender(HeadGauge head) implements Proposer {
     }
   }
 
-  private static SampleBatch admitted(SampleBatch samples, Shard storage, Reservation room) {
+  private static SampleBatch admitted(SampleBatch samples, ShardReader storage, Reservation room) {
     BitSet rows = new BitSet();
     for (int row = 0; row < samples.rowCount(); row++) {
       Labels labels = samples.definition(row);

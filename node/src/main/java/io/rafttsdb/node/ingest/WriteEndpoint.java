@@ -11,7 +11,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Urgency;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -77,7 +77,7 @@ public final class WriteEndpoint {
    * @param refusal any other reason why this node, as leader, accepts no writes; empty if it does
    */
   public WriteEndpoint(
-      ReplicaSlot slot,
+      ShardTable table,
       InstantSource clock,
       HeadGauge head,
       Supplier<String> refusal,
@@ -87,7 +87,8 @@ public final class WriteEndpoint {
     int atOnce =
         HeapPlan.ofThisProcess(head.ownLimitBytes())
             .keptBuffers(Runtime.getRuntime().availableProcessors(), MessageSink.MESSAGE_BYTES_MAX);
-    this.writer = new ShardWriter(slot, clock, head, refusal, peers, instruments, activity, atOnce);
+    this.writer =
+        new ShardWriter(table, clock, head, refusal, peers, instruments, activity, atOnce);
     this.transcoders = new ArrayBlockingQueue<>(atOnce);
     for (int i = 0; i < atOnce; i++) {
       transcoders.add(new Version2Transcoder());

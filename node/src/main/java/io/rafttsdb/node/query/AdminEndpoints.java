@@ -12,7 +12,7 @@ import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.shard.LeaderProxy;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr.Span;
@@ -54,9 +54,9 @@ public final class AdminEndpoints {
   private final ShardFanOut leaders;
 
   public AdminEndpoints(
-      ReplicaSlot slot, ReadEndpoints queries, PeerTransport client, boolean isEnabled) {
+      ShardTable table, ReadEndpoints queries, PeerTransport client, boolean isEnabled) {
     this.reads = queries.reads();
-    this.admin = new AdminApi(slot, isEnabled);
+    this.admin = new AdminApi(table, isEnabled);
     this.leaders = new ShardFanOut(client);
   }
 
@@ -91,7 +91,7 @@ public final class AdminEndpoints {
     }
     return leaders.answer(
         request,
-        admin.shards(request),
+        admin.replicas(request),
         shard -> {
           for (List<Matcher> matchers : matcherSets) {
             await(shard.delete(matchers, startMs, endMs), DELETE_LIMIT);
@@ -148,7 +148,7 @@ public final class AdminEndpoints {
   private HttpReply cleanTombstones(HttpRequest request) throws ApiError, InterruptedException {
     return leaders.answer(
         request,
-        admin.shards(request),
+        admin.replicas(request),
         shard -> await(shard.cleanTombstones(), CLEAN_LIMIT),
         CLEAN_LIMIT);
   }

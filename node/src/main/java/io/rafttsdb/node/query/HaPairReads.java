@@ -1,7 +1,7 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -92,7 +92,7 @@ record HaPairReads(String replicaLabel) {
       group.add(labels.has(replicaLabel) ? group.size() : 0, each); // the deduplicated one wins
     }
     return groups.entrySet().stream()
-        .map(group -> Shard.joined(group.getKey(), group.getValue()))
+        .map(group -> ShardReader.joined(group.getKey(), group.getValue()))
         .toList();
   }
 }

@@ -11,7 +11,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.eval.QueryHelpers;
@@ -41,7 +41,7 @@ public final class ReadEndpoints implements MetricSource {
    * @param cacheBytesMax size of the range cache, taken from the read memory; 0 disables it
    */
   public ReadEndpoints(
-      ReplicaSlot slot,
+      ShardTable table,
       InstantSource clock,
       Set<Feature> features,
       QueryPolicy policy,
@@ -50,7 +50,7 @@ public final class ReadEndpoints implements MetricSource {
       HeapPlan heap) {
     this(
         new Reads(
-            slot, clock, new MemoryPool(() -> readBytesMax(heap, slot, cacheBytesMax)), policy),
+            table, clock, new MemoryPool(() -> readBytesMax(heap, table, cacheBytesMax)), policy),
         clock,
         features,
         slowThreshold,
@@ -71,13 +71,13 @@ public final class ReadEndpoints implements MetricSource {
   }
 
   /** The cache's size is subtracted from the read memory, up to half of it. */
-  private static long readBytesMax(HeapPlan heap, ReplicaSlot slot, long cacheBytesMax) {
-    long all = heap.readBytesMax(headBytes(slot));
+  private static long readBytesMax(HeapPlan heap, ShardTable table, long cacheBytesMax) {
+    long all = heap.readBytesMax(headBytes(table));
     return all - Math.min(cacheBytesMax, all / 2);
   }
 
-  private static long headBytes(ReplicaSlot slot) {
-    return slot.shards().stream().mapToLong(shard -> shard.storage().memoryBytes()).sum();
+  private static long headBytes(ShardTable table) {
+    return table.localReplicas().stream().mapToLong(shard -> shard.storage().memoryBytes()).sum();
   }
 
   /** Helpers get half of the cores, so that queries can't starve the apply thread. */

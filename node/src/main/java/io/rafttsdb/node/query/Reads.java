@@ -7,19 +7,21 @@ import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadToken;
+import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.UserLabel;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -78,7 +80,7 @@ public class Reads {
   /** Attempts of a read whose storage is replaced by a received snapshot each time. */
   private static final int ENGINES_MAX = 3;
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final InstantSource clock;
   private final MemoryPool pool;
   private final QueryLimits limits;
@@ -88,8 +90,8 @@ public class Reads {
   private final AtomicReferenceArray<@Nullable Barrier> lastBarriers =
       new AtomicReferenceArray<>(ReplicaConfig.SHARDS_MAX);
 
-  Reads(ReplicaSlot slot, InstantSource clock, MemoryPool pool, QueryPolicy policy) {
-    this.slot = slot;
+  Reads(ShardTable table, InstantSource clock, MemoryPool pool, QueryPolicy policy) {
+    this.table = table;
     this.clock = clock;
     this.pool = pool;
     this.limits = policy.limits();
@@ -370,17 +372,20 @@ public class Reads {
 
   /** Waits until every shard satisfies the demand. Tests override it to read without Raft. */
   View await(Demand demand, Duration timeout) throws ApiError, InterruptedException {
-    List<ShardReplica> shards = readyShards(slot);
-    ShardReplica home = shards.getFirst();
+    ShardMap shards = ReadyShards.of(table);
+
     ReadToken token =
-        demand.token().isEmpty() ? null : ReadToken.parse(demand.token(), home.clusterId());
+        demand.token().isEmpty() ? null : ReadToken.parse(demand.token(), shards.clusterId());
     Duration wait = timeout.compareTo(INDEX_WAIT_MAX) < 0 ? timeout : INDEX_WAIT_MAX;
-    Demand ofEach = shards.size() == 1 ? demand : forSeveralShards(demand);
-    List<Shard> storages =
+    Demand ofEach = shards.shardCount() == 1 ? demand : forSeveralShards(demand);
+    List<ShardReader> storages =
         onEachShard(
-            shards, "read-shard-", "a read index", shard -> await(shard, ofEach, token, wait));
+            shards.requireAllReplicas(),
+            "read-shard-",
+            "a read index",
+            shard -> await(shard, ofEach, token, wait));
     return new View(
-        new ShardedStorage(storages), demand.consistency(), clock.millis(), home.clusterId());
+        new ShardedStorage(storages), demand.consistency(), clock.millis(), shards.clusterId());
   }
 
   /** Shards may have different leaders, so a leader read becomes a linearizable one. */
@@ -390,36 +395,28 @@ public class Reads {
         : demand;
   }
 
-  public static List<ShardReplica> readyShards(ReplicaSlot slot) throws ApiError {
-    List<ShardReplica> shards = slot.shards();
-    if (shards.isEmpty()) {
-      throw ApiError.unavailable("this node is not ready: " + slot.notReadyReason());
-    }
-    return shards;
-  }
-
   @FunctionalInterface
   interface ShardWork<T> {
     T run(ShardReplica shard) throws ApiError, InterruptedException;
   }
 
   /**
-   * Runs work on all shards concurrently, the first on the caller's thread. The first failure in
+   * Runs work on the replicas concurrently, the first on the caller's thread. The first failure in
    * shard order is thrown, and interrupts the rest.
    *
    * @param what names the work in an error
    */
   static <T> List<T> onEachShard(
-      List<ShardReplica> shards, String threadPrefix, String what, ShardWork<T> work)
+      List<ShardReplica> replicas, String threadPrefix, String what, ShardWork<T> work)
       throws ApiError, InterruptedException {
     List<FutureTask<T>> others = new ArrayList<>();
-    for (ShardReplica shard : shards.subList(1, shards.size())) {
+    for (ShardReplica shard : replicas.subList(1, replicas.size())) {
       others.add(new FutureTask<>(() -> work.run(shard)));
       Thread.ofVirtual().name(threadPrefix + shard.shard()).start(others.getLast());
     }
     try {
       List<T> results = new ArrayList<>();
-      results.add(work.run(shards.getFirst()));
+      results.add(work.run(replicas.getFirst()));
       for (FutureTask<T> task : others) {
         results.add(task.get());
       }
@@ -438,7 +435,8 @@ public class Reads {
   private record Barrier(ShardReplica replica, long nanos) {}
 
   /** Returns the replica's storage once it has what a read has to see. */
-  private Shard await(ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
+  private ShardReader await(
+      ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
       throws ApiError, InterruptedException {
     switch (demand.consistency()) {
       case LINEARIZABLE ->

@@ -2,7 +2,7 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.promql.SeriesSource;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.api.Settings;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param only a matcher added to every selection; null for no restriction
  */
-record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
+record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
 
   /** Suffixes that the series of a metric family may add to its name. */
   private static final List<String> SUFFIXES =
@@ -44,7 +44,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     shards = List.copyOf(shards);
   }
 
-  ShardedStorage(List<Shard> shards) {
+  ShardedStorage(List<ShardReader> shards) {
     this(shards, null);
   }
 
@@ -62,7 +62,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
 
   /** The unrestricted shards; throws on a restricted view. */
   @Override
-  public List<Shard> shards() {
+  public List<ShardReader> shards() {
     if (only != null) {
       throw new IllegalStateException("expected to read series with " + only + ", not all");
     }
@@ -129,7 +129,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
    * its visible metrics, whoever wrote it.
    */
   List<SelectedMetadata> metadata(BudgetScope budget) {
-    List<SelectedMetadata> all = shards.stream().map(Shard::metadata).toList();
+    List<SelectedMetadata> all = shards.stream().map(ShardReader::metadata).toList();
     if (only == null) {
       return all;
     }
@@ -154,12 +154,12 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
   }
 
   private List<String> union(
-      BudgetScope budget, BiFunction<Shard, BudgetScope, List<String>> lookup) {
+      BudgetScope budget, BiFunction<ShardReader, BudgetScope, List<String>> lookup) {
     if (shards.size() == 1) {
       return lookup.apply(shards.getFirst(), budget);
     }
     ChargedStrings found = new ChargedStrings(budget);
-    for (Shard shard : shards) {
+    for (ShardReader shard : shards) {
       try (BudgetScope ofShard = budget.nested()) {
         lookup.apply(shard, ofShard).forEach(found::add);
       }
@@ -169,12 +169,12 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
 
   /** Each shard's current log index; a later read sees this one or a higher one. */
   List<Long> publishedIndexes() {
-    return shards.stream().map(Shard::publishedIndex).toList();
+    return shards.stream().map(ShardReader::publishedIndex).toList();
   }
 
   /** The states of all shards, for {@link #changedFromMs}. */
   List<Mark> marks() {
-    return shards.stream().map(Shard::mark).toList();
+    return shards.stream().map(ShardReader::mark).toList();
   }
 
   /** Samples before this time are unchanged since the marks; Long.MIN_VALUE if any may differ. */
@@ -237,7 +237,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     private List<SelectedSeries> selectInShards(List<Selection> selections) {
       List<SelectedSeries> ofShards = new ArrayList<>(shards.size());
       int left = seriesMax;
-      for (Shard shard : shards) {
+      for (ShardReader shard : shards) {
         try {
           ofShards.add(shard.select(selections, left, request));
         } catch (LimitExceeded e) {

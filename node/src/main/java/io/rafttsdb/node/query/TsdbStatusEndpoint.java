@@ -7,7 +7,7 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Reads.Consistency;
-import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -82,10 +82,10 @@ record TsdbStatusEndpoint(Reads reads) {
 
   private static HttpReply answer(Reads.Read read, int limit)
       throws ApiError, InterruptedException {
-    List<Shard> shards = read.storage().shards();
+    List<ShardReader> shards = read.storage().shards();
     List<Long> indexes = read.storage().publishedIndexes();
-    List<HeadStats> stats = shards.stream().map(Shard::stats).toList();
-    List<LabelCounts> counts = shards.stream().map(Shard::labelCounts).toList();
+    List<HeadStats> stats = shards.stream().map(ShardReader::stats).toList();
+    List<LabelCounts> counts = shards.stream().map(ShardReader::labelCounts).toList();
     Cardinality cardinality = read.lookUp(budget -> Cardinality.of(counts, limit, budget));
     return read.mark(PrometheusApi.success(json -> write(json, stats, cardinality)), indexes);
   }

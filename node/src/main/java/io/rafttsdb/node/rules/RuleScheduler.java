@@ -8,7 +8,7 @@ import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.node.schedule.Rounds;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -65,7 +65,7 @@ final class RuleScheduler implements AutoCloseable {
   record Jobs(
       GroupEvaluator evaluator, AlertResender resender, GapFiller filler, DeletedGroups deleted) {}
 
-  private final ReplicaSlot slot;
+  private final ShardTable table;
   private final RuleStore store;
   private final SlotStore state;
   private final InstantSource clock;
@@ -98,14 +98,14 @@ final class RuleScheduler implements AutoCloseable {
    * @param reachable names of the other voters that respond
    */
   RuleScheduler(
-      ReplicaSlot slot,
+      ShardTable table,
       RuleContext context,
       ClockGauge clockGauge,
       Jobs jobs,
       Backlog backlog,
       GroupHealth health,
       Supplier<Set<String>> reachable) {
-    this.slot = slot;
+    this.table = table;
     this.store = context.store();
     this.state = context.state();
     this.clock = context.clock();
@@ -125,16 +125,18 @@ final class RuleScheduler implements AutoCloseable {
    */
   private Duration poll() {
     try {
-      ShardReplica home = slot.replica().orElse(null);
+      ShardReplica home = table.home().orElse(null);
       if (home == null
           || home.storage().clusterVersion() < ClusterVersions.KEY_VALUES
-          || !slot.notReadyReason().isEmpty()) {
+          || !table.notReadyReason().isEmpty()) {
         return POLL_PERIOD;
       }
       if (home.leader() != null) {
         backlog.available(clock.millis());
       }
-      slot.shards().forEach(each -> backlog.saw(each.takeOldestWrittenMs(), clock.millis()));
+      table
+          .localReplicas()
+          .forEach(each -> backlog.saw(each.takeOldestWrittenMs(), clock.millis()));
       List<String> voters =
           home.membership().present().voters().stream().map(Member::name).toList();
       String self = home.self().name();
@@ -201,7 +203,7 @@ final class RuleScheduler implements AutoCloseable {
   }
 
   private boolean isLeading() {
-    return !isClosed && slot.replica().map(ShardReplica::isLeader).orElse(false);
+    return !isClosed && table.home().map(ShardReplica::isLeader).orElse(false);
   }
 
   @FunctionalInterface

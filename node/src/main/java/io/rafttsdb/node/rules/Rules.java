@@ -8,7 +8,7 @@ import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.shard.ClusterStore;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.PromQl;
 import java.time.InstantSource;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class Rules implements MetricSource, AutoCloseable {
    * @param tracker records the groups that are being evaluated
    */
   public Rules(
-      ReplicaSlot slot,
+      ShardTable table,
       ClusterStore store,
       RuleQueries queries,
       PromQl engine,
@@ -64,7 +64,8 @@ public final class Rules implements MetricSource, AutoCloseable {
             new AlertResender(context, notifier),
             new GapFiller(context, backlog),
             new DeletedGroups(context));
-    this.scheduler = new RuleScheduler(slot, context, clockGauge, jobs, backlog, health, reachable);
+    this.scheduler =
+        new RuleScheduler(table, context, clockGauge, jobs, backlog, health, reachable);
     this.files = new RuleFileLoader(rules, places);
     this.endpoints =
         new RuleEndpoints(rules, queries, new RuleListing(rules, state, health, queries, engine));

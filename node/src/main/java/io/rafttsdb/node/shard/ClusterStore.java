@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * The cluster's key-value store, replicated in the first shard's log. Any node can read and change
  * it. Thread-safe.
  */
-public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer proposer) {
+public record ClusterStore(ShardTable table, PeerTransport peers, Proposer proposer) {
 
   private static final String PATH = "/api/v1/cluster/transaction";
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -85,24 +85,20 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
 
   /** A local, possibly stale read; empty if the node has no replica. */
   public List<KeyValue> applied(String prefix) {
-    return slot.replica().map(home -> home.storage().keyValues(prefix)).orElse(List.of());
+    return table.home().map(home -> home.storage().keyValues(prefix)).orElse(List.of());
   }
 
   /** As applied on this node; 0 while it has no replica. */
   public int clusterVersion() {
-    return slot.replica().map(replica -> replica.storage().clusterVersion()).orElse(0);
+    return table.clusterVersion();
   }
 
   public int shards() {
-    return slot.shards().size();
+    return table.shardCount();
   }
 
   private ShardReplica replica(int shard) throws StoreUnavailable {
-    List<ShardReplica> shards = slot.shards();
-    if (shard >= shards.size()) {
-      throw new StoreUnavailable(slot.refusal());
-    }
-    return shards.get(shard);
+    return table.current().replica(shard).orElseThrow(() -> new StoreUnavailable(table.refusal()));
   }
 
   /**
@@ -157,7 +153,7 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
     String target =
         PATH
             + "?"
-            + ReplicaSlot.SHARD_PARAMETER
+            + ShardTable.SHARD_PARAMETER
             + "="
             + home.shard()
             + "&"
@@ -246,9 +242,9 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
     } catch (UnknownFormat e) {
       return HttpReply.text(400, String.valueOf(e.getMessage()));
     }
-    ShardReplica home = slot.replica(request).orElse(null);
+    ShardReplica home = table.replica(request).orElse(null);
     if (home == null) {
-      return HttpReply.text(503, slot.refusal());
+      return HttpReply.text(503, table.refusal());
     }
     if (command instanceof LogCommand.Malformed(String reason)) {
       return HttpReply.text(400, "invalid transaction: " + reason);

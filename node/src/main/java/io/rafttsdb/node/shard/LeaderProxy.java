@@ -68,7 +68,7 @@ public record LeaderProxy(PeerTransport client) {
   public HttpReply pass(HttpRequest request, int shard, PeerAddress leader, Duration limit)
       throws IOException, InterruptedException {
     Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
-    parameters.put(ReplicaSlot.SHARD_PARAMETER, List.of(Integer.toString(shard)));
+    parameters.put(ShardTable.SHARD_PARAMETER, List.of(Integer.toString(shard)));
     return pass(request.withParameters(parameters), leader, limit);
   }
 

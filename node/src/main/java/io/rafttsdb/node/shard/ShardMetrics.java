@@ -11,15 +11,15 @@ import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
 import java.util.List;
 
 /** The Raft, log and storage metrics of each replica. */
-public record ShardMetrics(ReplicaSlot slot, long headBytesMax) implements MetricSource {
+public record ShardMetrics(ShardTable table, long headBytesMax) implements MetricSource {
 
   private static final String PREFIX = "raft_tsdb_";
   private static final double MS = 1e3;
 
   @Override
   public void collect(MetricSink sink) {
-    List<ShardReplica> shards = slot.shards();
-    boolean ready = slot.notReadyReason().isEmpty();
+    List<ShardReplica> shards = table.localReplicas();
+    boolean ready = table.notReadyReason().isEmpty();
     sink.gauge(PREFIX + "ready", "Whether the node is ready to serve requests.", ready ? 1 : 0);
     sink.gauge(
         PREFIX + "head_bytes_max",

@@ -2,7 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -10,21 +10,21 @@ import org.junit.jupiter.api.Test;
 final class LeaderWatchTest {
 
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1); // it wraps, as the machine's
-  private final ReplicaSlot slot = new ReplicaSlot(nanos::get);
+  private final ShardTable table = new ShardTable(nanos::get);
 
   @Test
   void anElectionDoesNotTurnClientsAway() {
-    long patience = ReplicaSlot.LEADERLESS_MAX.toNanos();
+    long patience = ShardTable.LEADERLESS_MAX.toNanos();
     nanos.addAndGet(patience - 1);
-    assertThat(slot.checkLeader()).isTrue();
+    assertThat(table.checkLeader()).isTrue();
     nanos.incrementAndGet();
-    assertThat(slot.checkLeader()).isFalse();
-    slot.running(List.of());
-    assertThat(slot.checkLeader()).isTrue();
+    assertThat(table.checkLeader()).isFalse();
+    table.running(List.of());
+    assertThat(table.checkLeader()).isTrue();
 
     nanos.addAndGet(patience - 1);
-    assertThat(slot.checkLeader()).as("since the start").isTrue();
+    assertThat(table.checkLeader()).as("since the start").isTrue();
     nanos.incrementAndGet();
-    assertThat(slot.checkLeader()).isFalse();
+    assertThat(table.checkLeader()).isFalse();
   }
 }

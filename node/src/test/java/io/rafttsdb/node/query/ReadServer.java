@@ -9,7 +9,7 @@ import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.NodeMetrics;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -89,7 +89,7 @@ final class ReadServer implements AutoCloseable {
 
   static Reads reads(Gate gate, long memoryBytes, QueryPolicy policy) {
     return new Reads(
-        new ReplicaSlot(),
+        new ShardTable(),
         () -> Instant.ofEpochMilli(NOW_MS),
         new MemoryPool(() -> memoryBytes),
         policy) {

@@ -17,7 +17,7 @@ import io.rafttsdb.node.ingest.WriteEndpoint;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.AdminEndpoints.ShardFanOut;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
@@ -117,8 +117,8 @@ final class ShardFanOutTest {
           .until(() ->
               node.shards().stream()
                   .allMatch(each -> each.isLeader() && each.storage().settings() != null));
-      ReplicaSlot slot = new ReplicaSlot();
-      slot.running(node);
+      ShardTable table = new ShardTable();
+      table.running(node);
       CountDownLatch isTaken = new CountDownLatch(1);
       Supplier<String> standstill =
           () -> {
@@ -132,9 +132,9 @@ final class ShardFanOutTest {
       Instruments instruments = new Instruments();
       WriteEndpoint endpoint =
           new WriteEndpoint(
-              slot,
+              table,
               InstantSource.system(),
-              new HeadGauge(slot::shards, Long.MAX_VALUE, System::nanoTime),
+              new HeadGauge(table::localReplicas, Long.MAX_VALUE, System::nanoTime),
               standstill,
               client,
               new HaActivity(System::nanoTime),

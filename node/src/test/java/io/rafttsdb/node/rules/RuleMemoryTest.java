@@ -12,7 +12,7 @@ import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ClusterStore.Proposal;
 import io.rafttsdb.node.shard.ClusterStore.Proposer;
-import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ShardTable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -56,10 +56,10 @@ final class RuleMemoryTest {
   @Test
   void theLimitOnAllRulesRefusesOnlyGrowth() throws Exception {
     load("stored", "{record: a, expr: vector(1)}, {record: b, expr: vector(2)}");
-    ReplicaSlot slot = new ReplicaSlot();
-    slot.running(List.of(nodes.replica(0).orElseThrow()));
+    ShardTable table = new ShardTable();
+    table.running(List.of(nodes.replica(0).orElseThrow()));
     Proposer proposer = (leader, transaction) -> new Proposal(leader.commit(transaction), 0);
-    ClusterStore store = new ClusterStore(slot, peers, proposer);
+    ClusterStore store = new ClusterStore(table, peers, proposer);
     RuleStore smallHeap = new RuleStore(store, 1);
     RuleGroup shorter = RuleFile.parseGroup("{name: g, rules: [{record: a, expr: vector(1)}]}");
 

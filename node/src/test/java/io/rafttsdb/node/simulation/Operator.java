@@ -13,6 +13,7 @@ import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.AppendResult.Judged;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -112,8 +113,8 @@ record Operator(
       }
     }
     Path block = writeBlock(samples);
-    List<Shard> storages = shards.stream().map(shard -> shard.steady.storage()).toList();
-    try (BlockImport staging = Shard.beginImport(block, BlockLabels.NONE, storages)) {
+    List<ShardFiles> files = shards.stream().map(shard -> shard.steady.storage().files()).toList();
+    try (BlockImport staging = ShardFiles.beginImport(block, BlockLabels.NONE, files)) {
       for (int i : staging.shards()) {
         for (BackupBlock piece : staging.stage(i, names::next).pieces()) {
           enter(shards.get(i), piece);

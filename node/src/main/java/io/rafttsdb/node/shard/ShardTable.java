@@ -3,16 +3,22 @@ package io.rafttsdb.node.shard;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
-/** The node's replicas, or why it has none. One thread sets them, any thread reads them. */
-public final class ReplicaSlot {
+/**
+ * The cluster's shards, settings and members as this node knows them, and its own replicas or why
+ * it has none. One thread sets the replicas, any thread reads.
+ */
+public final class ShardTable {
 
   /** Selects the shard in requests between nodes; defaults to the first. */
   public static final String SHARD_PARAMETER = "shard";
@@ -24,23 +30,23 @@ public final class ReplicaSlot {
 
   private final LongSupplier nanoTime;
   private volatile String waitingFor = "starting";
-  private volatile List<ShardReplica> shards = List.of();
+  private volatile ShardMap shards = ShardMap.EMPTY;
 
   /** When a shard was last seen to have a leader. */
   private volatile long ledNanos;
 
-  public ReplicaSlot() {
+  public ShardTable() {
     this(System::nanoTime);
   }
 
-  public ReplicaSlot(LongSupplier nanoTime) {
+  public ShardTable(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.ledNanos = nanoTime.getAsLong();
   }
 
   public void waiting(String reason) {
     waitingFor = reason;
-    shards = List.of();
+    shards = ShardMap.EMPTY;
   }
 
   public void running(RaftNode started) {
@@ -49,28 +55,50 @@ public final class ReplicaSlot {
 
   public void running(List<ShardReplica> started) {
     ledNanos = nanoTime.getAsLong(); // time without a leader before the start does not count
-    shards = List.copyOf(started);
+    shards = new ShardMap(started);
   }
 
-  /** One replica per shard, in shard order; empty if the node has none. */
-  public List<ShardReplica> shards() {
+  /** For work of several steps, which must all see the same replicas. */
+  public ShardMap current() {
     return shards;
   }
 
+  /** The number of shards in the cluster; 0 while Raft is not running. */
+  public int shardCount() {
+    return shards.shardCount();
+  }
+
+  /** See {@link ShardMap#settings}. */
+  public @Nullable Settings settings() {
+    return shards.settings();
+  }
+
+  /** See {@link ShardMap#clusterVersion}. */
+  public int clusterVersion() {
+    return shards.clusterVersion();
+  }
+
+  /** The cluster's members as this node knows them; empty while Raft is not running. */
+  public Optional<Membership> members() {
+    ShardMap present = shards;
+    return present.isEmpty() ? Optional.empty() : Optional.of(present.members());
+  }
+
+  /** See {@link ShardMap#localReplicas}. */
+  public List<ShardReplica> localReplicas() {
+    return shards.localReplicas();
+  }
+
   /** The replica of the first shard, which holds the members and the settings. */
-  public Optional<ShardReplica> replica() {
-    List<ShardReplica> present = shards;
-    return present.isEmpty() ? Optional.empty() : Optional.of(present.getFirst());
+  public Optional<ShardReplica> home() {
+    ShardMap present = shards;
+    return present.isEmpty() ? Optional.empty() : Optional.of(present.home());
   }
 
   /** The replica of the shard that a request names; empty if this node has none. */
   public Optional<ShardReplica> replica(HttpRequest request) {
     String text = request.parameter(SHARD_PARAMETER);
-    List<ShardReplica> present = shards;
-    int shard = text == null ? 0 : number(text);
-    return shard >= 0 && shard < present.size()
-        ? Optional.of(present.get(shard))
-        : Optional.empty();
+    return shards.replica(text == null ? 0 : number(text));
   }
 
   @FunctionalInterface
@@ -104,14 +132,14 @@ public final class ReplicaSlot {
    * the other nodes too; {@link #LEADERLESS_MAX} without any leader is.
    */
   public String notReadyReason() {
-    List<ShardReplica> present = shards;
+    ShardMap present = shards;
     if (present.isEmpty()) {
       return waitingFor;
     }
-    for (ShardReplica each : present) {
+    for (ShardReplica each : present.localReplicas()) {
       ReplicaStatus status = each.status();
       if (!status.ready()) {
-        return present.size() == 1
+        return present.shardCount() == 1
             ? status.reason()
             : "shard " + each.shard() + ": " + status.reason();
       }
@@ -130,7 +158,7 @@ public final class ReplicaSlot {
    * second, as it can't see what happens between calls.
    */
   public boolean checkLeader() {
-    boolean isLed = hasLeader(shards);
+    boolean isLed = hasLeader();
     long now = nanoTime.getAsLong();
     if (isLed) {
       ledNanos = now;
@@ -143,11 +171,11 @@ public final class ReplicaSlot {
    * ready.
    */
   public boolean isElsewhereBetter() {
-    return !hasLeader(shards) || !notReadyReason().isEmpty();
+    return !hasLeader() || !notReadyReason().isEmpty();
   }
 
-  private static boolean hasLeader(List<ShardReplica> shards) {
-    for (ShardReplica shard : shards) {
+  private boolean hasLeader() {
+    for (ShardReplica shard : localReplicas()) {
       if (shard.leader() != null) {
         return true;
       }

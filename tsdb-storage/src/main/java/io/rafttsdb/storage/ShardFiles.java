@@ -1,0 +1,80 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ForeignBlock;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Work on this node's files of a shard: staging imports, finding lost blocks, and keeping backups.
+ * None of it changes replicated state: a staged block becomes part of the shard only through a log
+ * entry.
+ */
+public final class ShardFiles {
+
+  private final ShardDirectory directory;
+  private final BlockWork blocks;
+
+  ShardFiles(ShardDirectory directory, BlockWork blocks) {
+    this.directory = directory;
+    this.blocks = blocks;
+  }
+
+  /** Opens a block of another system, to be split among all shards of a node, given in order. */
+  public static BlockImport beginImport(Path block, BlockLabels labels, List<ShardFiles> shards)
+      throws IOException {
+    List<ShardDirectory> directories = shards.stream().map(shard -> shard.directory).toList();
+    return new BlockImport(ForeignBlock.open(block, labels, shards.size()), directories);
+  }
+
+  /** The range that an import of this block covers, whatever its meta.json says. */
+  public static BlockImport.Range importRange(Path block) throws IOException {
+    try (ForeignBlock foreign = ForeignBlock.open(block, BlockLabels.NONE, 1)) {
+      return new BlockImport.Range(foreign.meta().minMs(), foreign.endMs());
+    }
+  }
+
+  /** Identifies the samples of a block that is to be imported with these labels. */
+  public static Ulid importId(Path block, BlockLabels labels) throws IOException {
+    return ForeignBlock.idOf(block, labels);
+  }
+
+  /**
+   * Whether the shards of a node, given in order, are sure to have all samples of the block with
+   * this {@link #importId}. If not, they may still have them: only an import compares.
+   */
+  public static boolean hasImported(Ulid id, List<ShardFiles> shards) {
+    int count = shards.size();
+    return IntStream.range(0, count)
+        .allMatch(
+            i -> BlockImport.isKnown(ShardRouting.partOf(id, i, count), shards.get(i).directory));
+  }
+
+  /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */
+  public static BackupDirectory backups(Path root) {
+    return new BackupDirectory(root, new LocalDisk());
+  }
+
+  /** The blocks of the manifest that this node can neither read nor rebuild. */
+  public List<Ulid> missingBlocks() {
+    return blocks.missing();
+  }
+
+  /** Looks for an intact local copy of a block; see {@link BlockWork#search}. */
+  public void searchBlock(Ulid ulid) throws IOException {
+    blocks.search(ulid);
+  }
+
+  /** Downloads a block that another node is importing; see {@link BlockWork#stage}. */
+  public void stageBlock(Ulid ulid, BlockFacts facts, RemoteShard from)
+      throws IOException, InterruptedException {
+    blocks.stage(ulid, facts, from);
+  }
+}

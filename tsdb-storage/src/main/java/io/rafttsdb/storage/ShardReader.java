@@ -1,0 +1,150 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.api.HaSenderStats;
+import io.rafttsdb.storage.api.HaVerdict;
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
+import io.rafttsdb.storage.api.HeadStats.LabelCounts;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
+import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.block.merge.JoinedSeries;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SelectedExemplars;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Read access to one shard. Neither its methods nor their results can change the shard: only log
+ * entries do that.
+ *
+ * <p>Thread-safe. Unless a method says otherwise, it answers from the state after the last
+ * published entry.
+ */
+public interface ShardReader {
+
+  /** Reads selected series as one, under the given labels. On equal timestamps the first wins. */
+  static SeriesView joined(Labels labels, List<SeriesView> series) {
+    return new JoinedSeries(labels, series);
+  }
+
+  long publishedIndex();
+
+  /** Identifies the state after the last published entry, for {@link #changedFromMs}. */
+  SampleChanges.Mark mark();
+
+  /**
+   * Returns the time before which {@link #select} gives the same samples as at the mark: {@link
+   * Long#MAX_VALUE} if nothing changed, {@link Long#MIN_VALUE} if anything may have. Stored samples
+   * are tracked exactly, cuts and merges change nothing, and deletes, imports and all other entries
+   * count as changing everything.
+   */
+  long changedFromMs(SampleChanges.Mark since);
+
+  @Nullable Settings settings();
+
+  /**
+   * The version that all members support; initially {@link
+   * io.rafttsdb.storage.api.ClusterVersions#NONE}.
+   */
+  int clusterVersion();
+
+  /** Returns the key-values whose keys start with the prefix, sorted by key. */
+  List<KeyValue> keyValues(String prefix);
+
+  /** Samples before this time were cut off; {@link Long#MIN_VALUE} before the first cut. */
+  long cutUpToMs();
+
+  /** The immutable heads that have no block in the manifest yet, in cut order. */
+  List<ImmutableHeadRange> waiting();
+
+  Manifest manifest();
+
+  /** Whether samples that were cut off are still in memory. */
+  boolean hasImmutableHead();
+
+  LabelCounts labelCounts();
+
+  /** Size of the Head, without the immutable heads. */
+  HeadStats stats();
+
+  /** A low estimate of the Head's memory on this node, without the immutable heads. */
+  long memoryBytes();
+
+  AttachmentStats attachmentStats();
+
+  /**
+   * Returns the exemplars in [minMs, maxMs] of the series that match any selector. They come from
+   * one published state, at least as new as the one that {@link #select} would see.
+   */
+  SelectedExemplars exemplars(
+      List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget);
+
+  @Nullable MetricMetadata metadataOf(String family);
+
+  SelectedMetadata metadata();
+
+  /**
+   * Returns the series of each selection, sorted by labels, all from one published state. A series
+   * is included if one of its chunks overlaps the time range, so it may have no sample in that
+   * range. The result stays charged until it is closed.
+   *
+   * @throws LimitExceeded on more than seriesMax series, counted once per selection
+   * @throws QueryOvertaken if writes overtook the query too often; it may be retried
+   */
+  SelectedSeries select(List<Selection> selections, int seriesMax, RequestBudget budget);
+
+  /** Returns the label names of the selected series, sorted bytewise. They stay charged. */
+  List<String> labelNames(List<Selection> selections, BudgetScope budget);
+
+  /** Returns the values of a label in the selected series, sorted bytewise. They stay charged. */
+  List<String> labelValues(String name, List<Selection> selections, BudgetScope budget);
+
+  /**
+   * Returns the ref of a label set, or {@link SampleBatch#NO_REF}. May see an unpublished entry.
+   */
+  long refOf(Labels labels);
+
+  /**
+   * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown
+   * ref. May see an unpublished entry.
+   */
+  long newestMsOf(long ref);
+
+  /**
+   * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
+   */
+  HaVerdict judge(long ref, HaSender replica, long timestampMs);
+
+  /** How long the owner of a series may be silent before it is late; 0 if there is no owner. */
+  long lateMsOf(long ref);
+
+  /** A series' scrape interval if it is only guessed from late owners, else 0. */
+  long guessedIntervalMsOf(long ref);
+
+  /** Whether the newest sample of a series is 0. May see an unpublished entry. */
+  boolean isZero(long ref);
+
+  /** Counts owned series and takeovers per HA replica. Scans all series. */
+  List<HaSenderStats> replicaStats();
+
+  /** Returns the labels of a series, or null if the ref is unpublished, unknown or dropped. */
+  @Nullable Labels labelsOf(long ref);
+
+  /** Returns the canonical bytes of each label, not to be modified; null for an unknown ref. */
+  byte @Nullable [][] labelBytesOf(long ref);
+}
