@@ -315,7 +315,7 @@ final class Mutants {
               "a node whose disk was put back to an older copy votes as if it remembered",
               new SourceEdit(
                   NODE,
-                  "io.rafttsdb.node.cluster.StartsFile",
+                  "io.rafttsdb.node.cluster.StartHistory",
                   "return !own.id().equals(remembered.id()) || own.beats() < remembered.beats();",
                   "return false;"),
               Detector.of(
