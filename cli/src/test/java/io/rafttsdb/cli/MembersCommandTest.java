@@ -109,7 +109,7 @@ final class MembersCommandTest {
     String raft = "127.0.0.1:" + second.raft;
     notDone(
         asked(first, "add-node", "node3", "--http", http, "--raft", raft),
-        "got an answer of node2");
+        "got a response from node2");
     String wrong = "127.0.0.1:" + FreePorts.take(1).getFirst();
     notDone(
         asked(first, "add-node", "node2", "--http", http, "--raft", wrong),

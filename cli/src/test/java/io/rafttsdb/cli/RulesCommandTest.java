@@ -39,7 +39,7 @@ final class RulesCommandTest {
   @Test
   void aDirectoryIsCheckedAsItWouldBeLoaded() throws Exception {
     Run none = Program.run("rules", "check", directory.toString());
-    assertThat(none.out()).startsWith("expected files of rules, found none");
+    assertThat(none.out()).startsWith("expected rule files, found none");
     assertThat(none.exitCode()).isEqualTo(ExitCode.NOT_DONE);
 
     String good = file("good.yaml", GOOD);

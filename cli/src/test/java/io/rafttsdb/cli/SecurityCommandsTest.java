@@ -126,18 +126,18 @@ final class SecurityCommandsTest {
     Program.Run run = Program.run("certificates", "--out", path("c"), "node4=127.0.0.1");
 
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
-    assertThat(run.out()).contains("authority.p12, which signs: put it back");
+    assertThat(run.out()).contains("authority.p12 is missing: restore it");
     assertThat(Files.readString(file("c/authority.crt"))).isEqualTo("the old one");
   }
 
   @Test
   void whatCannotBeMadeIsNamed() {
     assertThat(Program.run("certificates", "--out", path("c"), "node1=a b").err())
-        .contains("\"a b\" is no host name or IP number");
+        .contains("\"a b\" is not a host name or IP address");
     assertThat(Program.run("certificates", "--out", path("c"), "authority=a").err())
-        .contains("a node called authority would take its files' names");
+        .contains("a node cannot be called authority");
     assertThat(Program.run("user", "a:b", "--may", "read", "--users", path("u")).err())
-        .contains("\"a:b\" is no user's name");
+        .contains("\"a:b\" is not a valid user name");
     assertThat(
             Program.run("user", "x", "--may", "read", "--label", "x", "--users", path("u")).err())
         .contains("expected a label such as tenant=x");

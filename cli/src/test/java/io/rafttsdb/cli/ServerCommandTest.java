@@ -36,7 +36,7 @@ final class ServerCommandTest {
     "--query.max-samples=5e7, 'expected a whole number, got \"5e7\"'",
     "--query.max-concurrency=many, expected a whole number",
     "--web.enable-admin-api=perhaps, expected true or false",
-    "--enable-feature=promql-all, 'unknown feature \"promql-all\", known is"
+    "--enable-feature=promql-all, 'unknown feature \"promql-all\", expected one of:"
         + " promql-experimental-functions'"
   })
   void aFlagsValueIsRefusedByNameAndValue(String flag, String reason) {
@@ -78,7 +78,7 @@ final class ServerCommandTest {
     assertThat(server != null).isEqualTo(isPlain);
     if (server != null && line.contains("none.conf")) {
       assertThat(server.runPlain()).isEqualTo(ExitCode.USAGE);
-      assertThat(log()).contains("none.conf is not there");
+      assertThat(log()).contains("none.conf does not exist");
     }
   }
 
@@ -89,7 +89,7 @@ final class ServerCommandTest {
     assertThat(Program.run("server", "--config", file.toString()).exitCode())
         .isEqualTo(ExitCode.USAGE);
 
-    assertThat(log()).contains(file + " is not there");
+    assertThat(log()).contains(file + " does not exist");
   }
 
   @Test

@@ -173,13 +173,13 @@ final class SettingsCommandTest {
   @Test
   void whatCannotBeIsRefusedWithWhatWasExpected() throws Exception {
     assertThat(post(0, "retention=1d").body())
-        .contains("expected some of [out_of_order_window, retention_time")
+        .contains("expected one or more of [out_of_order_window, retention_time")
         .contains("got [retention]");
     assertThat(post(0, "retention=1d").statusCode()).isEqualTo(400);
     assertThat(post(0, "retention_time=soon").body()).contains("retention_time: \"soon\"");
     assertThat(post(1, "retention_time=0s").statusCode()).isEqualTo(400);
     Program.Run fixed = asked(1, "block_range=1h");
-    assertThat(fixed.out()).contains("not done: ").contains("block_range is fixed");
+    assertThat(fixed.out()).contains("not done: ").contains("block_range cannot be changed");
     assertThat(fixed.exitCode()).isEqualTo(ExitCode.NOT_DONE);
   }
 

@@ -118,7 +118,7 @@ final class TypedTextTest {
   void whatIsNoDurationIsTold(String written) {
     assertThatThrownBy(() -> PrometheusDuration.parse(written))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("is not a duration, expected one as");
+        .hasMessageContaining("is not a duration, expected a value such as");
   }
 
   /** Wherever a size is given: an option, a setting, a configuration. */

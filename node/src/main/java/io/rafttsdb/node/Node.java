@@ -73,6 +73,7 @@ import io.rafttsdb.raft.OpenFiles;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.ServedFiles;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -402,9 +403,8 @@ public final class Node implements AutoCloseable {
     return table.localReplicas().stream().mapToLong(ShardReplica::damagedBlocks).sum();
   }
 
-  private String refusal() {
-    String byDisk = disk.refusal();
-    return byDisk.isEmpty() ? clockGauge.refusal() : byDisk;
+  private Optional<Refusal> refusal() {
+    return disk.refusal().or(clockGauge::refusal);
   }
 
   private Optional<ServedFiles> servedFiles(HttpRequest request) {
@@ -425,7 +425,7 @@ public final class Node implements AutoCloseable {
               monitor::ledVoters,
               clock,
               () -> table.notReadyReason().isEmpty(),
-              request -> write.write(request.body()),
+              request -> write.writeOwn(request.body()),
               instruments);
       selfMonitor.start(interval);
     }

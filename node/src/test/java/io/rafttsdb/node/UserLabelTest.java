@@ -453,7 +453,7 @@ final class UserLabelTest {
         assertThat(ask(0, ofX, method, path.replaceAll("\\{.*?}", "n0")))
             .as("%s %s", method, path)
             .startsWith(
-                "403 user team-x is restricted to series with tenant=x, and this path is not");
+                "403 user team-x is restricted to series with tenant=x, which this path cannot");
       }
     }
   }

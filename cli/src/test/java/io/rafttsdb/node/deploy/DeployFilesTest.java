@@ -147,7 +147,7 @@ final class DeployFilesTest {
   }
 
   @Test
-  void whatTheImageCopiesIsThere() {
+  void filesThatTheImageCopiesExist() {
     String dockerfile = dockerfile();
 
     assertThat(dockerfile)

@@ -74,7 +74,7 @@ final class DocsTest {
 
   /** Some metrics begin only with what they count, so the sources are asked. */
   @Test
-  void everyMetricThatIsExplainedIsThere() throws IOException {
+  void everyDocumentedMetricExists() throws IOException {
     String sources = sources("node") + sources("raft-statemachine");
     List<String> names =
         Pattern.compile("^\\| `raft_tsdb_([a-z0-9_]+)` \\|", Pattern.MULTILINE)

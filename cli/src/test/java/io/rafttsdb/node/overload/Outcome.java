@@ -22,11 +22,11 @@ record Outcome(Kind kind, String text) {
    */
   private static final Pattern NAMES_A_LIMIT =
       Pattern.compile(
-          "(at most|more than|longer than|limit of|may have|of the) \\d"
+          "(at most|more than|longer than|limit of|limited to|may have|of the) \\d"
               + "|the \\d+ MiB of memory that this node has"
               + "|storage\\.head-bytes-max|query\\.(timeout|max-samples|max-concurrency)"
               + "|timed out after \\d+ s"
-              + "|\\d+ groups of rules run already"
+              + "|\\d+ rule groups are already running"
               + "|would load too many samples into memory");
 
   private static final int SHOWN_LENGTH_MAX = 400;

@@ -42,18 +42,18 @@ public final class ActivityTracker implements AutoCloseable {
   public static final String FILE_NAME = ".activity";
 
   /** The HTTP server's 1,024 requests, and 256 rule groups. Further work is not recorded. */
-  static final int SLOTS = 1280;
+  static final int CELLS = 1280;
 
-  static final int SLOT_BYTES = 1024;
+  static final int CELL_BYTES = 1024;
 
-  // The offsets in a slot. The checksum covers the start time and the text.
+  // The offsets in a cell. The checksum covers the start time and the text.
   private static final int LENGTH = 0;
   private static final int CHECKSUM = 4;
   private static final int START = 8;
   private static final int TEXT = 16;
 
   /** Longer descriptions are truncated. */
-  public static final int TEXT_BYTES_MAX = SLOT_BYTES - TEXT;
+  public static final int TEXT_BYTES_MAX = CELL_BYTES - TEXT;
 
   private static final byte[] NO_LENGTH = new byte[Integer.BYTES];
 
@@ -69,10 +69,10 @@ public final class ActivityTracker implements AutoCloseable {
   /** Work that a previous process did not finish. */
   record Unfinished(Instant start, String text) {}
 
-  private record Mapping(Path file, Arena arena, MemorySegment slots) {}
+  private record Mapping(Path file, Arena arena, MemorySegment cells) {}
 
   private final InstantSource clock;
-  private final AtomicLongArray taken = new AtomicLongArray(SLOTS / Long.SIZE);
+  private final AtomicLongArray taken = new AtomicLongArray(CELLS / Long.SIZE);
   private volatile @Nullable Mapping mapping;
 
   private ActivityTracker(InstantSource clock, @Nullable Mapping mapping) {
@@ -112,23 +112,23 @@ public final class ActivityTracker implements AutoCloseable {
     unfinished.forEach(each -> log.warn("unfinished, started at {}: {}", each.start, each.text));
   }
 
-  /** The oldest first. Skips slots that were half written or are damaged. */
+  /** The oldest first. Skips cells that were half written or are damaged. */
   static List<Unfinished> read(Path file) throws IOException {
     List<Unfinished> unfinished = new ArrayList<>();
     if (!Files.exists(file)) {
       return unfinished;
     }
     try (InputStream in = Files.newInputStream(file)) {
-      byte[] slot = new byte[SLOT_BYTES];
-      ByteBuffer fields = ByteBuffer.wrap(slot);
-      for (int i = 0; i < SLOTS && in.readNBytes(slot, 0, SLOT_BYTES) == SLOT_BYTES; i++) {
+      byte[] cell = new byte[CELL_BYTES];
+      ByteBuffer fields = ByteBuffer.wrap(cell);
+      for (int i = 0; i < CELLS && in.readNBytes(cell, 0, CELL_BYTES) == CELL_BYTES; i++) {
         int length = fields.getInt(LENGTH);
         if (length > 0
             && length <= TEXT_BYTES_MAX
-            && fields.getInt(CHECKSUM) == checksum(slot, length)) {
+            && fields.getInt(CHECKSUM) == checksum(cell, length)) {
           // A line break in a query must not look like another line of the log.
           String text =
-              new String(slot, TEXT, length, UTF_8).replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ");
+              new String(cell, TEXT, length, UTF_8).replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ");
           unfinished.add(new Unfinished(Instant.ofEpochMilli(fields.getLong(START)), text));
         }
       }
@@ -137,9 +137,9 @@ public final class ActivityTracker implements AutoCloseable {
     return unfinished;
   }
 
-  private static int checksum(byte[] slot, int textLength) {
+  private static int checksum(byte[] cell, int textLength) {
     CRC32C crc = new CRC32C();
-    crc.update(slot, START, TEXT - START + textLength);
+    crc.update(cell, START, TEXT - START + textLength);
     return (int) crc.getValue();
   }
 
@@ -151,20 +151,20 @@ public final class ActivityTracker implements AutoCloseable {
         permissions.setPermissions(PosixFilePermissions.fromString("rw-------"));
       }
       // A sparse file would need disk space later, when there may be none.
-      ByteBuffer zeros = ByteBuffer.allocate(Long.SIZE * SLOT_BYTES);
-      while (channel.position() < SLOTS * SLOT_BYTES) {
+      ByteBuffer zeros = ByteBuffer.allocate(Long.SIZE * CELL_BYTES);
+      while (channel.position() < CELLS * CELL_BYTES) {
         channel.write(zeros.clear());
       }
       Arena arena = Arena.ofShared();
       return new Mapping(
-          file, arena, channel.map(FileChannel.MapMode.READ_WRITE, 0, SLOTS * SLOT_BYTES, arena));
+          file, arena, channel.map(FileChannel.MapMode.READ_WRITE, 0, CELLS * CELL_BYTES, arena));
     }
   }
 
   /** Records work until the result is closed. The description is logged: it must hold no secret. */
   public Activity begin(String description) {
-    int slot = mapping == null ? -1 : takeSlot();
-    if (slot < 0) {
+    int cell = mapping == null ? -1 : takeCell();
+    if (cell < 0) {
       return Activity.NONE;
     }
     byte[] text =
@@ -172,15 +172,15 @@ public final class ActivityTracker implements AutoCloseable {
     int length = Math.min(text.length, TEXT_BYTES_MAX);
     ByteBuffer entry = ByteBuffer.allocate(TEXT + length);
     entry.putInt(LENGTH, length).putLong(START, clock.millis()).put(TEXT, text, 0, length);
-    write(slot, entry.putInt(CHECKSUM, checksum(entry.array(), length)).array());
+    write(cell, entry.putInt(CHECKSUM, checksum(entry.array(), length)).array());
     return () -> {
-      write(slot, NO_LENGTH);
-      taken.updateAndGet(slot / Long.SIZE, bits -> bits & ~(1L << (slot % Long.SIZE)));
+      write(cell, NO_LENGTH);
+      taken.updateAndGet(cell / Long.SIZE, bits -> bits & ~(1L << (cell % Long.SIZE)));
     };
   }
 
-  /** Takes the lowest free slot, so that few pages are ever dirty; -1 if there is none. */
-  private int takeSlot() {
+  /** Takes the lowest free cell, so that few pages are ever dirty; -1 if there is none. */
+  private int takeCell() {
     for (int word = 0; word < taken.length(); word++) {
       for (long bits = taken.get(word); bits != -1; bits = taken.get(word)) {
         int bit = Long.numberOfTrailingZeros(~bits);
@@ -192,14 +192,14 @@ public final class ActivityTracker implements AutoCloseable {
     return -1;
   }
 
-  private void write(int slot, byte[] bytes) {
+  private void write(int cell, byte[] bytes) {
     Mapping present = mapping;
     if (present == null) {
       return;
     }
     try {
       MemorySegment.copy(
-          MemorySegment.ofArray(bytes), 0, present.slots, (long) slot * SLOT_BYTES, bytes.length);
+          MemorySegment.ofArray(bytes), 0, present.cells, (long) cell * CELL_BYTES, bytes.length);
     } catch (IllegalStateException e) {
       // The node was closed meanwhile.
     } catch (InternalError e) { // how the JVM reports an I/O error in mapped memory

@@ -48,7 +48,8 @@ public final class Ballast {
   public void adjust(DiskState state) throws IOException {
     if (state.freeBytes() < LEFT_BYTES_MIN && Files.deleteIfExists(file)) {
       log.warn(
-          "{} bytes are free: {} is deleted, so that the log can be written",
+          "low disk space ({} bytes free): deleting the reserve file {} so that the Raft"
+              + " log can be written; free or add disk space",
           state.freeBytes(),
           file);
     }

@@ -1,10 +1,12 @@
 package io.rafttsdb.node.admission;
 
+import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -67,13 +69,14 @@ public final class ClockGauge {
   }
 
   /** Why samples are refused because of this clock; empty if they are accepted. */
-  public String refusal() {
+  public Optional<Refusal> refusal() {
     Judged last = judged;
-    String refusal = last.verdict.refusal();
+    Optional<Refusal> refusal = last.verdict.refusal();
     if (refusal.isEmpty() && hasJumped(last)) {
-      return "this leader is in doubt of its clock, which was set by "
-          + (wallLessSteadyMs() - last.wallLessSteadyMs)
-          + " ms since it was compared with the other members'";
+      return Refusal.because(
+          "this leader cannot trust its clock, which jumped by "
+              + (wallLessSteadyMs() - last.wallLessSteadyMs)
+              + " ms since it was last compared with the other members' clocks; try again later");
     }
     return refusal;
   }
@@ -146,18 +149,23 @@ public final class ClockGauge {
     }
 
     /** Why a node with this verdict refuses samples; empty if it accepts them. */
-    public String refusal() {
+    public Optional<Refusal> refusal() {
       return switch (kind) {
-        case FIT, UNKNOWN -> "";
+        case FIT, UNKNOWN -> Optional.empty();
         case UNFIT ->
-            ("this leader's clock is " + seconds(offsetMs))
-                + (" the median of the members' clocks, at most " + OFFSET_MAX.toSeconds())
-                + " s are borne: set it right; until then another node should lead";
+            Refusal.because(
+                "this leader's clock is "
+                    + seconds(offsetMs)
+                    + " the median of the members' clocks, and the limit is "
+                    + OFFSET_MAX.toSeconds()
+                    + " s; correct the clock (check NTP). Until then, another node should lead");
         case DISPUTED ->
-            "this leader is in doubt of its clock: half of the members' clocks that are known are"
-                + " more than "
-                + OFFSET_MAX.toSeconds()
-                + " s off this one, and nobody can tell which are right: set the wrong ones right";
+            Refusal.because(
+                "this leader cannot trust its clock: half of the known member clocks"
+                    + " differ from it by more than "
+                    + OFFSET_MAX.toSeconds()
+                    + " s, so no majority agrees on the time; correct the wrong clocks"
+                    + " (check NTP)");
       };
     }
 

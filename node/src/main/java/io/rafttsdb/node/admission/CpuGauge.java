@@ -37,8 +37,9 @@ public final class CpuGauge implements AutoCloseable {
     if (next.isStarved() != last.isStarved()) {
       log.warn(
           next.isStarved()
-              ? "this node's threads wait for a processor much of the time"
-              : "this node's threads have their processor again");
+              ? "this node is starved of CPU; reduce the load on the host, or give the"
+                  + " node more CPU"
+              : "this node is no longer starved of CPU");
     }
     return sampling.nap();
   }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.admission;
 
 import io.rafttsdb.node.admission.DiskGauge.DiskState.Level;
 import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -12,6 +13,7 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -119,12 +121,12 @@ public final class DiskGauge implements DiskRoom {
 
   /** Whether this node, as the leader, has decided to refuse samples for lack of disk space. */
   public boolean isRefusing() {
-    return !plan.refusal().isEmpty();
+    return plan.refusal().isPresent();
   }
 
   /** Why this node refuses samples while it leads; empty if it accepts them. */
-  public String refusal() {
-    String planned = plan.refusal();
+  public Optional<Refusal> refusal() {
+    Optional<Refusal> planned = plan.refusal();
     return planned.isEmpty() ? DiskPlan.ofFull(state) : planned; // a full disk can't wait
   }
 
@@ -153,9 +155,9 @@ public final class DiskGauge implements DiskRoom {
    * <p>The leader refuses samples by the disk reports of the last ten seconds. Silence does not
    * mean full, but a node that Raft can't reach either can't make up for a full one.
    */
-  public record DiskPlan(String refusal, List<String> handOverTo, boolean stops) {
+  public record DiskPlan(Optional<Refusal> refusal, List<String> handOverTo, boolean stops) {
 
-    public static final DiskPlan NOTHING = new DiskPlan("", List.of(), false);
+    public static final DiskPlan NOTHING = new DiskPlan(Optional.empty(), List.of(), false);
 
     public DiskPlan {
       handOverTo = List.copyOf(handOverTo);
@@ -176,7 +178,9 @@ public final class DiskGauge implements DiskRoom {
         DiskState own, String self, Set<String> voters, Set<String> withRoom) {
       int others = otherVoters(withRoom, self, voters).size();
       return new DiskPlan(
-          "", List.of(), own.level() == Level.FULL && others >= majorityOf(voters.size()));
+          Optional.empty(),
+          List.of(),
+          own.level() == Level.FULL && others >= majorityOf(voters.size()));
     }
 
     /** The leader never stops: it may be the only node that serves reads and commands. */
@@ -194,17 +198,24 @@ public final class DiskGauge implements DiskRoom {
       absent.removeAll(without);
       int writable = voters.size() - without.size() - absent.size();
       int majority = majorityOf(voters.size());
-      String refusal = ofFull(own);
+      Optional<Refusal> refusal = ofFull(own);
       if (!without.isEmpty() && writable < majority) {
         refusal =
-            ("low disk: less than the reserve is left on " + String.join(", ", without))
-                + (absent.isEmpty()
-                    ? ""
-                    : ", and " + String.join(", ", absent) + " can't be reached")
-                + ("; " + majority + " of " + voters.size())
-                + (" nodes must have room. Free or add disk space, or shorten the retention; "
-                    + self)
-                + (" has " + own.inWords());
+            Refusal.because(
+                "low disk: less than the reserve is left on "
+                    + String.join(", ", without)
+                    + (absent.isEmpty()
+                        ? ""
+                        : ", and " + String.join(", ", absent) + " can't be reached")
+                    + "; "
+                    + majority
+                    + " of "
+                    + voters.size()
+                    + " nodes must have enough disk space. Free or add disk space, or"
+                    + " shorten the retention; "
+                    + self
+                    + " has "
+                    + own.inWords());
       }
       return new DiskPlan(
           refusal, ownRoom ? List.of() : otherVoters(others.withRoom(), self, voters), false);
@@ -218,10 +229,13 @@ public final class DiskGauge implements DiskRoom {
     }
 
     /** Why a leader refuses samples regardless of the other nodes: its log is about to fail. */
-    static String ofFull(DiskState own) {
+    static Optional<Refusal> ofFull(DiskState own) {
       return own.level() == Level.FULL
-          ? "low disk: the leader has " + own.inWords() + "; another node is to take over"
-          : "";
+          ? Refusal.because(
+              "low disk: the leader has "
+                  + own.inWords()
+                  + "; free or add disk space. Another node takes over if one has enough")
+          : Optional.empty();
     }
 
     private static int majorityOf(int voters) {
@@ -325,7 +339,7 @@ public final class DiskGauge implements DiskRoom {
         } catch (IOException | RuntimeException | Error e) {
           throw e;
         } catch (Throwable e) {
-          throw new IllegalStateException("statvfs throws nothing", e);
+          throw new IllegalStateException("unexpected exception from statvfs", e);
         }
       }
     }

@@ -3,9 +3,11 @@ package io.rafttsdb.node.admission;
 import io.rafttsdb.node.admission.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.Labels;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -147,11 +149,11 @@ public final class HeadGauge {
   }
 
   /** Why a write request is refused now; empty if it is accepted. */
-  public String refusal() {
+  public Optional<Refusal> refusal() {
     HeadRoom now = room();
     return now.level() != Level.FULL || request.tryAcquire()
-        ? ""
-        : describe(now) + "; more heap for every node makes room at once";
+        ? Optional.empty()
+        : Refusal.because(describe(now) + "; try again later, or give every node more heap (-Xmx)");
   }
 
   /** As of the last measurement. */
@@ -190,15 +192,15 @@ public final class HeadGauge {
      *
      * @throws RoomReserved if that depends on other entries; the reservation is then closed
      */
-    public String admit(long bytes) {
+    public Optional<Refusal> admit(long bytes) {
       HeadRoom now = room;
       boolean isClosed = now.level().compareTo(Level.CLOSED) >= 0;
       if (isClosed ? series.tryAcquire() : noRoom.isEmpty() && reserve(bytes)) {
         hasAdmittedWhileClosed |= isClosed;
-        return "";
+        return Optional.empty();
       }
       refused++;
-      return "no new series: " + (isClosed ? describe(now) : noRoom);
+      return Refusal.because("no new series: " + (isClosed ? describe(now) : noRoom));
     }
 
     /** Reserves room for a new series of a rule, which can't wait for other entries' outcome. */
@@ -291,8 +293,12 @@ public final class HeadGauge {
     if (filledBy.isEmpty() && now.level() != Level.ROOM) {
       countSeries();
     }
-    return ("the Head takes " + now.bytes() + " of " + now.limitBytes())
-        + (" bytes (storage.head-bytes-max)" + (filledBy.isEmpty() ? "" : "; " + filledBy));
+    return "the Head takes "
+        + now.bytes()
+        + " of "
+        + now.limitBytes()
+        + " bytes (storage.head-bytes-max)"
+        + (filledBy.isEmpty() ? "" : "; " + filledBy);
   }
 
   public long seriesRefused() {

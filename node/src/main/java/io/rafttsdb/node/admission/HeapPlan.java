@@ -36,7 +36,7 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   /** Room for the largest OTLP request, unless that is more than a quarter of the heap. */
   private static final long WRITE_MESSAGES_BYTES_MIN = 64L << 20;
 
-  private static final int WRITE_PARTS_SHARE = 16;
+  private static final int WRITE_SLICES_SHARE = 16;
 
   /** The share of all pooled request buffers. */
   private static final int KEPT_BUFFERS_SHARE = 16;
@@ -90,8 +90,8 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   }
 
   /** The limit of decoded samples on their way into the log. */
-  public long writePartBytes() {
-    return heapBytes / WRITE_PARTS_SHARE;
+  public long writeSliceBytes() {
+    return heapBytes / WRITE_SLICES_SHARE;
   }
 
   /** On a machine with many processors, buffers for each would fill the heap. */

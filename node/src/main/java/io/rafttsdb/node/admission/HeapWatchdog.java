@@ -86,9 +86,12 @@ public final class HeapWatchdog implements AutoCloseable {
         now.headBytes == 0
             ? 2 * heapBytes
             : Math.max(heapBytes + heapBytes / 4, HeapPlan.heapBytesFor(headBytes));
-    return ("the data of this node do not fit into a Java heap of " + megabytes(heapBytes))
-        + (" MiB: it was full before they were loaded. They need about " + megabytes(neededBytes))
-        + (" MiB: start it with -Xmx" + megabytes(neededBytes))
+    return "this node's data does not fit into a Java heap of "
+        + megabytes(heapBytes)
+        + " MiB: the heap filled up during loading. It needs about "
+        + megabytes(neededBytes)
+        + " MiB: start the node with -Xmx"
+        + megabytes(neededBytes)
         + "m in RAFT_TSDB_JAVA_OPTS. Nothing is lost";
   }
 

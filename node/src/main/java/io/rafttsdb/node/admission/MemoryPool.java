@@ -161,9 +161,11 @@ public final class MemoryPool {
       throw new MemoryRefused(
           Kind.TOO_LARGE,
           bytes,
-          ("this needs more than " + megabytes(bytes) + " of memory, and one request may have ")
+          "the request needs more than "
+              + megabytes(bytes)
+              + " of memory, and one request is currently limited to "
               + megabytes(max)
-              + " of this node's heap now: ask for fewer series, a larger step or a shorter"
+              + " of this node's heap: ask for fewer series, a larger step or a shorter"
               + " time, or give the node more heap (-Xmx)");
     }
   }
@@ -173,9 +175,13 @@ public final class MemoryPool {
     return new MemoryRefused(
         Kind.TAKEN,
         bytes,
-        ("this needs " + megabytes(bytes) + " of memory or more, and other requests have ")
-            + (megabytes(taken) + " of the " + megabytes(bytesMax.getAsLong()))
-            + " that this node has for all that is read at a time; try again later");
+        "the request needs "
+            + megabytes(bytes)
+            + " of memory or more, and other requests are using "
+            + megabytes(taken)
+            + " of the "
+            + megabytes(bytesMax.getAsLong())
+            + " that this node has for concurrent reads; try again later");
   }
 
   private static String megabytes(long bytes) {

@@ -73,7 +73,7 @@ public final class JsonOutput {
       data.write(json);
       json.flush();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory", e);
+      throw new UncheckedIOException("writing to an in-memory buffer failed", e);
     }
     return bytes.toByteArray();
   }

@@ -50,7 +50,11 @@ public record ReadToken(UUID clusterId, SortedMap<Integer, Long> indexes) {
     }
     if (!matcher.group(1).equalsIgnoreCase(clusterId.toString())) {
       throw ApiError.badData(
-          HEADER + ": it is of the cluster " + matcher.group(1) + ", this is " + clusterId);
+          HEADER
+              + ": the token was issued by cluster "
+              + matcher.group(1)
+              + ", but this is cluster "
+              + clusterId);
     }
     return new ReadToken(clusterId, indexes(matcher.group(2)));
   }

@@ -12,7 +12,7 @@ public record Address(String host, int port) {
   public Address {
     if (!HOST.matcher(host).matches()) {
       throw new IllegalArgumentException(
-          "\"" + host + "\" is not a host: expected letters, digits, '.', '-', or an IP number");
+          "\"" + host + "\" is not a host: expected letters, digits, '.', '-', or an IP address");
     }
     if (port < 1 || port > PORT_MAX) {
       throw new IllegalArgumentException("port " + port + ", expected 1 to " + PORT_MAX);
@@ -30,7 +30,7 @@ public record Address(String host, int port) {
       host = host.substring(1, host.length() - 1);
     } else if (host.indexOf(':') >= 0) {
       throw new IllegalArgumentException(
-          "\"" + text + "\": an IPv6 number stands in brackets, as in [::1]:9090");
+          "\"" + text + "\": an IPv6 address must be in brackets, as in [::1]:9090");
     }
     String port = text.substring(colon + 1);
     if (!port.matches("[0-9]{1,5}")) {

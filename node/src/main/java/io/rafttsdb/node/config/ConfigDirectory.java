@@ -32,6 +32,6 @@ record ConfigDirectory(Path directory) implements ConfigResolver {
 
   @Override
   public ConfigResolver withFallback(ConfigResolver fallback) {
-    throw new UnsupportedOperationException("this is the last resolver");
+    throw new UnsupportedOperationException("this resolver does not support a fallback");
   }
 }

@@ -29,7 +29,7 @@ final class ConfigFile {
 
   static Config parse(Path file, Consumer<String> warnings) throws ConfigError {
     if (!Files.isRegularFile(file)) {
-      throw new ConfigError("configuration file " + file + " is not there");
+      throw new ConfigError("configuration file " + file + " does not exist");
     }
     try {
       String text = text(file);
@@ -44,8 +44,7 @@ final class ConfigFile {
               .setIncluder(new ConfigIncludes(file.toAbsolutePath().resolveSibling(""), warnings)));
     } catch (CharacterCodingException e) {
       throw new ConfigError(
-          "configuration file " + file + " is not in UTF-8: save it as that, not in a code page",
-          e);
+          "configuration file " + file + " is not in UTF-8: convert it to UTF-8", e);
     } catch (ConfigException | IOException e) {
       throw new ConfigError("configuration file can't be read: " + e.getMessage(), e);
     }

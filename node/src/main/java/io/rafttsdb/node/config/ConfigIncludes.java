@@ -62,7 +62,9 @@ record ConfigIncludes(Path directory, Consumer<String> warnings)
       ConfigObject optional = parser.apply(context.parseOptions()).root();
       if (optional.isEmpty()) {
         warnings.accept(
-            ("the configuration includes " + name + ", which is missing, is unreadable, or does")
+            "the configuration includes "
+                + name
+                + ", which is missing, is unreadable, or does"
                 + " not end in .conf, .json or .properties; continuing without its settings."
                 + " Write include required(...) to make this an error");
       }

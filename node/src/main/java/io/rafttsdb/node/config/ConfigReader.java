@@ -110,7 +110,8 @@ public final class ConfigReader {
     for (Map.Entry<String, String> flag : new TreeMap<>(flags).entrySet()) {
       String key = FLAGS.get(flag.getKey());
       if (key == null) {
-        throw new IllegalArgumentException("no key for the flag " + flag.getKey());
+        throw new IllegalArgumentException(
+            "no configuration key matches the flag " + flag.getKey());
       }
       ConfigValue value = ConfigValueFactory.fromAnyRef(flag.getValue(), flag.getKey());
       config = config.withValue(ROOT + "." + key, value);
@@ -216,7 +217,10 @@ public final class ConfigReader {
     }
     if (!missing.isEmpty()) {
       throw new ConfigError(
-          ("configuration: " + ROOT + ".security has no " + String.join(", ", missing))
+          "configuration: "
+              + ROOT
+              + ".security has no "
+              + String.join(", ", missing)
               + ": expected all four files, or none");
     }
     return new SecurityFiles(files.get(0), files.get(1), files.get(2), files.get(3));
@@ -270,7 +274,7 @@ public final class ConfigReader {
           Feature.of(name.strip())
               .orElseThrow(() ->
                   new IllegalArgumentException(
-                      "unknown feature \"" + name + "\", known is " + Feature.words())));
+                      "unknown feature \"" + name + "\", expected one of: " + Feature.words())));
     }
     return features;
   }
@@ -279,7 +283,10 @@ public final class ConfigReader {
     try {
       return http.withPort(http.port() + RAFT_PORT_OFFSET);
     } catch (IllegalArgumentException e) {
-      throw wrong("http-address", "raft-address is left out and would be " + e.getMessage(), e);
+      throw wrong(
+          "http-address",
+          "raft-address is not set, and its default is invalid: " + e.getMessage(),
+          e);
     }
   }
 

@@ -21,7 +21,7 @@ public record MemberAddress(String name, Address http, Address raft) {
       throw new IllegalArgumentException(
           "\""
               + name
-              + "\" is not a node's name: expected 1 to 63 letters, digits, '_', '.', '-',"
+              + "\" is not a valid node name: expected 1 to 63 letters, digits, '_', '.', '-',"
               + " beginning with a letter or digit");
     }
   }

@@ -139,8 +139,11 @@ public record NodeConfig(
       for (Address address : List.of(member.http(), member.raft())) {
         if (address.isWildcard()) {
           throw new IllegalArgumentException(
-              ("member " + member.name() + " has the address " + address)
-                  + ", which no other node can reach; give a host name or number");
+              "member "
+                  + member.name()
+                  + " has the address "
+                  + address
+                  + ", which no other node can reach; use a host name or a specific IP address");
         }
         if (!addresses.add(address)) {
           throw new IllegalArgumentException("members has the address " + address + " twice");

@@ -132,9 +132,17 @@ record NumericNames(Path workingDirectory, Consumer<String> warnings) {
       return replace(config, key, value.typed);
     }
     warnings.accept(
-        (config.getValue(key).origin().description() + ": " + key + " = " + value.typed)
-            + (" is read as " + value.earlier + ", as in earlier releases, because the files on")
-            + (" disk have that name. Write \"" + value.earlier + "\" to keep it; a value in")
+        config.getValue(key).origin().description()
+            + ": "
+            + key
+            + " = "
+            + value.typed
+            + " is read as "
+            + value.earlier
+            + ", as in earlier releases, because the files on"
+            + " disk have that name. Write \""
+            + value.earlier
+            + "\" to keep it; a value in"
             + " quotes is always read as typed");
     return replace(config, key, value.earlier);
   }

@@ -45,7 +45,7 @@ public final class PrometheusDuration {
     }
     if (text.isEmpty() || end < text.length()) {
       throw new IllegalArgumentException(
-          "\"" + text + "\" is not a duration, expected one as 500ms, 5s, 30m, 2h or 1d");
+          "\"" + text + "\" is not a duration, expected a value such as 500ms, 5s, 30m, 2h or 1d");
     }
     if (ms.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
       throw new IllegalArgumentException("\"" + text + "\" is too long a duration");

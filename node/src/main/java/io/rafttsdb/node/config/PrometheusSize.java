@@ -27,7 +27,7 @@ public final class PrometheusSize {
     Matcher matcher = FORM.matcher(text.strip().toUpperCase(Locale.ROOT));
     if (!matcher.matches()) {
       throw new IllegalArgumentException(
-          "\"" + text + "\" is not a size, expected one as 512MB or 20GB");
+          "\"" + text + "\" is not a size, expected a value such as 512MB or 20GB");
     }
     String unit = matcher.group("unit") == null ? matcher.group("word") : matcher.group("unit");
     int shift = unit == null ? 0 : UNITS.indexOf(unit.substring(0, 1)) * UNIT_BITS;

@@ -82,7 +82,11 @@ public record RuleSettings(
     if (interval.toMillis() < 1 || queryOffset.isNegative() || catchUp.isNegative()) {
       throw new IllegalArgumentException(
           "expected an interval above 0 and no negative duration, got "
-              + (interval + ", " + queryOffset + " and " + catchUp));
+              + interval
+              + ", "
+              + queryOffset
+              + " and "
+              + catchUp);
     }
     if (lookback.toMillis() < 1) {
       throw new IllegalArgumentException(LOOKBACK + ": expected a duration above 0");

@@ -79,11 +79,15 @@ public final class SettingsText {
     TreeSet<String> unknown = new TreeSet<>(values.keySet());
     CHANGEABLE.forEach(unknown::remove);
     if (unknown.contains(BLOCK_RANGE)) {
-      throw new IllegalArgumentException(BLOCK_RANGE + " is fixed when the cluster comes to be");
+      throw new IllegalArgumentException(
+          BLOCK_RANGE + " cannot be changed after the cluster is created");
     }
     if (!unknown.isEmpty() || values.isEmpty()) {
       throw new IllegalArgumentException(
-          "expected some of " + CHANGEABLE + ", got " + (unknown.isEmpty() ? "none" : unknown));
+          "expected one or more of "
+              + CHANGEABLE
+              + ", got "
+              + (unknown.isEmpty() ? "none" : unknown));
     }
     Map<String, String> single = new TreeMap<>();
     values.forEach((name, all) -> {

@@ -11,16 +11,16 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** When this node last heard from each replica, and how many duplicates it sent. Thread-safe. */
+/** When this node last heard from each sender, and how many duplicates it sent. Thread-safe. */
 public final class HaActivity {
   static final Comparator<HaSender> ORDER =
       Comparator.comparing(HaSender::cluster).thenComparing(HaSender::name);
 
-  /** Replicas beyond this number are not tracked. */
-  private static final int REPLICAS_MAX = 10_000;
+  /** Senders beyond this number are not tracked. */
+  private static final int SENDERS_MAX = 10_000;
 
   private final LongSupplier nanos;
-  private final ConcurrentMap<HaSender, Heard> replicas = new ConcurrentHashMap<>();
+  private final ConcurrentMap<HaSender, Heard> senders = new ConcurrentHashMap<>();
 
   private static final class Heard {
     volatile long lastNanos;
@@ -28,7 +28,7 @@ public final class HaActivity {
   }
 
   /**
-   * What is known of a replica.
+   * What is known of a sender.
    *
    * @param silentMs since its last request; Long.MAX_VALUE if there was none
    */
@@ -52,16 +52,16 @@ public final class HaActivity {
     this.nanos = nanos;
   }
 
-  private Heard of(HaSender replica) {
-    Heard known = replicas.get(replica);
-    if (known != null || replicas.size() >= REPLICAS_MAX) {
+  private Heard of(HaSender sender) {
+    Heard known = senders.get(sender);
+    if (known != null || senders.size() >= SENDERS_MAX) {
       return known == null ? new Heard() : known;
     }
-    return replicas.computeIfAbsent(replica, _ -> new Heard());
+    return senders.computeIfAbsent(sender, _ -> new Heard());
   }
 
-  void heard(HaSender replica) {
-    of(replica).lastNanos = nanos.getAsLong();
+  void heard(HaSender sender) {
+    of(sender).lastNanos = nanos.getAsLong();
   }
 
   /**
@@ -76,9 +76,9 @@ public final class HaActivity {
     }
   }
 
-  /** The replica must have been {@link #heard}. */
-  void duplicate(HaSender replica, Duplicates to) {
-    Heard heard = replicas.get(replica);
+  /** The sender must have been {@link #heard}. */
+  void duplicate(HaSender sender, Duplicates to) {
+    Heard heard = senders.get(sender);
     if (heard != null) {
       to.counts.computeIfAbsent(heard, _ -> new long[1])[0]++;
     }
@@ -88,9 +88,9 @@ public final class HaActivity {
   Map<HaSender, Known> present() {
     Map<HaSender, Known> present = new TreeMap<>(ORDER);
     long now = nanos.getAsLong();
-    replicas.forEach((replica, heard) -> {
+    senders.forEach((sender, heard) -> {
       long silentMs = (now - heard.lastNanos) / 1_000_000;
-      present.put(replica, new Known(silentMs, heard.duplicates.sum(), 0, Map.of()));
+      present.put(sender, new Known(silentMs, heard.duplicates.sum(), 0, Map.of()));
     });
     return present;
   }

@@ -115,42 +115,42 @@ public final class HaEndpoint implements MetricSource {
   private static List<JsonObject> clusters(
       Map<HaSender, Known> known, Map<HaSender, Long> preferredForMs) {
     Map<String, List<JsonObject>> clusters = new LinkedHashMap<>();
-    known.forEach((replica, each) -> {
+    known.forEach((sender, each) -> {
       JsonObject takeovers = new JsonObject();
       each.takeovers().forEach((reason, count) -> takeovers.with(word(reason), count));
       clusters
-          .computeIfAbsent(replica.cluster(), _ -> new ArrayList<>())
+          .computeIfAbsent(sender.cluster(), _ -> new ArrayList<>())
           .add(
               new JsonObject()
-                  .with("replica", replica.name())
+                  .with("replica", sender.name())
                   .with("lastSeenMs", each.silentMs() == Long.MAX_VALUE ? null : each.silentMs())
                   .with("ownedSeries", each.ownedSeries())
                   .with("deduplicated", each.duplicates())
                   .with("takeovers", takeovers)
-                  .with("preferredForMs", preferredForMs.get(replica)));
+                  .with("preferredForMs", preferredForMs.get(sender)));
     });
     List<JsonObject> list = new ArrayList<>();
-    clusters.forEach((cluster, replicas) ->
-        list.add(new JsonObject().with("cluster", cluster).with("replicas", replicas)));
+    clusters.forEach((cluster, senders) ->
+        list.add(new JsonObject().with("cluster", cluster).with("replicas", senders)));
     return list;
   }
 
   private static Map<HaSender, Known> read(JsonObject answer) throws IOException {
     Map<HaSender, Known> known = new TreeMap<>(HaActivity.ORDER);
     for (JsonObject cluster : answer.list("clusters", each -> each)) {
-      for (JsonObject replica : cluster.list("replicas", each -> each)) {
+      for (JsonObject sender : cluster.list("replicas", each -> each)) {
         Map<Takeover, Long> takeovers = new TreeMap<>();
         for (Takeover reason : Takeover.values()) {
-          if (replica.object("takeovers").has(word(reason))) {
-            takeovers.put(reason, replica.object("takeovers").number(word(reason)));
+          if (sender.object("takeovers").has(word(reason))) {
+            takeovers.put(reason, sender.object("takeovers").number(word(reason)));
           }
         }
         known.put(
-            new HaSender(cluster.text("cluster"), replica.text("replica")),
+            new HaSender(cluster.text("cluster"), sender.text("replica")),
             new Known(
-                replica.has("lastSeenMs") ? replica.number("lastSeenMs") : Long.MAX_VALUE,
-                replica.number("deduplicated"),
-                replica.number("ownedSeries"),
+                sender.has("lastSeenMs") ? sender.number("lastSeenMs") : Long.MAX_VALUE,
+                sender.number("deduplicated"),
+                sender.number("ownedSeries"),
                 takeovers));
       }
     }
@@ -210,29 +210,30 @@ public final class HaEndpoint implements MetricSource {
     Map<HaSender, Known> known = local();
     Settings present = table.settings();
     Set<String> clusters = new HashSet<>();
-    known.forEach((replica, each) -> {
-      clusters.add(replica.cluster());
+    known.forEach((sender, each) -> {
+      clusters.add(sender.cluster());
       if (present != null && clusters.size() <= present.ingest().clustersMax()) {
-        MetricSink of = sink.with("cluster", replica.cluster(), "replica", replica.name());
+        MetricSink of = sink.with("cluster", sender.cluster(), "replica", sender.name());
         of.counter(
             "raft_tsdb_ha_deduplicated_samples_total",
-            "Samples that another replica had sent, left out by this node.",
+            "Samples that this node dropped as duplicates of another HA sender's.",
             each.duplicates());
         of.gauge(
             "raft_tsdb_ha_owned_series",
-            "Series that a replica writes, of the shards that this node leads.",
+            "Series that an HA sender owns, in the shards that this node leads.",
             each.ownedSeries());
         if (each.silentMs() != Long.MAX_VALUE) {
           of.gauge(
               "raft_tsdb_ha_last_seen_seconds",
-              "Time since the last request of a replica to this node.",
+              "Time since the last request of an HA sender to this node.",
               each.silentMs() / 1000.0);
         }
         each.takeovers()
             .forEach((reason, count) ->
                 of.counter(
                     "raft_tsdb_ha_takeovers_total",
-                    "Series that a replica took over from another, of the shards that this node leads.",
+                    "Series that an HA sender took over from another, in the shards that"
+                        + " this node leads.",
                     count,
                     "reason",
                     word(reason)));

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops samples of series that another replica owns before they reach the log. A second replica
- * thus costs one lookup per sample and hardly any log space. Samples that pass are checked again at
+ * Drops samples of series that another sender owns before they reach the log. A second sender thus
+ * costs one lookup per sample and hardly any log space. Samples that pass are checked again at
  * apply, since an entry from the owner may be in flight.
  *
  * <p>Thread-safe.
@@ -40,19 +40,19 @@ public final class HaFilter {
   public enum Step {
     /** Append it to the log. */
     APPEND,
-    /** Its replica may take over: append it after those that {@link #addRecentDuplicates} adds. */
+    /** Its sender may take over: append it after those that {@link #addRecentDuplicates} adds. */
     TAKE_OVER,
-    /** Drop it: another replica owns the series. */
+    /** Drop it: another sender owns the series. */
     DROP,
-    /** The owner lost the target but another replica still scrapes it: see {@link #addStandIn}. */
+    /** The owner lost the target but another sender still scrapes it: see {@link #addStandIn}. */
     USE_STAND_IN
   }
 
   /** The histogram is null for a float sample. */
   private record Sample(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {}
 
-  /** What one replica sent of a series, in order. */
-  private record Sent(HaSender replica, List<Sample> samples) {}
+  /** What one sender sent of a series, in order. */
+  private record Sent(HaSender sender, List<Sample> samples) {}
 
   private RecentDuplicates of(ShardReader storage) {
     return recentDuplicates.computeIfAbsent(storage, _ -> new RecentDuplicates());
@@ -66,38 +66,38 @@ public final class HaFilter {
   public Step judge(
       ShardReader storage,
       long ref,
-      HaSender replica,
+      HaSender sender,
       long timestampMs,
       long valueBits,
       @Nullable NativeHistogram histogram,
       HaActivity.Duplicates duplicates) {
     boolean isStale = histogram == null ? valueBits == Samples.STALE : histogram.isStale();
     boolean isZero = histogram == null && valueBits == DOWN;
-    return switch (storage.judge(ref, replica, timestampMs)) {
+    return switch (storage.judge(ref, sender, timestampMs)) {
       case TAKEN -> {
         boolean isReachedByOther =
             isStale
-                ? standIn(storage, ref, replica, timestampMs) != null
-                : isZero && isUpForOther(storage, ref, replica, timestampMs);
+                ? standIn(storage, ref, sender, timestampMs) != null
+                : isZero && isUpForOther(storage, ref, sender, timestampMs);
         yield isReachedByOther ? Step.USE_STAND_IN : Step.APPEND;
       }
       case TAKES_OVER -> {
         // A new owner can look late because its first sample was too close to the last one stored.
         // If it is silent indeed, the next 0 takes over and brings this one along.
-        if (isStale || (isZero && isUpForOther(storage, ref, replica, timestampMs))) {
-          of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
+        if (isStale || (isZero && isUpForOther(storage, ref, sender, timestampMs))) {
+          of(storage).add(ref, sender, new Sample(timestampMs, valueBits, histogram));
           yield Step.DROP;
         }
         yield Step.TAKE_OVER;
       }
       case DUPLICATE -> {
-        of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
+        of(storage).add(ref, sender, new Sample(timestampMs, valueBits, histogram));
         if (disprovesGuess(storage, ref, timestampMs)) {
           yield Step.TAKE_OVER;
         }
-        activity.duplicate(replica, duplicates);
+        activity.duplicate(sender, duplicates);
         if ((isStale || (isZero && isUp(storage, ref))) && timestampMs > storage.newestMsOf(ref)) {
-          yield Step.APPEND; // apply stores it if its replica is the owner by then
+          yield Step.APPEND; // apply stores it if its sender is the owner by then
         }
         yield histogram == null && valueBits == UP && isUp(storage, ref) && storage.isZero(ref)
             ? Step.APPEND
@@ -107,7 +107,7 @@ public final class HaFilter {
   }
 
   /**
-   * Whether the sample that was just remembered follows its replica's previous one sooner than the
+   * Whether the sample that was just remembered follows its sender's previous one sooner than the
    * guessed scrape interval. Apply then corrects the interval by the two, and judges them again.
    */
   private boolean disprovesGuess(ShardReader storage, long ref, long timestampMs) {
@@ -118,9 +118,9 @@ public final class HaFilter {
         && sent.samples().getLast().timestampMs() == timestampMs;
   }
 
-  /** Whether the series is {@code up}, and another replica has just reached the target. */
-  private boolean isUpForOther(ShardReader storage, long ref, HaSender replica, long timestampMs) {
-    Sent other = isUp(storage, ref) ? standIn(storage, ref, replica, timestampMs) : null;
+  /** Whether the series is {@code up}, and another sender has just reached the target. */
+  private boolean isUpForOther(ShardReader storage, long ref, HaSender sender, long timestampMs) {
+    Sent other = isUp(storage, ref) ? standIn(storage, ref, sender, timestampMs) : null;
     return other != null && other.samples().getLast().valueBits() != DOWN;
   }
 
@@ -130,7 +130,7 @@ public final class HaFilter {
   }
 
   /**
-   * Another replica's recent samples of the series; null if none, or if the last one is stale. They
+   * Another sender's recent samples of the series; null if none, or if the last one is stale. They
    * must be so recent that its next sample, which may be a marker too, follows the newest one.
    */
   private @Nullable Sent standIn(ShardReader storage, long ref, HaSender owner, long timestampMs) {
@@ -140,7 +140,7 @@ public final class HaFilter {
       afterMs = Math.max(afterMs, newestMs - (timestampMs - newestMs) / 2);
     }
     Sent sent = of(storage).after(ref, afterMs);
-    if (sent == null || sent.samples().isEmpty() || sent.replica().isSame(owner)) {
+    if (sent == null || sent.samples().isEmpty() || sent.sender().isSame(owner)) {
       return null;
     }
     Sample last = sent.samples().getLast();
@@ -149,12 +149,12 @@ public final class HaFilter {
     return isStale ? null : sent;
   }
 
-  /** Adds to the current row the recently dropped samples of the replica that is taking over. */
+  /** Adds to the current row the recently dropped samples of the sender that is taking over. */
   public void addRecentDuplicates(
-      ShardReader storage, long ref, HaSender replica, long beforeMs, SampleBatch.Builder batch) {
+      ShardReader storage, long ref, HaSender sender, long beforeMs, SampleBatch.Builder batch) {
     long afterMs = Math.min(storage.newestMsOf(ref), beforeMs - storage.guessedIntervalMsOf(ref));
     Sent sent = of(storage).after(ref, afterMs);
-    if (sent != null && sent.replica().equals(replica)) {
+    if (sent != null && sent.sender().equals(sender)) {
       for (Sample each : sent.samples()) {
         if (each.timestampMs() < beforeMs) {
           add(each, batch);
@@ -163,12 +163,12 @@ public final class HaFilter {
     }
   }
 
-  /** Adds a row with another replica's samples of a target that the owner lost. */
+  /** Adds a row with another sender's samples of a target that the owner lost. */
   public void addStandIn(
       ShardReader storage, long ref, HaSender owner, long timestampMs, SampleBatch.Builder batch) {
     Sent sent = standIn(storage, ref, owner, timestampMs);
     if (sent != null) {
-      batch.series(ref).sender(new Sender(sent.replica(), true));
+      batch.series(ref).sender(new Sender(sent.sender(), true));
       sent.samples().forEach(each -> add(each, batch));
     }
   }
@@ -181,13 +181,13 @@ public final class HaFilter {
     }
   }
 
-  /** Notes that a replica has sent something. */
-  public void heard(HaSender replica) {
-    activity.heard(replica);
+  /** Notes that a sender has sent something. */
+  public void heard(HaSender sender) {
+    activity.heard(sender);
   }
 
   /**
-   * The last two dropped samples of each series. If their replica takes over, they turn out not to
+   * The last two dropped samples of each series. If their sender takes over, they turn out not to
    * have been duplicates, and are stored with the sample that triggers the takeover. Takes 42 bytes
    * per series seen in the last two hours. Not replicated: if the leader and an owner die at the
    * same moment, one scrape of the owner's series is missing.
@@ -209,17 +209,17 @@ public final class HaFilter {
 
     /** The series of 4,096 consecutive refs: two samples each, the older one first. */
     private static final class Page {
-      final @Nullable HaSender[] replicas = new HaSender[PAGE_SERIES];
+      final @Nullable HaSender[] senders = new HaSender[PAGE_SERIES];
       final long[] timesMs = new long[2 * PAGE_SERIES];
       final long[] values = new long[2 * PAGE_SERIES];
       @Nullable NativeHistogram @Nullable [] histograms;
       volatile long newestMs = Long.MIN_VALUE;
 
-      synchronized void add(int series, HaSender replica, Sample sample) {
+      synchronized void add(int series, HaSender sender, Sample sample) {
         int newer = 2 * series + 1;
-        HaSender before = replicas[series];
-        if (before == null || !before.equals(replica)) {
-          replicas[series] = replica;
+        HaSender before = senders[series];
+        if (before == null || !before.equals(sender)) {
+          senders[series] = sender;
           timesMs[newer] = Long.MIN_VALUE;
         } else if (sample.timestampMs <= timesMs[newer]) {
           return; // a repeat
@@ -239,8 +239,8 @@ public final class HaFilter {
       }
 
       synchronized @Nullable Sent after(int series, long afterMs) {
-        HaSender replica = replicas[series];
-        if (replica == null) {
+        HaSender sender = senders[series];
+        if (sender == null) {
           return null;
         }
         List<Sample> found = new ArrayList<>(2);
@@ -249,17 +249,17 @@ public final class HaFilter {
             found.add(new Sample(timesMs[i], values[i], histograms == null ? null : histograms[i]));
           }
         }
-        return new Sent(replica, found);
+        return new Sent(sender, found);
       }
     }
 
-    void add(long ref, HaSender replica, Sample sample) {
+    void add(long ref, HaSender sender, Sample sample) {
       Page page = pages.get(ref >>> PAGE_BITS);
       if (page == null) {
         pages.values().removeIf(old -> old.newestMs < sample.timestampMs - KEPT_MS);
         page = pages.computeIfAbsent(ref >>> PAGE_BITS, _ -> new Page());
       }
-      page.add((int) ref & PAGE_SERIES - 1, replica, sample);
+      page.add((int) ref & PAGE_SERIES - 1, sender, sample);
     }
 
     /** The dropped samples of a series after a time; null if none was ever recorded. */

@@ -166,7 +166,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   void refuseHead() {
     refuse(
         new Refusal(
-            503, "too many requests with long URLs in flight, try again later, or by POST"));
+            503, "too many requests with long URLs in flight, try again later, or use POST"));
   }
 
   @Override
@@ -262,9 +262,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
       PeerFilter.removeNodeHeaders(request.headers());
     }
     PeerFilter filter = server.node.filter();
-    String stranger = filter == null ? null : filter.refusal(path(request), request.headers());
-    if (stranger != null) {
-      return new Refusal(503, stranger);
+    if (filter != null) {
+      var misdirected = filter.refusal(path(request), request.headers());
+      if (misdirected.isPresent()) {
+        return new Refusal(503, misdirected.get().reason());
+      }
     }
     if (isOnTrial && !isNode && URGENT.stream().noneMatch(request.uri()::startsWith)) {
       server.node.limiter().refuse();
@@ -323,7 +325,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     String path = opensSignpost(request) ? "/" : path(request);
     Decision decision = access.check(request.method().name(), path, authorization, isNode);
     return tls == null && decision instanceof Refusal
-        ? new Refusal(400, "expected HTTPS, got HTTP: ask https://... instead")
+        ? new Refusal(400, "expected HTTPS, got HTTP: use https://... instead")
         : decision;
   }
 
@@ -488,9 +490,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     if (cause instanceof IOException || cause.getCause() instanceof SSLException) {
-      LOG.debug("connection of {} failed: {}", ctx.channel().remoteAddress(), cause.toString());
+      LOG.debug("connection from {} failed: {}", ctx.channel().remoteAddress(), cause.toString());
     } else {
-      LOG.warn("connection of {} failed", ctx.channel().remoteAddress(), cause);
+      LOG.warn("connection from {} failed", ctx.channel().remoteAddress(), cause);
     }
     var _ = ctx.close();
   }

@@ -164,14 +164,13 @@ public final class ConnectionLimiter {
     }
     warnedNanos = now;
     LOG.warn(
-        "no room for more connections than those of {} clients and {} nodes: {}. Since the start {}"
-            + " idle ones were closed for others, {} were refused",
+        "connection limit reached with {} client and {} node connections: {}. Since"
+            + " startup, {} idle connections were evicted and {} new ones rejected",
         clients.size(),
         nodes.size(),
         clientsMax < clientsLimit
-            ? "the process may have too few files open, allow it more (LimitNOFILE of systemd,"
-                + " ulimit -n)"
-            : "clients should keep fewer",
+            ? "raise the limit on open files (LimitNOFILE of systemd," + " ulimit -n)"
+            : "configure clients to keep fewer connections open",
         gaveWay,
         refused);
   }

@@ -110,7 +110,7 @@ public record HttpReply(
     private final transient HttpReply reply;
 
     public BodyFailure(HttpReply reply, Throwable cause) {
-      super("the body can't be written: " + cause.getMessage(), cause);
+      super("writing the response body failed: " + cause.getMessage(), cause);
       this.reply = reply;
     }
 

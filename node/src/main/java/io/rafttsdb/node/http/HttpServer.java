@@ -380,7 +380,7 @@ public final class HttpServer implements AutoCloseable {
           || bodyBytes < 1
           || bodyBytesInFlight < bodyBytes) {
         throw new IllegalArgumentException(
-            "limits that let no request in: "
+            "these HTTP limits would reject every request: "
                 + connections
                 + " connections, "
                 + requestsInFlight

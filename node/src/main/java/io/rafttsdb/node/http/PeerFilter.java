@@ -6,12 +6,13 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponse;
+import io.rafttsdb.storage.api.Refusal;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects peer requests that are addressed to another node, before any handler sees them, and adds
@@ -72,26 +73,28 @@ public final class PeerFilter {
     this.missed = missed;
   }
 
-  /** Why a peer request is rejected; null if the request may pass. */
-  @Nullable String refusal(String path, HttpHeaders headers) {
+  /** Why a peer request is rejected; empty if the request may pass. */
+  Optional<Refusal> refusal(String path, HttpHeaders headers) {
     String to = headers.get(TO);
     if (to == null) {
       return isOfNode(path, headers) && areAllNamed.getAsBoolean()
-          ? "expected the header " + TO + " in what another node asks of " + self.get().shown()
-          : null;
+          ? Refusal.because(
+              "expected the header " + TO + " in a peer request to " + self.get().shown())
+          : Optional.empty();
     }
     PeerName meant;
     try {
       meant = PeerName.parse(to);
     } catch (IllegalArgumentException e) {
-      return TO + ": " + e.getMessage();
+      return Refusal.because(TO + ": " + e.getMessage());
     }
     PeerName present = self.get();
     if (meant.means(present)) {
-      return null;
+      return Optional.empty();
     }
     missed.accept(meant);
-    return "this is " + present.shown() + ", and the request is for " + meant.shown();
+    return Refusal.because(
+        "this is " + present.shown() + ", and the request is for " + meant.shown());
   }
 
   private static boolean isOfNode(String path, HttpHeaders headers) {

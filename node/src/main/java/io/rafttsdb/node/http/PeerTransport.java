@@ -79,7 +79,7 @@ public final class PeerTransport implements AutoCloseable {
       context.init(null, new TrustManager[0], null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has TLS", e);
+      throw new IllegalStateException("this JVM does not support TLS", e);
     }
   }
 
@@ -152,7 +152,8 @@ public final class PeerTransport implements AutoCloseable {
         request
             .headers()
             .firstValue(PeerFilter.TO)
-            .orElseThrow(() -> new IllegalArgumentException(request + " names no node"));
+            .orElseThrow(
+                () -> new IllegalArgumentException(request + " does not name its target node"));
     PeerAddress asked = new PeerAddress(request.uri().getRawAuthority(), PeerName.parse(to));
     Duration limit = request.timeout().orElse(BODY_LIMIT);
     HttpResponse<T> response =
@@ -171,7 +172,7 @@ public final class PeerTransport implements AutoCloseable {
       throws IOException {
     URI uri = uri(to, path);
     if (!(uri.toURL().openConnection(Proxy.NO_PROXY) instanceof HttpURLConnection connection)) {
-      throw new IOException(uri + " is no HTTP address");
+      throw new IOException(uri + " is not an HTTP address");
     }
     if (tls != null && connection instanceof HttpsURLConnection secured) {
       secured.setSSLSocketFactory(tls.getSocketFactory());
@@ -208,11 +209,13 @@ public final class PeerTransport implements AutoCloseable {
   /** Describes what answered in place of the expected node; empty if it was that node. */
   private String found(PeerAddress asked, @Nullable String from, int status) {
     if (from == null) {
-      return areAllNamed.getAsBoolean() ? status + " of something that is no raft-tsdb node" : "";
+      return areAllNamed.getAsBoolean()
+          ? status + " from a server that is not a raft-tsdb node"
+          : "";
     }
     try {
       PeerName answering = PeerName.parse(from);
-      return asked.name().means(answering) ? "" : "an answer of " + answering.shown();
+      return asked.name().means(answering) ? "" : "a response from " + answering.shown();
     } catch (IllegalArgumentException e) {
       return String.valueOf(e.getMessage());
     }

@@ -142,7 +142,7 @@ final class ReplySender {
       writer.writeTo(body);
     } catch (HttpReply.BodyFailure e) {
       if (body.isCommitted()) {
-        throw new IOException("an answer broke off", e);
+        throw new IOException("the response failed after it had begun", e);
       }
       send(e.reply(), keepAlive, sent);
       return;
@@ -150,7 +150,7 @@ final class ReplySender {
       if (body.isCommitted()) {
         throw e;
       }
-      LOG.error("making an answer failed", e);
+      LOG.error("generating an HTTP response failed", e);
       send(HttpReply.text(500, e.toString()), keepAlive, sent);
       return;
     }
@@ -188,13 +188,14 @@ final class ReplySender {
       written.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the answer was sent");
+      throw new InterruptedIOException("interrupted while sending the response");
     }
     if (!written.isSuccess()) {
-      throw new IOException("the connection took no more of the answer", written.cause());
+      throw new IOException("writing the response to the connection failed", written.cause());
     }
     if (isHolding && System.nanoTime() - endNanos > 0) {
-      throw new IOException("the client takes longer than " + HELD_TIME_MAX + " for the answer");
+      throw new IOException(
+          "timed out after " + HELD_TIME_MAX + " waiting for the client to read the response");
     }
   }
 

@@ -257,9 +257,9 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       return;
     } catch (IOException e) {
       // Log the route, never the URI, which may contain a secret.
-      LOG.debug("answer to {} {} not sent: {}", method, pattern, e.toString());
+      LOG.debug("sending the response to {} {} failed: {}", method, pattern, e.toString());
     } catch (RuntimeException | Error e) {
-      LOG.error("answer to {} {} not sent", method, pattern, e);
+      LOG.error("sending the response to {} {} failed", method, pattern, e);
     } finally {
       activity.close(); // not before, since a streamed reply is computed while it is sent
       forgetClient();
@@ -310,7 +310,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         channel.eventLoop().execute(() -> connection.answered(keepAlive));
       }
     } catch (RejectedExecutionException e) {
-      LOG.debug("connection ended before the server did: {}", e.toString());
+      LOG.debug("connection closed during server shutdown: {}", e.toString());
     }
   }
 
@@ -380,7 +380,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       return handler.handle(request);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return HttpReply.unavailable("the server is closing");
+      return HttpReply.unavailable("the server is shutting down");
     } catch (Exception | Error e) {
       return failed(request, e);
     }

@@ -14,9 +14,12 @@ public record UserLabel(String name, String value) {
   public UserLabel {
     if (!NAME.matcher(name).matches() || name.startsWith("__") || !VALUE.matcher(value).matches()) {
       throw new IllegalArgumentException(
-          ("expected a label such as tenant=x, a name of letters, digits and '_' that does not"
-                  + " begin with \"__\", and a value without spaces, got \"")
-              + (name + "=" + value + "\""));
+          "expected a label such as tenant=x, a name of letters, digits and '_' that does not"
+              + " begin with \"__\", and a value without spaces, got \""
+              + name
+              + "="
+              + value
+              + "\"");
     }
   }
 

@@ -31,7 +31,7 @@ public final class BadRequest extends Exception {
         413,
         "the request decodes to "
             + decodedBytes
-            + " bytes, at most "
+            + " bytes, which exceeds the limit of "
             + bytesMax
             + ": send fewer samples at a time");
   }
@@ -41,16 +41,19 @@ public final class BadRequest extends Exception {
         413, "the request has more than " + max + " " + what + ": send fewer samples at a time");
   }
 
-  static BadRequest tooManyReplicas(String label, int max) {
+  static BadRequest tooManySenders(String label, int max) {
     return new BadRequest(
         413,
-        ("the request has more than " + max + " HA replicas: the label " + label)
+        "the request has more than "
+            + max
+            + " HA senders: the label "
+            + label
             + " must name the server that sent a series, not the series");
   }
 
-  /** For a part that another node routed by older or newer settings than this node's. */
+  /** For a shard message that another node routed by older or newer settings than this node's. */
   static BadRequest otherSettings() {
-    return new BadRequest(503, "the settings are just being changed; the same may be sent again");
+    return new BadRequest(503, "the cluster settings are being changed; retry the request");
   }
 
   public static BadRequest unsupported(String message) {

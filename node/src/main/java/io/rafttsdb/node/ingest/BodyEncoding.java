@@ -73,14 +73,14 @@ public enum BodyEncoding {
       }
       if (in.read() >= 0) {
         throw decodedLength(body) == bytesMax
-            ? BadRequest.malformed("expected one piece compressed by gzip, found several")
+            ? BadRequest.malformed("expected a single gzip stream, found several concatenated ones")
             : BadRequest.tooLarge(bytesMax + 1L, bytesMax);
       }
       return decoded;
     } catch (ZipException | EOFException e) {
-      throw BadRequest.malformed("expected a body compressed by gzip: " + e.getMessage());
+      throw BadRequest.malformed("the body is not valid gzip: " + e.getMessage());
     } catch (IOException e) {
-      throw new IllegalStateException("reading from memory", e);
+      throw new IllegalStateException("reading from an in-memory buffer failed", e);
     }
   }
 }

@@ -228,7 +228,10 @@ final class HistogramDecoder {
     int longest = Math.max(bounds.count, Math.max(positive.longest(), negative.longest()));
     if (longest > BUCKETS_MAX) {
       throw new BadItem(
-          "native histogram with " + longest + " buckets a side, expected at most " + BUCKETS_MAX);
+          "native histogram with "
+              + longest
+              + " buckets on one side, expected at most "
+              + BUCKETS_MAX);
     }
     if (bytes > BYTES_MAX) {
       throw new BadItem("native histogram of " + bytes + " bytes, expected at most " + BYTES_MAX);

@@ -89,7 +89,7 @@ final class LeaderForwarder {
             left.plus(GRACE),
             LeaderProxy.whileLeading(shard, member));
     instruments
-        .counter("raft_tsdb_write_forwarded_total", "Write requests sent on to the leader.")
+        .counter("raft_tsdb_write_forwarded_total", "Write requests forwarded to the leader.")
         .inc();
     return new Forwarded(leader, client.startCall(request));
   }
@@ -122,7 +122,10 @@ final class LeaderForwarder {
     private WriteReply unanswered(IOException failure) {
       return named(
           WriteReply.unavailable(
-              "the leader " + leader + " did not answer, the samples may be stored: " + failure));
+              "the leader "
+                  + leader
+                  + " did not answer; the samples may have been stored, and retrying is safe: "
+                  + failure));
     }
 
     private WriteReply named(WriteReply reply) {

@@ -15,10 +15,12 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +28,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a request on its shard's leader and appends it to the log. Each part holds its memory,
+ * Decodes a request on its shard's leader and appends it to the log. Each slice holds its memory,
  * and room in the Head for its new series, from decoding until its entry is applied or has failed.
  * Thread-safe.
  */
@@ -73,12 +75,12 @@ final class LogAppender {
   private record Write(
       ShardReplica replica, RequestBody body, long deadlineNanos, boolean beganWhileFull) {}
 
-  /** One attempt to append a part. Its refusals count only if the append succeeds. */
+  /** One attempt to append a slice. Its refusals count only if the append succeeds. */
   private record Attempt(
-      RequestBody.Part part, Refusals refusals, WriteBudget budget, Reservation series) {
+      RequestBody.Slice slice, Refusals refusals, WriteBudget budget, Reservation series) {
 
     void notePositions(AppendResult.Judged judged) {
-      SampleOrigins origins = part.origins();
+      SampleOrigins origins = slice.origins();
       if (origins != null) {
         for (AppendResult.Refused each : judged.refused()) {
           refusals.positions().add(origins.positionOf(each.sample()), each.reason().words());
@@ -95,14 +97,15 @@ final class LogAppender {
   /**
    * Stores all samples that are not refused, in one log entry or, if they don't fit, in several.
    * These are appended one at a time: if one were lost and the next stored, the retry would be out
-   * of order for series that are in both. Each part is decoded just before its append, so a request
-   * holds at most one entry's memory, and no decoder while it waits for the log. After an exception
-   * the sender retries the whole request, which is idempotent.
+   * of order for series that are in both. Each slice is decoded just before its append, so a
+   * request holds at most one entry's memory, and no decoder while it waits for the log. After an
+   * exception the sender retries the whole request, which is idempotent.
    */
   WriteReply store(ShardReplica replica, RequestBody body, long deadlineNanos)
       throws BadRequest, ReplicaFailure, TimeoutException, InterruptedException {
     if (replica.storage().settings() == null) { // decoding needs the replica label
-      throw new TimeoutException("the cluster has no settings yet");
+      throw new TimeoutException(
+          "the cluster has no settings yet because it is still starting; try again later");
     }
     Write write = new Write(replica, body, deadlineNanos, head.wasFull());
     Refusals refusals = new Refusals();
@@ -112,7 +115,7 @@ final class LogAppender {
     boolean isChecked = false;
     while (true) {
       Attempt attempt = decode(write, place, naming);
-      Place next = attempt.part.next();
+      Place next = attempt.slice.next();
       if (!isChecked) {
         isChecked = true;
         if (next != null) {
@@ -125,7 +128,7 @@ final class LogAppender {
       try {
         switch (append(attempt, write)) {
           case AppendResult.Judged judged -> {
-            SampleBatch batch = attempt.part.batch();
+            SampleBatch batch = attempt.slice.batch();
             attempt.refusals.addAll(judged, batch, replica.storage());
             attempt.notePositions(judged);
             attempt.refusals.byReplica().count();
@@ -149,19 +152,20 @@ final class LogAppender {
           case AppendResult.WrongLabels _ ->
               throw new TimeoutException("this node's series changed during the request; retry it");
           case AppendResult.NoSettings _ ->
-              throw new TimeoutException("the cluster has no settings yet");
+              throw new TimeoutException(
+                  "the cluster has no settings yet because it is still starting; try again later");
         }
       } catch (TooLarge e) {
         attempt.series.giveBackAdmission();
-        place = halved(place, attempt.part, e);
+        place = halved(place, attempt.slice, e);
       }
     }
   }
 
-  /** Half as much, after a part turned out larger in the log than estimated. */
-  private static Place halved(Place place, RequestBody.Part part, TooLarge failure)
+  /** Half as much, after a slice turned out larger in the log than estimated. */
+  private static Place halved(Place place, RequestBody.Slice slice, TooLarge failure)
       throws TooLarge {
-    int bytesMax = Math.min(place.bytesMax(), part.bytes()) / 2;
+    int bytesMax = Math.min(place.bytesMax(), slice.bytes()) / 2;
     if (bytesMax == 0) {
       throw failure; // a single item, which RequestDecoder accepts only if it fits
     }
@@ -173,8 +177,8 @@ final class LogAppender {
       throws BadRequest, TimeoutException, InterruptedException {
     for (@Nullable Place rest = first; rest != null; ) {
       Place place = rest;
-      try (WriteBudget budget = memory.forPart(write.deadlineNanos)) {
-        Allowance allowance = new Allowance(budget, _ -> "");
+      try (WriteBudget budget = memory.forSlice(write.deadlineNanos)) {
+        Allowance allowance = new Allowance(budget, _ -> Optional.empty());
         rest =
             budget
                 .run(
@@ -193,7 +197,7 @@ final class LogAppender {
   private Attempt decode(Write write, Place place, Naming naming)
       throws BadRequest, TimeoutException, InterruptedException {
     while (true) {
-      WriteBudget budget = memory.forPart(write.deadlineNanos);
+      WriteBudget budget = memory.forSlice(write.deadlineNanos);
       try {
         return budget.run(expectedBytes(write), () -> attempt(write, place, naming, budget));
       } catch (RoomReserved e) {
@@ -211,20 +215,20 @@ final class LogAppender {
 
   private Attempt attempt(Write write, Place place, Naming naming, WriteBudget budget)
       throws BadRequest, TimeoutException, InterruptedException {
-    // Existing series grow too. The Head may have filled up while this part waited for its turn.
+    // Existing series grow too. The Head may have filled up while this slice waited for its turn.
     if (!write.beganWhileFull && head.room().level() == Level.FULL) {
-      String refusal = head.refusal();
-      if (!refusal.isEmpty()) {
-        throw new TimeoutException(refusal);
+      Optional<Refusal> refusal = head.refusal();
+      if (refusal.isPresent()) {
+        throw new TimeoutException(refusal.get().reason());
       }
     }
     Refusals refusals = new Refusals();
     Reservation series = head.newReservation();
     try {
-      RequestBody.Part part =
+      RequestBody.Slice slice =
           decode(write, place, naming, refusals, new Allowance(budget, series::admit));
       budget.keepUsedPlus(0);
-      return new Attempt(part, refusals, budget, series);
+      return new Attempt(slice, refusals, budget, series);
     } catch (BadRequest | TimeoutException | InterruptedException | RuntimeException | Error e) {
       series.giveBackAdmission();
       series.close();
@@ -232,7 +236,7 @@ final class LogAppender {
     }
   }
 
-  private RequestBody.Part decode(
+  private RequestBody.Slice decode(
       Write write, Place place, Naming naming, Refusals refusals, Allowance allowance)
       throws BadRequest, TimeoutException, InterruptedException {
     RequestDecoder decoder = take(decoders, write.deadlineNanos);
@@ -251,8 +255,8 @@ final class LogAppender {
     T taken = free.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     if (taken == null) {
       throw new TimeoutException(
-          ("too many requests wait to be decoded, and a write may take at most "
-                  + WriteEndpoint.DEADLINE.toSeconds())
+          "too many requests are waiting to be decoded, and a write may take at most "
+              + WriteEndpoint.DEADLINE.toSeconds()
               + " s: try again later");
     }
     return taken;
@@ -261,7 +265,7 @@ final class LogAppender {
   /** Releases the attempt when its entry has an outcome, which may be after this has timed out. */
   private static AppendResult append(Attempt attempt, Write write)
       throws ReplicaFailure, TimeoutException, InterruptedException {
-    SampleBatch batch = attempt.part.batch();
+    SampleBatch batch = attempt.slice.batch();
     if (batch.isEmpty()) {
       attempt.release();
       if (attempt.refusals.haveNewSeries() || attempt.refusals.duplicates() > 0) {
@@ -274,7 +278,9 @@ final class LogAppender {
       result = write.replica.append(batch, write.body.urgency(), write.deadlineNanos);
       return ReplicaFailure.await(result, GRACE.plusNanos(write.deadlineNanos - System.nanoTime()));
     } catch (TimeoutException e) {
-      throw new TimeoutException("no majority confirmed the samples in time; they may be stored");
+      throw new TimeoutException(
+          "timed out waiting for a majority to confirm the samples; they may have been"
+              + " stored, and retrying is safe");
     } finally {
       if (result == null) {
         attempt.release();
@@ -293,7 +299,7 @@ final class LogAppender {
     long leftNanos = Math.max(0, deadlineNanos - System.nanoTime());
     long _ = replica.awaitReadable(Duration.ofNanos(leftNanos));
     if (!replica.isLeader()) {
-      throw new TimeoutException("this node does not lead any more");
+      throw new TimeoutException("this node is no longer the leader; retry the request");
     }
     if (!replica.takesWrites()) {
       throw new TimeoutException("the leader is not ready yet");

@@ -38,7 +38,7 @@ public interface MessageSink {
     private static final long serialVersionUID = 1L;
 
     public Stopped() {
-      super("the storage takes no more", null, false, false);
+      super("the write was stopped because an earlier batch failed", null, false, false);
     }
   }
 }

@@ -426,7 +426,7 @@ final class RawLabels {
   static Labels built(Labels.Builder labels, int count) throws BadItem {
     Labels set = labels.build();
     if (set.count() != count) {
-      throw new BadItem("a label name is there twice");
+      throw new BadItem("duplicate label name");
     }
     return set;
   }
@@ -438,7 +438,7 @@ final class RawLabels {
     try {
       return TextInput.decode(fields.bytes(), start, end - start);
     } catch (CharacterCodingException e) {
-      throw new BadItem("a text that is not UTF-8");
+      throw new BadItem("a string is not valid UTF-8");
     }
   }
 

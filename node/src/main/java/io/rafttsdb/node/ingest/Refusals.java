@@ -107,7 +107,7 @@ public final class Refusals {
     return new Written(duplicateFloats, duplicateHistograms, 0);
   }
 
-  /** The duplicates found while decoding one part, for this node's metrics. */
+  /** The duplicates found while decoding one slice, for this node's metrics. */
   Duplicates byReplica() {
     return byReplica;
   }
@@ -188,15 +188,15 @@ public final class Refusals {
     judgedDuplicates += judged.duplicates();
   }
 
-  void addAll(Refusals part) {
+  void addAll(Refusals slice) {
     messages.addAll(
-        part.messages.subList(0, Math.min(part.messages.size(), MESSAGES_MAX - messages.size())));
-    count += part.count;
-    positions.addAll(part.positions);
-    duplicateFloats += part.duplicateFloats;
-    duplicateHistograms += part.duplicateHistograms;
-    judgedDuplicates += part.judgedDuplicates;
-    attachments.addAll(part.attachments);
+        slice.messages.subList(0, Math.min(slice.messages.size(), MESSAGES_MAX - messages.size())));
+    count += slice.count;
+    positions.addAll(slice.positions);
+    duplicateFloats += slice.duplicateFloats;
+    duplicateHistograms += slice.duplicateHistograms;
+    judgedDuplicates += slice.judgedDuplicates;
+    attachments.addAll(slice.attachments);
   }
 
   public void addOne(String line) {
@@ -230,9 +230,9 @@ public final class Refusals {
       metadata++;
     }
 
-    void addAll(ExemplarsAndMetadata part) {
-      part.exemplars.forEach((reason, count) -> exemplars.merge(reason, count, Integer::sum));
-      metadata += part.metadata;
+    void addAll(ExemplarsAndMetadata slice) {
+      slice.exemplars.forEach((reason, count) -> exemplars.merge(reason, count, Integer::sum));
+      metadata += slice.metadata;
     }
 
     void count(Instruments instruments) {
@@ -240,13 +240,15 @@ public final class Refusals {
           instruments
               .counter(
                   "raft_tsdb_write_exemplars_refused_total",
-                  "Exemplars refused before the log.",
+                  "Exemplars rejected before reaching the Raft log.",
                   "reason",
                   reason.name().toLowerCase(Locale.ROOT))
               .inc(count));
       if (metadata > 0) {
         instruments
-            .counter("raft_tsdb_write_metadata_refused_total", "Metadata refused before the log.")
+            .counter(
+                "raft_tsdb_write_metadata_refused_total",
+                "Metadata entries rejected before reaching the Raft log.")
             .inc(metadata);
       }
     }

@@ -126,7 +126,7 @@ record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, U
         throw BadRequest.malformed(
             "expected a snappy block, got "
                 + block.length
-                + " bytes that are none: "
+                + " bytes that are not valid snappy: "
                 + e.getMessage());
       }
     }
@@ -139,22 +139,22 @@ record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, U
    * @param next where the rest begins; null if there is none
    * @param origins of the batch's samples; null unless the sender wants positions
    */
-  record Part(
+  record Slice(
       SampleBatch batch, int bytes, @Nullable Place next, @Nullable SampleOrigins origins) {}
 
   /**
-   * Where decoding of a {@link Part} starts.
+   * Where decoding of a {@link Slice} starts.
    *
    * @param field offset of the request's field in the message
    * @param item offset of the item of that series in the message; 0 for the first one
-   * @param bytesMax limit on the part's estimated size in the log, unless it has only one item
-   * @param samples number of samples in earlier parts, refused ones included
-   * @param exemplars number of exemplars in earlier parts
-   * @param metadata number of metric families in earlier parts
+   * @param bytesMax limit on the slice's estimated size in the log, unless it has only one item
+   * @param samples number of samples in earlier slices, refused ones included
+   * @param exemplars number of exemplars in earlier slices
+   * @param metadata number of metric families in earlier slices
    */
   record Place(int field, int item, int bytesMax, int samples, int exemplars, int metadata) {
 
-    /** The start of a request. One that fits in a log entry, 4 MiB, is a single part. */
+    /** The start of a request. One that fits in a log entry, 4 MiB, is a single slice. */
     static final Place START = new Place(0, 0, 4 << 20, 0, 0, 0);
 
     Place withBytesMax(int bytes) {

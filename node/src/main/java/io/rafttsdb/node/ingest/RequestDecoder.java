@@ -5,6 +5,7 @@ import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Exemplar;
@@ -22,6 +23,7 @@ import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A batch is about the size of one log entry at most, so that neither memory nor entry size
  * depends on the request. Most requests are one batch; a longer one is decoded in consecutive
- * {@link RequestBody.Part parts}.
+ * {@link RequestBody.Slice slices}.
  *
  * <p>For one thread at a time; reuses its buffers.
  */
@@ -49,8 +51,8 @@ final class RequestDecoder {
   /** Least size of a sample in the log, except for stale histograms. */
   private static final int SAMPLE_BYTES = Long.BYTES;
 
-  /** Limit on the memory of a part. Only tiny histograms reach it before an entry is full. */
-  static final int PART_MEMORY_MAX = 48 << 20;
+  /** Limit on the memory of a slice. Only tiny histograms reach it before an entry is full. */
+  static final int SLICE_MEMORY_MAX = 48 << 20;
 
   /** A larger batch, made for one large request, is not kept. */
   private static final int KEPT_SAMPLES_MAX = 1 << 16;
@@ -71,7 +73,7 @@ final class RequestDecoder {
    * What is fixed while one request is decoded. Start times are accepted only once all members
    * support such entries.
    */
-  private record Terms(
+  private record Context(
       ShardReader storage,
       long maxMs,
       Naming naming,
@@ -81,26 +83,27 @@ final class RequestDecoder {
       LabelComparison labels,
       Home home,
       BudgetMeter meter,
-      LongFunction<String> admission,
+      LongFunction<Optional<Refusal>> admission,
       Set<Labels> admitted,
       @Nullable SampleOrigins origins) {}
 
   /**
-   * What a part may take.
+   * What a slice may take.
    *
-   * @param budget is charged for the part, which stays charged
+   * @param budget is charged for the slice, which stays charged
    * @param admission is given the size of a new series in the Head, and returns why it is refused;
    *     empty if it is accepted
    */
-  record Allowance(RequestBudget budget, LongFunction<String> admission) {
-    static final Allowance UNLIMITED = new Allowance(RequestBudget.UNLIMITED, _ -> "");
+  record Allowance(RequestBudget budget, LongFunction<Optional<Refusal>> admission) {
+    static final Allowance UNLIMITED =
+        new Allowance(RequestBudget.UNLIMITED, _ -> Optional.empty());
   }
 
   /** Which shard a request is for, of how many. */
   record Home(int shard, int shards) {}
 
   private final SeriesCache cache;
-  private final HaFilter replicas;
+  private final HaFilter haFilter;
   private SampleBatch.Builder batch = new SampleBatch.Builder();
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
@@ -110,7 +113,7 @@ final class RequestDecoder {
   private final ExemplarAndMetadataDecoder attachments = new ExemplarAndMetadataDecoder();
   private final RequestBody.Buffer buffer = new RequestBody.Buffer();
 
-  // The current part.
+  // The current slice.
   private byte[] message = {};
   private RequestBody.Place from = RequestBody.Place.START;
   private int bytes;
@@ -118,7 +121,7 @@ final class RequestDecoder {
   private int position; // of the current sample in the request
 
   private enum RowState {
-    /** The series was not looked up: the part has no sample of it yet. */
+    /** The series was not looked up: the slice has no sample of it yet. */
     NOT_BEGUN,
     OPEN,
     /** The labels are invalid, or the series is new and there is no room for it. */
@@ -161,7 +164,7 @@ final class RequestDecoder {
   /** Its ref, if the row names it by that. */
   private long ref;
 
-  /** Its HA replica, if it has the replica label. */
+  /** Its HA sender, if it has the replica label. */
   private @Nullable Sender sender;
 
   /** Its ref from the cache or the storage; -1 before the lookup. */
@@ -185,18 +188,18 @@ final class RequestDecoder {
   /** A metadata entry of the request that the storage already has. */
   private @Nullable MetricMetadata repeatedMetadata;
 
-  RequestDecoder(SeriesCache cache, HaFilter replicas) {
+  RequestDecoder(SeriesCache cache, HaFilter haFilter) {
     this.cache = cache;
-    this.replicas = replicas;
+    this.haFilter = haFilter;
   }
 
   /** This decoder, or a new one if it holds on to a large request. */
   RequestDecoder recycled() {
-    return buffer.isSpent() ? new RequestDecoder(cache, replicas) : this;
+    return buffer.isSpent() ? new RequestDecoder(cache, haFilter) : this;
   }
 
-  /** Decodes one part of a request. Samples that are invalid or after maxMs go to the refusals. */
-  RequestBody.Part decode(
+  /** Decodes one slice of a request. Samples that are invalid or after maxMs go to the refusals. */
+  RequestBody.Slice decode(
       RequestBody body,
       RequestBody.Place place,
       ShardReader storage,
@@ -207,9 +210,9 @@ final class RequestDecoder {
       Allowance allowance)
       throws BadRequest {
     boolean takesStarts = takesStarts(storage);
-    SenderReader of = new SenderReader(storage.settings(), replicas);
-    Terms terms =
-        new Terms(
+    SenderReader of = new SenderReader(storage.settings(), haFilter);
+    Context context =
+        new Context(
             storage,
             maxMs,
             naming,
@@ -232,8 +235,8 @@ final class RequestDecoder {
           allowance.budget,
           (plain, length) -> {
             message = plain;
-            RequestBody.Place next = decode(length, terms);
-            return new RequestBody.Part(built(), bytes, next, terms.origins);
+            RequestBody.Place next = decode(length, context);
+            return new RequestBody.Slice(built(), bytes, next, context.origins);
           });
     } catch (BadRequest | RuntimeException | Error e) {
       batch = new SampleBatch.Builder();
@@ -250,17 +253,17 @@ final class RequestDecoder {
     return built;
   }
 
-  /** Where the next part begins, or null. */
-  private RequestBody.@Nullable Place decode(int length, Terms terms)
+  /** Where the next slice begins, or null. */
+  private RequestBody.@Nullable Place decode(int length, Context context)
       throws MalformedMessage, BadRequest {
     repeatedMetadata = null;
     request.reset(message, from.field(), length);
     while (request.hasMore()) {
       int before = request.position();
-      int count = lookAhead(terms);
-      terms.meter.work(request.position() - before);
+      int count = lookAhead(context);
+      context.meter.work(request.position() - before);
       for (int i = 0; i < count; i++) {
-        int item = series(i, terms);
+        int item = series(i, context);
         if (isFull) {
           return next(fields[i], item);
         }
@@ -288,14 +291,14 @@ final class RequestDecoder {
         from.metadata() + batch.metadataCount());
   }
 
-  /** Reserves bytes in the current part, or marks the part as full. */
-  private boolean hasRoom(int more, Terms terms) {
-    if ((bytes + more > from.bytesMax() || terms.meter.used() > PART_MEMORY_MAX)
+  /** Reserves bytes in the current slice, or marks the slice as full. */
+  private boolean hasRoom(int more, Context context) {
+    if ((bytes + more > from.bytesMax() || context.meter.used() > SLICE_MEMORY_MAX)
         && !batch.isEmpty()) {
       isFull = true;
       return false;
     }
-    terms.meter.charge((long) PartCost.MEMORY_PER_LOG_BYTE * more);
+    context.meter.charge((long) SliceCost.MEMORY_PER_LOG_BYTE * more);
     bytes += more;
     return true;
   }
@@ -309,10 +312,10 @@ final class RequestDecoder {
   }
 
   /** The settings name the replica label, which routing ignores. */
-  List<RequestSplitter.Part> split(
+  List<RequestSplitter.ShardMessage> split(
       RequestBody body, int shards, @Nullable Settings settings, RequestBudget budget)
       throws BadRequest {
-    SenderReader of = new SenderReader(settings, replicas);
+    SenderReader of = new SenderReader(settings, haFilter);
     return buffer.read(
         body,
         budget,
@@ -326,10 +329,10 @@ final class RequestDecoder {
    * Locates up to {@link #AHEAD} further series and returns their number. Metadata is decoded only
    * after all series before it.
    */
-  private int lookAhead(Terms terms) throws MalformedMessage, BadRequest {
+  private int lookAhead(Context context) throws MalformedMessage, BadRequest {
     int count = 0;
-    long expected = terms.naming == Naming.BY_REF ? expectedRef : SampleBatch.NO_REF;
-    byte[] @Nullable [][] known = labelsFrom(expected, terms.storage);
+    long expected = context.naming == Naming.BY_REF ? expectedRef : SampleBatch.NO_REF;
+    byte[] @Nullable [][] known = labelsFrom(expected, context.storage);
     int found = 0;
     while (count < AHEAD && request.hasMore()) {
       int field = request.position();
@@ -339,7 +342,7 @@ final class RequestDecoder {
         fields[count] = field;
         starts[count] = request.position();
         ends[count] = end;
-        found += findLabels(count, expected + found, known[found], terms) ? 1 : 0;
+        found += findLabels(count, expected + found, known[found], context) ? 1 : 0;
         count++;
         request.moveTo(end);
       } else if (tag == WriteMessage.METADATA) {
@@ -348,7 +351,7 @@ final class RequestDecoder {
           break;
         }
         int end = request.lengthDelimitedEnd();
-        metadata(request.position(), end, terms);
+        metadata(request.position(), end, context);
         request.moveTo(isFull ? field : end);
         if (isFull) {
           break;
@@ -357,9 +360,9 @@ final class RequestDecoder {
         request.skip(tag);
       }
     }
-    if (terms.naming == Naming.BY_REF) {
+    if (context.naming == Naming.BY_REF) {
       hashUnexpected(count);
-      touchCache(count, terms.storage);
+      touchCache(count, context.storage);
     }
     return count;
   }
@@ -396,32 +399,32 @@ final class RequestDecoder {
   }
 
   /** Finds where the labels of a series end, and whether they are those of the expected ref. */
-  private boolean findLabels(int i, long expected, byte @Nullable [][] known, Terms terms)
+  private boolean findLabels(int i, long expected, byte @Nullable [][] known, Context context)
       throws MalformedMessage, BadRequest {
     int start = starts[i];
     int end = ends[i];
 
-    int knownEnd = known == null ? -1 : terms.labels.endOfSame(message, start, end, known);
+    int knownEnd = known == null ? -1 : context.labels.endOfSame(message, start, end, known);
     if (knownEnd >= 0) {
       labelsEnds[i] = knownEnd;
       senders[i] = null;
       refs[i] = expected;
       return true;
     }
-    int labelsEnd = terms.senders.labelsEnd(series, message, start, end);
+    int labelsEnd = context.senders.labelsEnd(series, message, start, end);
     boolean isExpected = known != null && RawLabels.isSame(message, start, labelsEnd, known);
     labelsEnds[i] = labelsEnd;
-    senders[i] = terms.senders.sender(message, start, labelsEnd, end);
+    senders[i] = context.senders.sender(message, start, labelsEnd, end);
     refs[i] = isExpected ? expected : -1;
     return isExpected;
   }
 
-  /** Decodes as much of a series as fits. If the part fills up, returns where to resume. */
-  private int series(int i, Terms terms) throws MalformedMessage, BadRequest {
+  /** Decodes as much of a series as fits. If the slice fills up, returns where to resume. */
+  private int series(int i, Context context) throws MalformedMessage, BadRequest {
     labelsStart = starts[i];
     labelsEnd = labelsEnds[i];
     labelsHash = hashes[i];
-    // The first series of a part may have begun in the one before it.
+    // The first series of a slice may have begun in the one before it.
     series.reset(message, Math.max(labelsEnd, from.item()), ends[i]);
     sender = senders[i];
     knownRef = refs[i];
@@ -439,13 +442,13 @@ final class RequestDecoder {
       switch (tag) {
         case SeriesMessage.SAMPLE -> {
           sample.enter(series);
-          sample(terms);
+          sample(context);
           position += isFull ? 0 : 1;
         }
-        case SeriesMessage.EXEMPLAR -> exemplar(terms);
+        case SeriesMessage.EXEMPLAR -> exemplar(context);
         case SeriesMessage.HISTOGRAM -> {
           int histogramEnd = series.lengthDelimitedEnd();
-          histogram(series.position(), histogramEnd, terms);
+          histogram(series.position(), histogramEnd, context);
           series.moveTo(histogramEnd);
           position += isFull ? 0 : 1;
         }
@@ -454,14 +457,14 @@ final class RequestDecoder {
     }
     if (!isSorted) { // some senders don't sort; sorted samples are cheapest, and none is refused
       int[] order = batch.sortRow();
-      if (terms.origins != null) {
-        terms.origins.reorder(batch.sampleCount() - order.length, order);
+      if (context.origins != null) {
+        context.origins.reorder(batch.sampleCount() - order.length, order);
       }
     }
     return item;
   }
 
-  private void sample(Terms terms) throws MalformedMessage, BadRequest {
+  private void sample(Context context) throws MalformedMessage, BadRequest {
     long valueBits = 0; // fields with their default values are left out
     long timestampMs = 0;
     long startMs = 0;
@@ -474,41 +477,41 @@ final class RequestDecoder {
         default -> sample.skip(tag);
       }
     }
-    if (isDuplicate(timestampMs, valueBits, null, terms)) {
-      terms.refusals.addDuplicateFloat();
+    if (isDuplicate(timestampMs, valueBits, null, context)) {
+      context.refusals.addDuplicateFloat();
       return;
     }
-    if (isAccepted(timestampMs, SAMPLE_BYTES, terms)) {
-      if (needsStartSample(startMs, timestampMs, terms) && valueBits != Samples.STALE) {
+    if (isAccepted(timestampMs, SAMPLE_BYTES, context)) {
+      if (needsStartSample(startMs, timestampMs, context) && valueBits != Samples.STALE) {
         batch.sample(startMs, 0).asStart();
       }
-      noteNext(timestampMs, terms);
+      noteNext(timestampMs, context);
       batch.sample(timestampMs, valueBits);
     }
   }
 
-  private void histogram(int start, int end, Terms terms) throws MalformedMessage, BadRequest {
-    terms.meter.work(PartCost.ITEM_BYTES); // even if it is refused
+  private void histogram(int start, int end, Context context) throws MalformedMessage, BadRequest {
+    context.meter.work(SliceCost.ITEM_BYTES); // even if it is refused
     histogram.read(message, start, end);
     long timestampMs = histogram.timestampMs();
     try {
       NativeHistogram decoded = histogram.histogram();
       current = decoded;
-      if (isDuplicate(timestampMs, 0, decoded, terms)) {
-        terms.refusals.addDuplicateHistogram();
+      if (isDuplicate(timestampMs, 0, decoded, context)) {
+        context.refusals.addDuplicateHistogram();
         return;
       }
-      if (isAccepted(timestampMs, SAMPLE_BYTES + PartCost.logBytes(decoded), terms)) {
-        terms.meter.charge(PartCost.memoryBytes(decoded));
-        if (needsStartSample(histogram.startMs(), timestampMs, terms) && !decoded.isStale()) {
-          terms.meter.charge(PartCost.memoryBytes(decoded));
+      if (isAccepted(timestampMs, SAMPLE_BYTES + SliceCost.logBytes(decoded), context)) {
+        context.meter.charge(SliceCost.memoryBytes(decoded));
+        if (needsStartSample(histogram.startMs(), timestampMs, context) && !decoded.isStale()) {
+          context.meter.charge(SliceCost.memoryBytes(decoded));
           batch.histogram(histogram.startMs(), decoded.empty()).asStart();
         }
-        noteNext(timestampMs, terms);
+        noteNext(timestampMs, context);
         batch.histogram(timestampMs, decoded);
       }
     } catch (BadItem e) {
-      refuse(timestampMs, String.valueOf(e.getMessage()), terms);
+      refuse(timestampMs, String.valueOf(e.getMessage()), context);
     }
   }
 
@@ -518,51 +521,57 @@ final class RequestDecoder {
    * takeover.
    */
   private boolean isDuplicate(
-      long timestampMs, long valueBits, @Nullable NativeHistogram value, Terms terms)
+      long timestampMs, long valueBits, @Nullable NativeHistogram value, Context context)
       throws MalformedMessage, BadRequest {
-    if (sender == null || isTakingOver || terms.naming == Naming.BY_LABELS || isFull) {
+    if (sender == null || isTakingOver || context.naming == Naming.BY_LABELS || isFull) {
       return false;
     }
-    if (known(terms) == SampleBatch.NO_REF && !isBegun && !isLookedUp) {
+    if (known(context) == SampleBatch.NO_REF && !isBegun && !isLookedUp) {
       isLookedUp = true; // only once: refused samples leave the row as it is
-      knownRef = stored(terms);
+      knownRef = stored(context);
     }
     long known = knownRef;
     if (known == SampleBatch.NO_REF) {
       return false;
     }
     HaSender replica = sender.replica();
-    return switch (replicas.judge(
-        terms.storage, known, replica, timestampMs, valueBits, value, terms.refusals.byReplica())) {
+    return switch (haFilter.judge(
+        context.storage,
+        known,
+        replica,
+        timestampMs,
+        valueBits,
+        value,
+        context.refusals.byReplica())) {
       case APPEND -> false;
       case DROP -> true;
       case TAKE_OVER -> {
         isTakingOver = true;
-        if (reserveInRow(2 * SAMPLE_BYTES, terms)) {
-          replicas.addRecentDuplicates(terms.storage, known, replica, timestampMs, batch);
+        if (reserveInRow(2 * SAMPLE_BYTES, context)) {
+          haFilter.addRecentDuplicates(context.storage, known, replica, timestampMs, batch);
         }
         yield false;
       }
       case USE_STAND_IN -> {
-        replicas.addStandIn(terms.storage, known, replica, timestampMs, batch);
+        haFilter.addStandIn(context.storage, known, replica, timestampMs, batch);
         isBegun = false; // later samples start a new row
         yield true;
       }
     };
   }
 
-  private long known(Terms terms) {
+  private long known(Context context) {
     if (knownRef < 0) {
-      knownRef = cache.find(labelsHash, message, labelsStart, labelsEnd, terms.storage);
+      knownRef = cache.find(labelsHash, message, labelsStart, labelsEnd, context.storage);
     }
     return knownRef;
   }
 
   /** Looks the current series up in the storage, and caches its ref. */
-  private long stored(Terms terms) throws MalformedMessage {
+  private long stored(Context context) throws MalformedMessage {
     try {
       long found =
-          terms.storage.refOf(RawLabels.parse(message, labelsStart, labelsEnd, terms.meter));
+          context.storage.refOf(RawLabels.parse(message, labelsStart, labelsEnd, context.meter));
       if (found != SampleBatch.NO_REF) {
         cache.put(labelsHash, found);
       }
@@ -585,34 +594,34 @@ final class RequestDecoder {
    * begin the same series, and a series may disappear before apply. The zero is never moved closer
    * to the first value, which would invent a time.
    */
-  private boolean needsStartSample(long startMs, long timestampMs, Terms terms) {
-    if (startMs <= 0 || startMs >= timestampMs || !terms.takesStarts) {
+  private boolean needsStartSample(long startMs, long timestampMs, Context context) {
+    if (startMs <= 0 || startMs >= timestampMs || !context.takesStarts) {
       return false;
     }
-    boolean isNew = ref == SampleBatch.NO_REF || terms.storage.newestMsOf(ref) < startMs;
+    boolean isNew = ref == SampleBatch.NO_REF || context.storage.newestMsOf(ref) < startMs;
     bytes += isNew ? SAMPLE_BYTES : 0;
     return isNew;
   }
 
   /** A refused exemplar does not fail the request. */
-  private void exemplar(Terms terms) throws MalformedMessage, BadRequest {
-    ExemplarsAndMetadata refused = terms.refusals.attachments();
+  private void exemplar(Context context) throws MalformedMessage, BadRequest {
+    ExemplarsAndMetadata refused = context.refusals.attachments();
     if (from.exemplars() + batch.exemplarCount() == ExemplarAndMetadataDecoder.EXEMPLARS_MAX) {
       refused.addExemplar(ExemplarsAndMetadata.Reason.TOO_MANY);
       series.skip(SeriesMessage.EXEMPLAR);
       return;
     }
     try {
-      Exemplar decoded = attachments.exemplar(series, terms.meter);
-      if (decoded.timestampMs() > terms.maxMs) {
+      Exemplar decoded = attachments.exemplar(series, context.meter);
+      if (decoded.timestampMs() > context.maxMs) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.OUT_OF_BOUNDS);
       } else if (decoded.labels().canonical().length
           > ExemplarAndMetadataDecoder.EXEMPLAR_BYTES_MAX) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.TOO_LONG);
-      } else if (reserveInRow(SAMPLE_BYTES + decoded.labels().canonical().length, terms)) {
+      } else if (reserveInRow(SAMPLE_BYTES + decoded.labels().canonical().length, context)) {
         isSorted &= decoded.timestampMs() >= exemplarMs;
         exemplarMs = decoded.timestampMs();
-        terms.meter.charge(PartCost.ITEM_BYTES);
+        context.meter.charge(SliceCost.ITEM_BYTES);
         batch.exemplar(decoded);
       } else if (!isFull) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.SERIES);
@@ -626,110 +635,110 @@ final class RequestDecoder {
    * Prometheus resends all metadata every minute. Entries that the storage already has are skipped,
    * up to the first one that differs.
    */
-  private void metadata(int start, int end, Terms terms) throws MalformedMessage {
+  private void metadata(int start, int end, Context context) throws MalformedMessage {
     if (from.metadata() + batch.metadataCount() == ExemplarAndMetadataDecoder.METADATA_MAX
         || end - start > LABELS_BYTES_MAX) {
-      terms.refusals.attachments().addMetadata();
+      context.refusals.attachments().addMetadata();
       return;
     }
     try {
       MetricMetadata decoded = attachments.metadata(message, start, end);
       if (batch.metadataCount() == 0
-          && decoded.equals(terms.storage.metadataOf(decoded.family()))) {
+          && decoded.equals(context.storage.metadataOf(decoded.family()))) {
         repeatedMetadata = decoded;
       } else if (hasRoom(
-          decoded.family().length() + decoded.help().length() + decoded.unit().length(), terms)) {
-        terms.meter.charge(2 * PartCost.ITEM_BYTES);
+          decoded.family().length() + decoded.help().length() + decoded.unit().length(), context)) {
+        context.meter.charge(2 * SliceCost.ITEM_BYTES);
         batch.metadata(decoded);
       }
     } catch (BadItem e) {
-      terms.refusals.attachments().addMetadata();
+      context.refusals.attachments().addMetadata();
     }
   }
 
   /** Notes the time and the origin of the sample that the batch gets next. */
-  private void noteNext(long timestampMs, Terms terms) {
-    if (terms.origins != null) {
-      terms.origins.set(batch.sampleCount(), position);
+  private void noteNext(long timestampMs, Context context) {
+    if (context.origins != null) {
+      context.origins.set(batch.sampleCount(), position);
     }
     isSorted &= timestampMs >= sampleMs;
     sampleMs = timestampMs;
   }
 
-  /** Opens the series' row if needed. Records a refusal, unless the part is merely full. */
-  private boolean isAccepted(long timestampMs, int logBytes, Terms terms)
+  /** Opens the series' row if needed. Records a refusal, unless the slice is merely full. */
+  private boolean isAccepted(long timestampMs, int logBytes, Context context)
       throws MalformedMessage, BadRequest {
-    if (timestampMs > terms.maxMs) {
-      refuse(timestampMs, Reason.OUT_OF_BOUNDS.words(), terms);
+    if (timestampMs > context.maxMs) {
+      refuse(timestampMs, Reason.OUT_OF_BOUNDS.words(), context);
       return false;
     }
-    if (reserveInRow(logBytes, terms)) {
+    if (reserveInRow(logBytes, context)) {
       return true;
     }
     if (!isFull) {
       if (badMessage != null) {
-        terms.refusals.addBadSeries(badMessage);
+        context.refusals.addBadSeries(badMessage);
         badMessage = null;
       }
-      terms.refusals.addMore(1);
-      notePosition(badReason, terms);
+      context.refusals.addMore(1);
+      notePosition(badReason, context);
     }
     return false;
   }
 
   /** Formats the labels only if they are reported: they may be long, and the samples many. */
-  private void refuse(long timestampMs, String reason, Terms terms) throws MalformedMessage {
-    if (terms.refusals.isFull()) {
-      terms.refusals.addMore(1);
+  private void refuse(long timestampMs, String reason, Context context) throws MalformedMessage {
+    if (context.refusals.isFull()) {
+      context.refusals.addMore(1);
     } else {
-      terms.refusals.add(labelsText(), timestampMs, reason);
+      context.refusals.add(labelsText(), timestampMs, reason);
     }
-    notePosition(reason, terms);
+    notePosition(reason, context);
   }
 
-  private void notePosition(String reason, Terms terms) {
-    RefusedPositions positions = terms.refusals.positions();
-    if (terms.origins != null && !positions.isFull()) {
-      terms.meter.charge(RefusedPositions.POSITION_BYTES);
+  private void notePosition(String reason, Context context) {
+    RefusedPositions positions = context.refusals.positions();
+    if (context.origins != null && !positions.isFull()) {
+      context.meter.charge(RefusedPositions.POSITION_BYTES);
       positions.add(position, reason);
     }
   }
 
-  private boolean reserveInRow(int more, Terms terms) throws MalformedMessage, BadRequest {
+  private boolean reserveInRow(int more, Context context) throws MalformedMessage, BadRequest {
     if (!isBegun) {
-      RowState row = begin(more, terms);
+      RowState row = begin(more, context);
       isBegun = row != RowState.NOT_BEGUN;
       isOpen = row == RowState.OPEN;
       return isOpen;
     }
-    return isOpen && hasRoom(more, terms);
+    return isOpen && hasRoom(more, context);
   }
 
   /** Called at the first sample, so that a series without samples leaves no trace. */
-  private RowState begin(int more, Terms terms) throws MalformedMessage, BadRequest {
-    if (terms.naming == Naming.BY_REF) {
-      long known = known(terms);
+  private RowState begin(int more, Context context) throws MalformedMessage, BadRequest {
+    if (context.naming == Naming.BY_REF) {
+      long known = known(context);
       if (known != SampleBatch.NO_REF) {
-        return begin(known, more, terms);
+        return begin(known, more, context);
       }
     }
     Labels labels;
     try {
-      labels = RawLabels.parse(message, labelsStart, labelsEnd, terms.meter);
+      labels = RawLabels.parse(message, labelsStart, labelsEnd, context.meter);
     } catch (BadItem e) {
       badReason = String.valueOf(e.getMessage());
-      badMessage = terms.refusals.isFull() ? "" : badReason + ": series=" + labelsText();
+      badMessage = context.refusals.isFull() ? "" : badReason + ": series=" + labelsText();
       return RowState.BAD;
     }
-    long found = terms.storage.refOf(labels);
-    if (found != SampleBatch.NO_REF && terms.naming == Naming.BY_REF) {
+    long found = context.storage.refOf(labels);
+    if (found != SampleBatch.NO_REF && context.naming == Naming.BY_REF) {
       cache.put(labelsHash, found);
       knownRef = found;
-      return begin(found, more, terms);
+      return begin(found, more, context);
     }
     // Existing series were checked when they were created.
-    if (terms.home.shards > 1
-        && ShardRouting.shardOf(labels, terms.home.shards) != terms.home.shard) {
+    if (context.home.shards > 1
+        && ShardRouting.shardOf(labels, context.home.shards) != context.home.shard) {
       throw BadRequest.otherSettings();
     }
     int length = labels.canonical().length;
@@ -744,38 +753,40 @@ final class RequestDecoder {
       badMessage = badReason;
       return RowState.BAD;
     }
-    String refused = found == SampleBatch.NO_REF ? admit(labels, terms) : "";
-    if (!refused.isEmpty()) {
-      badReason = refused;
-      badMessage = terms.refusals.haveNewSeries() ? null : refused; // reported once
-      terms.refusals.markNewSeries();
+    Optional<Refusal> refused =
+        found == SampleBatch.NO_REF ? admit(labels, context) : Optional.empty();
+    if (refused.isPresent()) {
+      badReason = refused.get().reason();
+      badMessage = context.refusals.haveNewSeries() ? null : badReason; // reported once
+      context.refusals.markNewSeries();
       return RowState.BAD;
     }
-    if (!hasRoom(length + more, terms)) {
+    if (!hasRoom(length + more, context)) {
       return RowState.NOT_BEGUN;
     }
-    terms.meter.charge(PartCost.ITEM_BYTES);
+    context.meter.charge(SliceCost.ITEM_BYTES);
     batch.series(labels).sender(sender);
     ref = SampleBatch.NO_REF;
     return RowState.OPEN;
   }
 
   /**
-   * Why a new series is refused, or "". A backfill has many rows of one series, which count once.
+   * Why a new series is refused, if it is. A backfill has many rows of one series, which count
+   * once.
    */
-  private String admit(Labels labels, Terms terms) {
-    if (!terms.admitted.add(labels)) {
-      return "";
+  private Optional<Refusal> admit(Labels labels, Context context) {
+    if (!context.admitted.add(labels)) {
+      return Optional.empty();
     }
-    String refused = terms.admission.apply(PartCost.headBytes(labels, current));
-    if (!refused.isEmpty()) {
-      terms.admitted.remove(labels);
+    Optional<Refusal> refused = context.admission.apply(SliceCost.headBytes(labels, current));
+    if (refused.isPresent()) {
+      context.admitted.remove(labels);
     }
     return refused;
   }
 
-  private RowState begin(long known, int more, Terms terms) {
-    if (!hasRoom(1 + more, terms)) {
+  private RowState begin(long known, int more, Context context) {
+    if (!hasRoom(1 + more, context)) {
       return RowState.NOT_BEGUN;
     }
     batch.series(known).sender(sender);

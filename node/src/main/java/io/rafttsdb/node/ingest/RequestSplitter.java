@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a remote write 1.0 request by shard. Each series is copied unchanged into its shard's
- * part, in request order. For one thread; reuses its buffers.
+ * shard message, in request order. For one thread; reuses its buffers.
  */
 final class RequestSplitter {
 
@@ -40,20 +40,20 @@ final class RequestSplitter {
    * @param origins of its samples, if they were asked for
    */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-  record Part(int shard, byte[] message, @Nullable SampleOrigins origins) {}
+  record ShardMessage(int shard, byte[] message, @Nullable SampleOrigins origins) {}
 
   /**
-   * Omits shards with nothing to write. Parses the whole message before it returns any part. The
-   * parts stay charged, at the length of the message.
+   * Omits shards with nothing to write. Parses the whole message before it returns any shard
+   * message. The shard messages stay charged, at the length of the message.
    */
-  List<Part> split(
+  List<ShardMessage> split(
       byte[] message, int length, int shards, SenderReader senders, RequestBudget budget)
       throws MalformedMessage {
     return split(message, length, new SampleOrigins[shards], senders, budget);
   }
 
-  /** The same, with the parts' origins. */
-  List<Part> splitWithOrigins(
+  /** The same, with the shard messages' origins. */
+  List<ShardMessage> splitWithOrigins(
       byte[] message, int length, int shards, SenderReader senders, RequestBudget budget)
       throws MalformedMessage {
     @Nullable SampleOrigins[] origins = new SampleOrigins[shards];
@@ -63,7 +63,7 @@ final class RequestSplitter {
     return split(message, length, origins, senders, budget);
   }
 
-  private List<Part> split(
+  private List<ShardMessage> split(
       byte[] message,
       int length,
       @Nullable SampleOrigins[] origins,
@@ -73,7 +73,7 @@ final class RequestSplitter {
     budget.charge(length);
     BudgetMeter meter = new BudgetMeter(budget);
     try {
-      return parts(message, length, origins, senders, meter);
+      return shardMessages(message, length, origins, senders, meter);
     } finally {
       meter.releaseAll();
       if (ends.length > KEPT_FIELDS_MAX) {
@@ -83,7 +83,7 @@ final class RequestSplitter {
     }
   }
 
-  private List<Part> parts(
+  private List<ShardMessage> shardMessages(
       byte[] message,
       int length,
       @Nullable SampleOrigins[] origins,
@@ -104,22 +104,22 @@ final class RequestSplitter {
       lengths[shard] += end - start;
       start = end;
     }
-    byte[][] parts = new byte[shards][];
+    byte[][] shardMessages = new byte[shards][];
     for (int shard = 0; shard < shards; shard++) {
-      parts[shard] = new byte[lengths[shard]];
+      shardMessages[shard] = new byte[lengths[shard]];
     }
     int[] filled = new int[shards];
     start = 0;
     for (int i = 0; i < count; i++) {
       int shard = homes[i];
-      System.arraycopy(message, start, parts[shard], filled[shard], ends[i] - start);
+      System.arraycopy(message, start, shardMessages[shard], filled[shard], ends[i] - start);
       filled[shard] += ends[i] - start;
       start = ends[i];
     }
-    List<Part> some = new ArrayList<>(shards);
+    List<ShardMessage> some = new ArrayList<>(shards);
     for (int shard = 0; shard < shards; shard++) {
       if (lengths[shard] > 0) {
-        some.add(new Part(shard, parts[shard], origins[shard]));
+        some.add(new ShardMessage(shard, shardMessages[shard], origins[shard]));
       }
     }
     return some;

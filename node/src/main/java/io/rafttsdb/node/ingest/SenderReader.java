@@ -27,7 +27,7 @@ final class SenderReader {
 
   private final byte[] replicaLabel;
   private final byte[] clusterLabel;
-  private final HaFilter replicas;
+  private final HaFilter haFilter;
 
   private final Set<HaSender> seen = new HashSet<>();
 
@@ -36,12 +36,12 @@ final class SenderReader {
   private @Nullable Sender lastSender;
 
   /** Without settings there is no replica label. */
-  SenderReader(@Nullable Settings settings, HaFilter replicas) {
+  SenderReader(@Nullable Settings settings, HaFilter haFilter) {
     this.replicaLabel =
         settings == null ? new byte[0] : settings.ingest().replicaLabel().getBytes(UTF_8);
     this.clusterLabel =
         settings == null ? new byte[0] : settings.ingest().clusterLabel().getBytes(UTF_8);
-    this.replicas = replicas;
+    this.haFilter = haFilter;
   }
 
   /** {@link RawLabels#end}, with the replica label set aside. */
@@ -82,9 +82,9 @@ final class SenderReader {
     last = Arrays.copyOfRange(message, labelsEnd, field.position());
     if (lastSender != null && seen.add(lastSender.replica())) {
       if (seen.size() > REPLICAS_MAX) {
-        throw BadRequest.tooManyReplicas(new String(replicaLabel, UTF_8), REPLICAS_MAX);
+        throw BadRequest.tooManySenders(new String(replicaLabel, UTF_8), REPLICAS_MAX);
       }
-      replicas.heard(lastSender.replica());
+      haFilter.heard(lastSender.replica());
     }
     return lastSender;
   }

@@ -11,7 +11,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.UserLabel;
-import io.rafttsdb.node.ingest.RequestSplitter.Part;
+import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
@@ -26,6 +26,7 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
@@ -79,7 +80,7 @@ public final class ShardWriter {
 
   private final ShardTable table;
   private final HeadGauge head;
-  private final Supplier<String> refusal;
+  private final Supplier<Optional<Refusal>> refusal;
   private final LeaderForwarder forwarder;
   private final Instruments instruments;
   private final WriteMemory memory;
@@ -108,7 +109,7 @@ public final class ShardWriter {
       ShardTable table,
       InstantSource clock,
       HeadGauge head,
-      Supplier<String> refusal,
+      Supplier<Optional<Refusal>> refusal,
       PeerTransport peers,
       Instruments instruments,
       HaActivity activity,
@@ -120,9 +121,9 @@ public final class ShardWriter {
     this.instruments = instruments;
     this.decoders = new ArrayBlockingQueue<>(decodersMax);
     SeriesCache cache = new SeriesCache();
-    HaFilter replicas = new HaFilter(activity);
+    HaFilter haFilter = new HaFilter(activity);
     for (int i = 0; i < decodersMax; i++) {
-      decoders.add(new RequestDecoder(cache, replicas));
+      decoders.add(new RequestDecoder(cache, haFilter));
     }
     this.memory = new WriteMemory(HeapPlan.ofThisProcess(head.ownLimitBytes()));
     this.appender = new LogAppender(table, clock, head, memory, decoders);
@@ -202,7 +203,7 @@ public final class ShardWriter {
    * @param decodedBytes the expected length of the decompressed body
    * @param heldBytes how much memory the transcoding is expected to hold beside its messages
    */
-  public WriteReply write(
+  public WriteReply transcodeAndWrite(
       HttpRequest request,
       long decodedBytes,
       long heldBytes,
@@ -215,14 +216,14 @@ public final class ShardWriter {
         deadlineNanos,
         budget ->
             new TranscodedWrite(this, budget, messagesBytes, clusterId(), request, deadlineNanos)
-                .write(transcoding));
+                .run(transcoding));
   }
 
   /**
    * Writes a request as received, a snappy block. If there is a single shard that another node
    * leads, and no labels are to be changed, it is forwarded undecoded.
    */
-  WriteReply write(RequestBody block, @Nullable UserLabel user, long deadlineNanos)
+  WriteReply writeRequest(RequestBody block, @Nullable UserLabel user, long deadlineNanos)
       throws InterruptedException {
     ShardMap shards = table.current();
     if (!knowsSettings(shards)) {
@@ -230,7 +231,7 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.shardCount() == 1 && labels == null) {
-      return write(
+      return appendOrForward(
           new Write(shards.home(), block, deadlineNanos, "", false, RequestBudget.UNLIMITED));
     }
     AtomicInteger splits = new AtomicInteger();
@@ -244,15 +245,15 @@ public final class ShardWriter {
                     splits.incrementAndGet();
                     budget.keepUsedPlus(0);
                   };
-              return write(block, shards, labels, budget, whenSplit, deadlineNanos);
+              return relabelAndSplit(block, shards, labels, budget, whenSplit, deadlineNanos);
             });
-    // A write that runs out of memory starts over, even if some shards have stored their parts.
+    // A write that runs out of memory starts over, even if some shards have stored their messages.
     return splits.get() > 1 ? reply.retried() : reply;
   }
 
   /**
    * Forwards a request of a user without an enforced label, and never blocks. Returns null unless
-   * {@link #write(RequestBody, UserLabel, long)} would forward it undecoded.
+   * {@link #writeRequest(RequestBody, UserLabel, long)} would forward it undecoded.
    */
   @Nullable CompletableFuture<Relay.Outcome> relay(
       RequestBody block, Function<WriteReply, HttpReply> answer) {
@@ -281,7 +282,7 @@ public final class ShardWriter {
     try {
       return sent.await();
     } catch (LeaderChanged e) {
-      return write(write).retried();
+      return appendOrForward(write).retried();
     }
   }
 
@@ -299,7 +300,7 @@ public final class ShardWriter {
     if (rulesChecksum != null && !rulesChecksum.equals(LeaderForwarder.checksum(rules(shards)))) {
       return WriteReply.unavailable(RULES_CHANGED);
     }
-    return write(
+    return appendOrForward(
         new Write(
             shards.requireReplica(shard), block, deadlineNanos, "", true, RequestBudget.UNLIMITED));
   }
@@ -314,13 +315,13 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.shardCount() == 1 && labels == null) {
-      return write(Write.of(message, shards.home(), "", budget, deadlineNanos));
+      return appendOrForward(Write.of(message, shards.home(), "", budget, deadlineNanos));
     }
-    return write(message, shards, labels, budget, () -> {}, deadlineNanos);
+    return relabelAndSplit(message, shards, labels, budget, () -> {}, deadlineNanos);
   }
 
   /** Relabels, splits and writes a body. Runs {@code whenSplit} before it waits for the log. */
-  private WriteReply write(
+  private WriteReply relabelAndSplit(
       RequestBody body,
       ShardMap shards,
       @Nullable LabelRewriter labels,
@@ -334,10 +335,12 @@ public final class ShardWriter {
     Settings settings = shards.settings();
     if (labels != null && settings != null && labels.enforces(settings.ingest().replicaLabel())) {
       return WriteReply.unavailable(
-          ("the setting " + IngestSettings.REPLICA_LABEL + " names the label that this user is")
+          "the setting "
+              + IngestSettings.REPLICA_LABEL
+              + " names the label that this user is"
               + " restricted to, so it would be removed from every series; change one of the two");
     }
-    List<Part> parts;
+    List<ShardMessage> messages;
     SampleOrigins origins = null;
     Refusals refusals = new Refusals();
     Written dropped = Written.NOTHING; // samples that the rules drop count as written
@@ -352,7 +355,7 @@ public final class ShardWriter {
           dropped = request.dropped();
           refusals = request.refusals();
         }
-        parts = decoder.split(relabelled, shards.shardCount(), settings, budget);
+        messages = decoder.split(relabelled, shards.shardCount(), settings, budget);
         budget.release(labels == null ? 0 : relabelled.bytes().length);
       } finally {
         decoders.add(decoder.recycled());
@@ -366,12 +369,12 @@ public final class ShardWriter {
     refusals.attachments().count(instruments);
     String rules = labels == null ? "" : labels.rules();
     WriteReply reply =
-        (parts.isEmpty()
+        (messages.isEmpty()
                 ? nothingLeft(shards, rules)
-                : write(body, parts, shards, rules, budget, deadlineNanos))
+                : writeToShards(body, messages, shards, rules, budget, deadlineNanos))
             .plus(dropped);
     traceBack(reply, origins);
-    budget.release(parts.stream().mapToLong(part -> part.message().length).sum());
+    budget.release(messages.stream().mapToLong(each -> each.message().length).sum());
     return refusals.isEmpty()
         ? reply
         : WriteReply.joined(shards.clusterId(), List.of(WriteReply.of(refusals), reply));
@@ -449,39 +452,39 @@ public final class ShardWriter {
     return present;
   }
 
-  /** Writes all parts concurrently, the first one on this thread. */
-  private WriteReply write(
+  /** Writes all shard messages concurrently, the first one on this thread. */
+  private WriteReply writeToShards(
       RequestBody whole,
-      List<Part> parts,
+      List<ShardMessage> messages,
       ShardMap shards,
       String rules,
       RequestBudget budget,
       long deadlineNanos)
       throws InterruptedException {
     List<FutureTask<WriteReply>> tasks = new ArrayList<>();
-    for (Part part : parts) {
+    for (ShardMessage each : messages) {
       Write write =
           Write.of(
-              whole.derived(part.message()),
-              shards.requireReplica(part.shard()),
+              whole.derived(each.message()),
+              shards.requireReplica(each.shard()),
               rules,
               budget,
               deadlineNanos);
-      tasks.add(new FutureTask<>(() -> write(write)));
+      tasks.add(new FutureTask<>(() -> appendOrForward(write)));
     }
-    tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-part")::start);
+    tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-shard")::start);
     tasks.getFirst().run();
     List<WriteReply> replies = new ArrayList<>();
     try {
-      for (int i = 0; i < parts.size(); i++) {
+      for (int i = 0; i < messages.size(); i++) {
         replies.add(tasks.get(i).get());
-        traceBack(replies.get(i), parts.get(i).origins());
+        traceBack(replies.get(i), messages.get(i).origins());
       }
     } catch (ExecutionException e) {
       if (e.getCause() instanceof Exceeded exceeded) {
         throw exceeded;
       }
-      throw new IllegalStateException("writing a part failed in an unknown way", e.getCause());
+      throw new IllegalStateException("writing to a shard failed unexpectedly", e.getCause());
     } finally {
       tasks.forEach(task -> task.cancel(true));
     }
@@ -494,15 +497,14 @@ public final class ShardWriter {
     }
   }
 
-  private WriteReply write(Write write) throws InterruptedException {
+  private WriteReply appendOrForward(Write write) throws InterruptedException {
     ShardReplica replica = write.replica;
     if (!replica.isLeader()) {
       return forward(write, replica.leader());
     }
-    String refused = refusal.get();
-    refused = refused.isEmpty() ? head.refusal() : refused;
-    if (!refused.isEmpty()) {
-      return WriteReply.unavailable(refused);
+    Optional<Refusal> refused = refusal.get().or(head::refusal);
+    if (refused.isPresent()) {
+      return WriteReply.unavailable(refused.get().reason());
     }
     awaitReady(replica, write.deadlineNanos);
     try {
@@ -548,11 +550,12 @@ public final class ShardWriter {
     }
     if (write.isForwarded) {
       return WriteReply.unavailable(
-          "this node does not lead any more, the leader is " + leader.name());
+          "this node is no longer the leader; retry the request. The leader is " + leader.name());
     }
     Duration left = Duration.ofNanos(Math.max(0, write.deadlineNanos - System.nanoTime()));
     if (left.isZero()) {
-      return WriteReply.unavailable("the request's time is over");
+      return WriteReply.unavailable(
+          "the write timed out before it could be forwarded to the leader; retry it");
     }
     write.budget.charge(write.body.compressingBytes());
     try {
@@ -562,6 +565,6 @@ public final class ShardWriter {
     } finally {
       write.budget.release(write.body.compressingBytes());
     }
-    return write(write).retried();
+    return appendOrForward(write).retried();
   }
 }

@@ -49,7 +49,7 @@ public record TransactionAppender(HeadGauge head) implements Proposer {
       int start = samples.sampleStart(row);
       NativeHistogram first = start < samples.sampleEnd(row) ? samples.histogram(start) : null;
       boolean isKnown = storage.refOf(labels) != SampleBatch.NO_REF;
-      rows.set(row, isKnown || room.admitRecorded(PartCost.headBytes(labels, first)));
+      rows.set(row, isKnown || room.admitRecorded(SliceCost.headBytes(labels, first)));
     }
     return rows.cardinality() == samples.rowCount() ? samples : only(rows, samples);
   }

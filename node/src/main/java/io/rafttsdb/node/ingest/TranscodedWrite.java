@@ -73,7 +73,7 @@ public final class TranscodedWrite implements MessageSink {
     return Math.clamp(MESSAGES_FACTOR * decodedBytes, MESSAGES_BYTES_MIN, MESSAGES_BYTES_MAX);
   }
 
-  WriteReply write(Transcoding transcoding) throws BadRequest, InterruptedException {
+  WriteReply run(Transcoding transcoding) throws BadRequest, InterruptedException {
     request.client().whenGone(() -> isSenderGone = true);
     Refusals refusals = new Refusals();
     try {
@@ -119,26 +119,29 @@ public final class TranscodedWrite implements MessageSink {
 
   @Override
   public void take(byte[] message) throws Stopped, InterruptedException {
-    add(write(message));
+    add(writeMessage(message));
   }
 
   /** A sink for series that this node derives. Their refusals are not reported to the sender. */
   public MessageSink added() {
     return message -> {
-      WriteReply reply = write(message);
+      WriteReply reply = writeMessage(message);
       add(reply.refusals().isEmpty() ? reply : WriteReply.done());
     };
   }
 
-  private WriteReply write(byte[] message) throws Stopped, InterruptedException {
+  private WriteReply writeMessage(byte[] message) throws Stopped, InterruptedException {
     outputBytes += message.length;
     if (outputBytes > OUTPUT_BYTES_FREE + OUTPUT_FACTOR_MAX * inputBytes) {
       throw stop(
           WriteReply.refused(
               413,
-              ("the request's series take more than " + OUTPUT_FACTOR_MAX + " times its size plus ")
+              "the request's series take more than "
+                  + OUTPUT_FACTOR_MAX
+                  + " times its size plus "
                   + (OUTPUT_BYTES_FREE >> 20)
-                  + " MiB, and only the first are stored: send fewer at a time, or shorter labels"));
+                  + " MiB, and only the first are stored: send fewer at a time, or"
+                  + " shorter labels"));
     }
     // Some senders close their side at once, so that alone does not cancel a write.
     if (isSenderGone && System.nanoTime() - firstDeadlineNanos >= 0) {

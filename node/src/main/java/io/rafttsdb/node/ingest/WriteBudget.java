@@ -67,7 +67,8 @@ final class WriteBudget implements RequestBudget, AutoCloseable {
       if (used + bytes > pool.aloneBytesMax) {
         throw new Exceeded(
             413,
-            ("the request needs more than the " + megabytes(pool.aloneBytesMax))
+            "the request needs more than the "
+                + megabytes(pool.aloneBytesMax)
                 + " of memory that this node has for converting writes: send less at a time, or"
                 + " give the node more heap (-Xmx)",
             0);
@@ -81,7 +82,8 @@ final class WriteBudget implements RequestBudget, AutoCloseable {
   }
 
   private String taken() {
-    return ("other writes hold the " + megabytes(pool.bytesMax))
+    return "other writes hold the "
+        + megabytes(pool.bytesMax)
         + " of memory that this node has for converting or decoding them: try again later, or give"
         + " the node more heap (-Xmx)";
   }
@@ -117,7 +119,8 @@ final class WriteBudget implements RequestBudget, AutoCloseable {
     if (System.nanoTime() - deadlineNanos >= 0) {
       throw new Exceeded(
           503,
-          ("the write timed out after " + WriteEndpoint.DEADLINE.toSeconds())
+          "the write timed out after "
+              + WriteEndpoint.DEADLINE.toSeconds()
               + " s while it was being read: try again, or send less at a time",
           0);
     }

@@ -13,10 +13,12 @@ import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -80,7 +82,7 @@ public final class WriteEndpoint {
       ShardTable table,
       InstantSource clock,
       HeadGauge head,
-      Supplier<String> refusal,
+      Supplier<Optional<Refusal>> refusal,
       PeerTransport peers,
       HaActivity activity,
       Instruments instruments) {
@@ -109,8 +111,8 @@ public final class WriteEndpoint {
   }
 
   /** Writes a 1.0 request that this node produced. Returns the error, or "" if all is stored. */
-  public String write(byte[] body) throws InterruptedException {
-    WriteReply reply = writer.write(RequestBody.snappy(body), null, deadlineNanos());
+  public String writeOwn(byte[] body) throws InterruptedException {
+    WriteReply reply = writer.writeRequest(RequestBody.snappy(body), null, deadlineNanos());
     int status = reply.http().status();
     return status / 100 == 2 ? "" : status + " " + reply.text();
   }
@@ -162,7 +164,7 @@ public final class WriteEndpoint {
       return isVersion2
           ? writeVersion2(request, deadlineNanos()).counted()
           : writer
-              .write(body(request).sentBy(request.client()), user, deadlineNanos())
+              .writeRequest(body(request).sentBy(request.client()), user, deadlineNanos())
               .withPositions()
               .plain();
     } catch (BadRequest e) {
@@ -244,7 +246,8 @@ public final class WriteEndpoint {
           throw BadRequest.unsupported(
               String.format(
                   Locale.ROOT,
-                  "got %s content type; unknown remote write protobuf message %s, supported: %s, %s",
+                  "got %s content type; unknown remote write protobuf message %s,"
+                      + " supported: %s, %s",
                   type,
                   name,
                   VERSION_1,

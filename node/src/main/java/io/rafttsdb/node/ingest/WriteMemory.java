@@ -18,15 +18,15 @@ import java.util.concurrent.locks.ReentrantLock;
 final class WriteMemory implements MetricSource {
 
   private final Pool messages;
-  private final Pool parts;
+  private final Pool slices;
   private final LongAdder refused = new LongAdder();
 
   WriteMemory(HeapPlan heap) {
     long messageBytes = heap.writeMessageBytes();
     long messageBytesMax = messageBytes + messageBytes / 2;
     this.messages = new Pool(messageBytes, messageBytesMax, messageBytesMax);
-    // The decoder limits the size of a part, so one may exceed a small pool while it is alone.
-    this.parts = new Pool(heap.writePartBytes(), heap.writePartBytes(), Long.MAX_VALUE);
+    // The decoder limits the size of a slice, so one may exceed a small pool while it is alone.
+    this.slices = new Pool(heap.writeSliceBytes(), heap.writeSliceBytes(), Long.MAX_VALUE);
   }
 
   /** For transcoding, relabeling and splitting a request. The deadline is by System.nanoTime. */
@@ -34,9 +34,9 @@ final class WriteMemory implements MetricSource {
     return new WriteBudget(messages, deadlineNanos);
   }
 
-  /** For one decoded part of a request, until its log entry is applied. */
-  WriteBudget forPart(long deadlineNanos) {
-    return new WriteBudget(parts, deadlineNanos);
+  /** For one decoded slice of a request, until its log entry is applied. */
+  WriteBudget forSlice(long deadlineNanos) {
+    return new WriteBudget(slices, deadlineNanos);
   }
 
   void countRefusal() {
@@ -48,11 +48,11 @@ final class WriteMemory implements MetricSource {
     sink.gauge(
         "raft_tsdb_write_message_bytes",
         "Memory reserved for converting, splitting and decoding writes.",
-        messages.taken + parts.taken);
+        messages.taken + slices.taken);
     sink.gauge(
         "raft_tsdb_write_message_bytes_max",
-        "The most that they may take together.",
-        messages.bytesMax + parts.bytesMax);
+        "Limit on the memory for converting, splitting and decoding writes.",
+        messages.bytesMax + slices.bytesMax);
     sink.counter(
         "raft_tsdb_write_budget_exceeded_total",
         "Writes refused because they ran out of memory or time before reaching the log.",

@@ -173,9 +173,9 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
   }
 
   /**
-   * Combines the responses to the parts of a request. If any part failed temporarily, the sender
-   * must retry the whole request, which is safe because writes are idempotent. Permanent refusals
-   * are reported.
+   * Combines the responses to the messages of a request. If any of them failed temporarily, the
+   * sender must retry the whole request, which is safe because writes are idempotent. Permanent
+   * refusals are reported.
    */
   static WriteReply joined(UUID clusterId, List<WriteReply> replies) {
     List<String> tokens = new ArrayList<>();
@@ -183,19 +183,19 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     Refusals refusals = new Refusals();
     WriteReply worst = done();
     Written written = Written.NOTHING;
-    for (WriteReply part : replies) {
-      int status = part.http.status();
-      written = written.plus(part.written);
-      String token = part.http.headers().get(ReadToken.HEADER);
+    for (WriteReply each : replies) {
+      int status = each.http.status();
+      written = written.plus(each.written);
+      String token = each.http.headers().get(ReadToken.HEADER);
       if (token != null) {
         tokens.add(token);
       }
       if (status / 100 == 5) {
-        unavailable.add(part.text());
-      } else if (part.refusals.isEmpty() && status / 100 != 2) {
-        worst = part;
+        unavailable.add(each.text());
+      } else if (each.refusals.isEmpty() && status / 100 != 2) {
+        worst = each;
       } else {
-        refusals.addAll(part.refusals);
+        refusals.addAll(each.refusals);
       }
     }
     if (!unavailable.isEmpty()) {
@@ -205,7 +205,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
         worst.http.status() == 204
             ? stored(refusals, written)
             : new WriteReply(worst.http, worst.refusals, written);
-    if (replies.stream().anyMatch(part -> part.http.headers().containsKey(RETRIED))) {
+    if (replies.stream().anyMatch(each -> each.http.headers().containsKey(RETRIED))) {
       joined = joined.retried();
     }
     return tokens.isEmpty()

@@ -115,8 +115,11 @@ public final class HostMetrics implements MetricSource {
     }
     sink.counter(
         "node_pressure_" + resource + (some ? "_waiting" : "_stalled") + "_seconds_total",
-        ("Time in which " + (some ? "a process" : "no process went on because it") + " waited for ")
-            + (resource + "."),
+        "Time in which "
+            + (some ? "at least one process" : "all non-idle processes")
+            + " waited for "
+            + resource
+            + ".",
         ProcFiles.number(line.substring(total + "total=".length())) / MICROSECONDS);
   }
 
@@ -127,7 +130,7 @@ public final class HostMetrics implements MetricSource {
     if (!name.isEmpty() && !release.isEmpty() && !system.isEmpty()) {
       sink.gauge(
           "node_uname_info",
-          "The host as uname tells it; the value is 1.",
+          "System information from uname; the value is always 1.",
           1,
           "machine",
           System.getProperty("os.arch", ""),
@@ -187,15 +190,25 @@ public final class HostMetrics implements MetricSource {
       disk(sink, fields[3], "reads_completed_total", "Reads completed.", 1);
       disk(sink, fields[4], "reads_merged_total", "Reads merged.", 1);
       disk(sink, fields[5], "read_bytes_total", "Bytes read.", SECTOR_BYTES);
-      disk(sink, fields[6], "read_time_seconds_total", "Time of all reads.", 1 / MILLISECONDS);
+      disk(
+          sink,
+          fields[6],
+          "read_time_seconds_total",
+          "Total time spent on reads.",
+          1 / MILLISECONDS);
       disk(sink, fields[7], "writes_completed_total", "Writes completed.", 1);
       disk(sink, fields[8], "writes_merged_total", "Writes merged.", 1);
       disk(sink, fields[9], "written_bytes_total", "Bytes written.", SECTOR_BYTES);
-      disk(sink, fields[10], "write_time_seconds_total", "Time of all writes.", 1 / MILLISECONDS);
+      disk(
+          sink,
+          fields[10],
+          "write_time_seconds_total",
+          "Total time spent on writes.",
+          1 / MILLISECONDS);
       double now = ProcFiles.number(fields[11]);
-      sink.gauge("node_disk_io_now", "Reads and writes under way.", now);
+      sink.gauge("node_disk_io_now", "I/O operations in progress.", now);
       disk(sink, fields[12], "io_time_seconds_total", "Time doing I/O.", 1 / MILLISECONDS);
-      String weighted = "Time doing I/O, times the reads and writes under way.";
+      String weighted = "Time spent on I/O, weighted by the number of operations in progress.";
       disk(sink, fields[13], "io_time_weighted_seconds_total", weighted, 1 / MILLISECONDS);
     }
 
@@ -224,7 +237,8 @@ public final class HostMetrics implements MetricSource {
         long free = store.getUnallocatedSpace();
         long available = store.getUsableSpace();
         sink.gauge("node_filesystem_size_bytes", "Size of the file system.", store.getTotalSpace());
-        sink.gauge("node_filesystem_free_bytes", "Free bytes, those kept for root included.", free);
+        sink.gauge(
+            "node_filesystem_free_bytes", "Free bytes, including those reserved for root.", free);
         sink.gauge(
             "node_filesystem_avail_bytes", "Bytes that this process may still write.", available);
       } catch (IOException e) {

@@ -152,7 +152,7 @@ public final class Instruments implements MetricSource {
               kind.route),
           instruments.timer(
               "raft_tsdb_http_request_duration_seconds",
-              "Time from a request's last byte to its answer's.",
+              "Time from the last byte of a request to the last byte of its response.",
               "handler",
               kind.route));
     }

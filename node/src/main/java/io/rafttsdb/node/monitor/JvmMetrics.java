@@ -26,7 +26,8 @@ public final class JvmMetrics implements MetricSource {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     sink.gauge("jvm_threads_current", "Platform threads.", threads.getThreadCount());
     sink.gauge("jvm_threads_daemon", "Daemon threads.", threads.getDaemonThreadCount());
-    sink.gauge("jvm_threads_peak", "Most platform threads at once.", threads.getPeakThreadCount());
+    sink.gauge(
+        "jvm_threads_peak", "Peak number of platform threads.", threads.getPeakThreadCount());
     sink.counter(
         "jvm_threads_started_total", "Threads started.", threads.getTotalStartedThreadCount());
     sink.gauge(
@@ -35,7 +36,7 @@ public final class JvmMetrics implements MetricSource {
         ManagementFactory.getClassLoadingMXBean().getLoadedClassCount());
     sink.gauge(
         "jvm_info",
-        "The Java machine; the value is 1.",
+        "JVM version information; the value is always 1.",
         1,
         "version",
         System.getProperty("java.runtime.version", ""),
@@ -70,7 +71,7 @@ public final class JvmMetrics implements MetricSource {
     sink.gauge("jvm_memory_committed_bytes", "Committed bytes of a memory area.", committed);
     sink.gauge(
         "jvm_memory_max_bytes",
-        "Most bytes that a memory area may take; -1 where there is no limit.",
+        "Maximum size of a memory area; -1 if there is no limit.",
         usage.getMax());
   }
 }

@@ -68,7 +68,7 @@ public final class MetricSink {
   private Map<String, String> labels(String... namesAndValues) {
     if (namesAndValues.length % 2 != 0) {
       throw new IllegalArgumentException(
-          "expected names and values in turn, got " + namesAndValues.length + " strings");
+          "expected pairs of label name and value, got " + namesAndValues.length + " strings");
     }
     Map<String, String> labels = new LinkedHashMap<>(shared);
     for (int i = 0; i < namesAndValues.length; i += 2) {

@@ -78,22 +78,27 @@ public final class NodeMetrics {
       if (state.equals(DiskState.UNKNOWN)) {
         return;
       }
-      sink.gauge("raft_tsdb_disk_free_bytes", "Bytes left for the data.", state.freeBytes());
       sink.gauge(
-          "raft_tsdb_disk_reserve_bytes", "Bytes that should be left.", state.reserveBytes());
+          "raft_tsdb_disk_free_bytes",
+          "Free disk space for the data directory.",
+          state.freeBytes());
+      sink.gauge(
+          "raft_tsdb_disk_reserve_bytes",
+          "Disk space that this node keeps in reserve.",
+          state.reserveBytes());
       if (state.freeFiles() != FreeSpace.UNBOUNDED) {
         sink.gauge(
             "raft_tsdb_disk_free_files",
-            "Files that can still be made where the data is (inodes).",
+            "Free inodes on the file system of the data directory.",
             state.freeFiles());
       }
       sink.gauge(
           "raft_tsdb_disk_low",
-          "Whether less than the reserve is left.",
+          "Whether free disk space or inodes are below the reserve.",
           state.level() == DiskState.Level.ROOM ? 0 : 1);
       sink.gauge(
           "raft_tsdb_disk_writes_refused",
-          "Whether this leader takes no samples for want of disk space.",
+          "Whether this leader rejects writes because of low disk space.",
           disk.isRefusing() ? 1 : 0);
     }
 
@@ -108,48 +113,48 @@ public final class NodeMetrics {
           verdict.offsetMs() / MS);
       sink.gauge(
           "raft_tsdb_clock_fit",
-          "Whether this node may lead by its clock.",
+          "Whether this node's clock is close enough to the other members' for it to lead.",
           verdict.kind() == Kind.FIT ? 1 : 0);
     }
 
     private void cpu(MetricSink sink) {
       sink.gauge(
           "raft_tsdb_cpu_wait_ratio",
-          "Part of the last seconds in which a thread that wanted to go on could not.",
+          "Fraction of recent time that a runnable thread waited for CPU.",
           cpu.measured().share());
     }
 
     private void connections(MetricSink sink) {
       ConnectionLimiter.Counts counts = connections.counts();
-      String help = "Open HTTP connections, by who asks.";
+      String help = "Open HTTP connections, from clients and from other nodes.";
       sink.gauge("raft_tsdb_http_connections", help, counts.clients(), "kind", "client");
       sink.gauge("raft_tsdb_http_connections", help, counts.nodes(), "kind", "node");
       sink.gauge(
           "raft_tsdb_http_connections_max",
-          "How many connections of clients there is room for, by the open files of the process.",
+          "Limit on client connections, given the process's limit on open files.",
           counts.clientsMax());
       sink.counter(
           "raft_tsdb_http_connections_refused_total",
-          "Connections that there was no room for.",
+          "Connections rejected at the connection limit.",
           counts.refused());
       sink.counter(
           "raft_tsdb_http_connections_gave_way_total",
-          "Idle connections that were closed for new ones.",
+          "Idle connections evicted to admit new ones.",
           counts.gaveWay());
     }
 
     private void head(MetricSink sink) {
       sink.gauge(
           "raft_tsdb_head_closed",
-          "Whether the Head is so large that a leader takes no new series.",
+          "Whether the Head is so large that a leader rejects new series.",
           head.room().level().compareTo(Level.CLOSED) >= 0 ? 1 : 0);
       sink.gauge(
           "raft_tsdb_head_reserved_bytes",
-          "Room in the Head that is reserved for new series on their way into the log.",
+          "Head memory reserved for new series whose log entries are not yet applied.",
           head.reservedBytes());
       sink.counter(
           "raft_tsdb_head_series_refused_total",
-          "New series refused since the Head is too large.",
+          "New series rejected because the Head is too large.",
           head.seriesRefused());
     }
   }

@@ -26,7 +26,10 @@ public final class ProcessMetrics implements MetricSource {
           "User and system CPU time spent.",
           system.getProcessCpuTime() / 1e9);
     }
-    sink.gauge("process_start_time_seconds", "Start of the process, since 1970.", startTimeSeconds);
+    sink.gauge(
+        "process_start_time_seconds",
+        "Start time of the process, in seconds since the Unix epoch.",
+        startTimeSeconds);
     self.numberAfter("status", "VmSize:")
         .ifPresent(kib -> sink.gauge("process_virtual_memory_bytes", "Virtual memory.", kib * KIB));
     self.numberAfter("status", "VmRSS:")
@@ -37,14 +40,13 @@ public final class ProcessMetrics implements MetricSource {
       sink.gauge("process_open_fds", "Open file descriptors.", files);
     }
     self.numberAfter("limits", "Max open files")
-        .ifPresent(
-            soft -> sink.gauge("process_max_fds", "Most file descriptors that may be open.", soft));
+        .ifPresent(soft -> sink.gauge("process_max_fds", "Limit on open file descriptors.", soft));
     io(sink, "read_bytes:", "process_io_storage_read_bytes_total", "read");
     io(sink, "write_bytes:", "process_io_storage_written_bytes_total", "write");
   }
 
   private void io(MetricSink sink, String field, String name, String verb) {
-    String help = "Bytes that this process had the disk " + verb + ".";
+    String help = "Bytes that this process caused the disk to " + verb + ".";
     self.numberAfter("io", field).ifPresent(bytes -> sink.counter(name, help, bytes));
   }
 }

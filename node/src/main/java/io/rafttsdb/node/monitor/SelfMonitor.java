@@ -114,10 +114,15 @@ public final class SelfMonitor implements AutoCloseable {
     }
     count("raft_tsdb_self_monitoring_rounds_total", "Rounds of self-monitoring.");
     if (!failure.isEmpty()) {
-      count("raft_tsdb_self_monitoring_failures_total", "Rounds that were not stored whole.");
+      count(
+          "raft_tsdb_self_monitoring_failures_total",
+          "Rounds of self-monitoring in which not all samples were stored.");
       if (System.nanoTime() - lastLogNanos >= LOG_EVERY_NANOS) {
         lastLogNanos = System.nanoTime();
-        log.warn("self-monitoring could not write (told once a minute): {}", failure);
+        log.warn(
+            "self-monitoring failed to write this node's metrics, and continues with the"
+                + " next round (logged at most once a minute): {}",
+            failure);
       }
     }
   }
@@ -180,7 +185,7 @@ public final class SelfMonitor implements AutoCloseable {
     thread.shutdownNow();
     try {
       if (!thread.awaitTermination(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        log.warn("self-monitoring did not end within {}", STOP_LIMIT);
+        log.warn("timed out after {} waiting for self-monitoring to stop", STOP_LIMIT);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

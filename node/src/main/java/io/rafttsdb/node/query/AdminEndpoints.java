@@ -161,13 +161,13 @@ public final class AdminEndpoints {
       }
     } catch (ReplicaFailure.TooLarge e) {
       throw ApiError.badData(
-          "a selector is too long for a log entry of 4 MiB; delete in several parts");
+          "a selector is too long for a log entry of 4 MiB; split it into several delete requests");
     } catch (ReplicaFailure e) {
-      throw ApiError.unavailable(e.getMessage() + "; the same may be asked again");
+      throw ApiError.unavailable(e.getMessage() + "; retrying is safe");
     } catch (TimeoutException e) {
       throw new ApiError(
           ApiError.Type.TIMEOUT,
-          "not done within " + limit.toSeconds() + " s; the same may be asked again");
+          "the operation timed out after " + limit.toSeconds() + " s; retrying is safe");
     }
   }
 
@@ -198,7 +198,7 @@ public final class AdminEndpoints {
           Reads.onEachShard(
               shards,
               "admin-shard-",
-              "a shard's work",
+              "an admin operation on a shard",
               shard -> answer(request, shard, work, limit));
       return replies.stream()
           .filter(reply -> reply.status() / 100 != 2)
@@ -228,7 +228,7 @@ public final class AdminEndpoints {
                 + to.name()
                 + ", did not answer: "
                 + e
-                + "; the same may be asked again");
+                + "; retrying is safe");
       }
     }
   }

@@ -87,7 +87,7 @@ public final class Permits {
           count
               + " "
               + what
-              + " run already, and none of them ended in time; try again later"
+              + " are already running, and the request timed out in the queue; try again later"
               + advice);
     }
     return new Permit();
@@ -131,7 +131,7 @@ public final class Permits {
           case InterruptedException interrupted -> throw interrupted;
           case RuntimeException failure -> throw failure;
           case Error failure -> throw failure;
-          case null, default -> throw new IllegalStateException("work failed in an unknown way", e);
+          case null, default -> throw new IllegalStateException("work failed unexpectedly", e);
         }
       } finally {
         if (isInterrupted) {

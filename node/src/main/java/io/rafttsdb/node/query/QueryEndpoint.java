@@ -221,7 +221,8 @@ record QueryEndpoint(
   private static ApiError withSamplesLimit(QueryLimitExceeded e, long samplesMax) {
     String message = String.valueOf(e.getMessage());
     String advice =
-        (": --query.max-samples is " + samplesMax)
+        ": --query.max-samples is "
+            + samplesMax
             + "; raise it, or ask for fewer series, a larger step or a shorter time";
     return new ApiError(
         ApiError.Type.EXECUTION, message.contains("too many samples") ? message + advice : message);
@@ -236,8 +237,13 @@ record QueryEndpoint(
     if (megabytes == 0) {
       return ""; // steps and series are not what made it large
     }
-    return ("the query asks for " + steps + " steps of " + series.count() + " series, ")
-        + (megabytes + " MiB for a value of each: ");
+    return "the query asks for "
+        + steps
+        + " steps of "
+        + series.count()
+        + " series, "
+        + megabytes
+        + " MiB for the values alone: ";
   }
 
   private HttpReply format(HttpRequest request) throws ApiError, InterruptedException {

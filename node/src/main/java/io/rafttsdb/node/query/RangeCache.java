@@ -331,15 +331,15 @@ final class RangeCache implements MetricSource {
   @Override
   public void collect(MetricSink sink) {
     sink.gauge(
-        "raft_tsdb_range_cache_bytes", "Memory of the results of range queries kept.", bytes());
+        "raft_tsdb_range_cache_bytes", "Memory used by cached results of range queries.", bytes());
     sink.gauge(
         "raft_tsdb_range_cache_bytes_max",
-        "The most that they may take (query.cache-bytes-max).",
+        "Memory limit of the range query cache (query.cache-bytes-max).",
         bytesMax);
     String name = "raft_tsdb_range_cache_queries_total";
     String help =
-        "Range queries by what a kept result spared them: all steps but the last two at most"
-            + " (hit), some (partial), none (miss).";
+        "Range queries by cache result: hit (at most the last two steps were evaluated),"
+            + " partial or miss.";
     sink.counter(name, help, hits.sum(), "result", "hit");
     sink.counter(name, help, partialHits.sum(), "result", "partial");
     sink.counter(name, help, misses.sum(), "result", "miss");

@@ -127,28 +127,30 @@ public final class ReadEndpoints implements MetricSource {
         slow.count());
     sink.gauge(
         "raft_tsdb_query_helpers_busy",
-        "Threads that read series of large queries beside the queries' own.",
+        "Helper threads that are reading series for large queries.",
         helpers.busy());
     sink.counter(
         "raft_tsdb_query_helpers_started_total",
-        "Times that one was given a part of a query.",
+        "Tasks that queries started on helper threads.",
         helpers.started());
   }
 
   private static void collect(MetricSink sink, MemoryPool.Numbers memory) {
     sink.gauge(
         "raft_tsdb_read_memory_bytes",
-        "Memory set apart for queries and all else that is read, until their answers are sent.",
+        "Memory reserved for queries and other reads until their responses are sent.",
         memory.takenBytes());
     sink.gauge(
         "raft_tsdb_read_memory_bytes_highest",
-        "The most of it since the start.",
+        "Peak memory reserved for reads since startup.",
         memory.mostBytes());
     sink.gauge(
         "raft_tsdb_read_memory_bytes_max",
-        "What the Heads and writes leave of the heap for it now.",
+        "Current memory limit for reads: the heap that Heads and writes do not need.",
         memory.bytesMax());
-    String help = "Answered with an error for want of memory: taken by others (503), or too large.";
+    String help =
+        "Reads rejected for lack of memory: it was in use by other reads (503), or the"
+            + " read was too large.";
     String name = "raft_tsdb_read_memory_refused_total";
     sink.counter(name, help, memory.refusedTaken(), "reason", "taken");
     sink.counter(name, help, memory.refusedTooLarge(), "reason", "too_large");
@@ -156,11 +158,14 @@ public final class ReadEndpoints implements MetricSource {
 
   private static void collect(MetricSink all, String kind, Permits permits) {
     MetricSink sink = all.with("kind", kind);
-    sink.gauge("raft_tsdb_queries_running", "Being answered.", permits.running());
-    sink.gauge("raft_tsdb_queries_waiting", "Waiting for a turn.", permits.waiting());
+    sink.gauge("raft_tsdb_queries_running", "Read requests that are running.", permits.running());
+    sink.gauge(
+        "raft_tsdb_queries_waiting",
+        "Read requests queued at the concurrency limit.",
+        permits.waiting());
     sink.counter(
         "raft_tsdb_queries_refused_total",
-        "Answered with 503, as no turn came in time.",
+        "Read requests rejected with 503 after timing out in the queue.",
         permits.refused());
   }
 }

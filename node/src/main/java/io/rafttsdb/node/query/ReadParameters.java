@@ -70,7 +70,7 @@ public record ReadParameters(HttpRequest request) {
     Consistency consistency = Consistency.of(text("consistency"));
     Duration stalenessMax = optionalDuration("max_staleness");
     if (stalenessMax != null && consistency != Consistency.STALE) {
-      throw ApiError.badParameter("max_staleness", "it goes with consistency=stale only");
+      throw ApiError.badParameter("max_staleness", "requires consistency=stale");
     }
     if (stalenessMax != null && stalenessMax.isNegative()) {
       throw ApiError.badParameter("max_staleness", "expected 0 or more");

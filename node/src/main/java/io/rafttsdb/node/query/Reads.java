@@ -99,7 +99,7 @@ public class Reads {
     permits.put(Kind.QUERY, new Permits("queries", queries, "--query.max-concurrency"));
     permits.put(Kind.LOOKUP, new Permits("lookups", LOOKUPS_MAX));
     permits.put(Kind.REMOTE_READ, new Permits("remote reads", REMOTE_READS_MAX));
-    permits.put(Kind.RULE_GROUP, new Permits("groups of rules", RULE_GROUPS_MAX));
+    permits.put(Kind.RULE_GROUP, new Permits("rule groups", RULE_GROUPS_MAX));
   }
 
   /** Each kind has its own permits. */
@@ -126,7 +126,7 @@ public class Reads {
 
     public Demand {
       if (stalenessMax != null && stalenessMax.isNegative()) {
-        throw new IllegalArgumentException("staleness of " + stalenessMax);
+        throw new IllegalArgumentException("invalid maximum staleness: " + stalenessMax);
       }
     }
   }
@@ -348,7 +348,9 @@ public class Reads {
     String limit = timeout.equals(limits.timeout()) ? "--query.timeout" : "the parameter timeout";
     return new ApiError(
         ApiError.Type.TIMEOUT,
-        ("query timed out in expression evaluation: " + limit + " is ")
+        "query timed out in expression evaluation: "
+            + limit
+            + " is "
             + PrometheusDuration.format(timeout)
             + "; raise it, or ask for fewer series or a shorter time");
   }
@@ -425,7 +427,7 @@ public class Reads {
       if (e.getCause() instanceof ApiError refused) {
         throw refused;
       }
-      throw new IllegalStateException(what + " failed in an unknown way", e);
+      throw new IllegalStateException(what + " failed unexpectedly", e);
     } finally {
       others.forEach(task -> task.cancel(true));
     }
@@ -443,22 +445,28 @@ public class Reads {
           catchUp(
               replica,
               wait,
-              "no linearizable read",
+              "no linearizable read was possible",
               "; consistency=stale reads what this node has");
       case LEADER -> requireLeader(replica);
       case STALE -> {
         Duration max = demand.stalenessMax();
         if (max != null && !isWithin(replica, max)) {
-          catchUp(replica, wait, "this node may be more than " + max.toMillis() + " ms behind", "");
+          catchUp(
+              replica,
+              wait,
+              "this node may be more than " + max.toMillis() + " ms behind, and did not catch up",
+              "");
         }
       }
     }
     // A barrier covers all that was committed before it, and so any valid token.
     long seen = token == null ? -1 : token.indexOf(replica.shard());
     if (replica.storage().publishedIndex() < seen) {
-      catchUp(replica, wait, "entry " + seen + " of the token is not applied here", "");
+      catchUp(
+          replica, wait, "entry " + seen + " of the read token was not applied on this node", "");
       if (replica.storage().publishedIndex() < seen) {
-        throw ApiError.unavailable("the cluster has no entry " + seen + ", which the token names");
+        throw ApiError.unavailable(
+            "the cluster has no entry " + seen + ", which the read token refers to");
       }
     }
     Optional<Refusal> distrust = replica.whyNotAnswering(); // even for a stale read

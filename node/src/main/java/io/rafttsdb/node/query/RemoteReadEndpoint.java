@@ -119,7 +119,7 @@ record RemoteReadEndpoint(Reads reads) {
       boolean labelsOnly = read.queries().get(i).labelsOnly();
       for (SeriesView series : captured.get(i)) {
         if (System.nanoTime() - beginNanos > STREAM_TIME_MAX.toNanos()) {
-          throw new IOException("the client takes longer than " + STREAM_TIME_MAX);
+          throw new IOException("the client did not read the response within " + STREAM_TIME_MAX);
         }
         if (labelsOnly) {
           stream.labels(i, series.labels());
@@ -142,7 +142,7 @@ record RemoteReadEndpoint(Reads reads) {
       message = Snappy.decompress(body);
     } catch (MalformedMessage e) {
       throw ApiError.badData(
-          "expected a snappy block, got " + body.length + " bytes that are none");
+          "expected a snappy block, got " + body.length + " bytes that are not valid snappy");
     }
     try {
       return RemoteReadRequest.of(message, budget);

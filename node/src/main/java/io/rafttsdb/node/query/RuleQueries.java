@@ -221,7 +221,9 @@ public final class RuleQueries {
           && String.valueOf(failure.getMessage()).contains("too many samples")) {
         return new ApiError(
             error.type(),
-            (error.getMessage() + ": --query.max-samples is " + limits.samplesMax())
+            error.getMessage()
+                + ": --query.max-samples is "
+                + limits.samplesMax()
                 + "; raise it, or select fewer series or a shorter range");
       }
       if (error.type() != ApiError.Type.TIMEOUT) {
@@ -232,7 +234,8 @@ public final class RuleQueries {
           group.deadline().left().isZero()
               ? "the group timed out, after its interval or twice --query.timeout: split the group,"
                   + " or make its slow rules cheaper"
-              : ("the rule timed out after " + DurationText.format(limits.timeout().toMillis()))
+              : "the rule timed out after "
+                  + DurationText.format(limits.timeout().toMillis())
                   + " (--query.timeout): make its expression or templates cheaper, or raise the"
                   + " timeout");
     }

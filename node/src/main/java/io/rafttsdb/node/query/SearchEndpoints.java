@@ -183,7 +183,8 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
           };
       case "score" -> {
         if (!hasTexts || !direction.isEmpty()) {
-          throw ApiError.badParameter("sort_by", "score goes with search[], and without sort_dir");
+          throw ApiError.badParameter(
+              "sort_by", "score requires search[] and cannot be combined with sort_dir");
         }
         yield Comparator.comparingDouble(Found::score).reversed().thenComparing(byName);
       }

@@ -97,7 +97,7 @@ record RelabelConfig(
         root instanceof List<?> list ? list : null,
         rule -> {
           if (!(rule instanceof Map<?, ?> fields)) {
-            throw new IllegalArgumentException("expected names and values, got " + shown(rule));
+            throw new IllegalArgumentException("expected a mapping, got " + shown(rule));
           }
           return of(fields);
         });
@@ -128,7 +128,8 @@ record RelabelConfig(
       @Nullable List<T> rules, Function<T, RelabelConfig> reader) {
     if (rules == null || rules.size() > RelabelRules.RULES_MAX) {
       throw new IllegalArgumentException(
-          ("expected a list of at most " + RelabelRules.RULES_MAX)
+          "expected a list of at most "
+              + RelabelRules.RULES_MAX
               + " rules, each beginning with \"- \"");
     }
     return numbered(rules, reader);
@@ -155,7 +156,7 @@ record RelabelConfig(
       return fields;
     }
     if (!(rule instanceof MappingNode mapping)) {
-      throw new IllegalArgumentException("expected names and values, got " + shown(flat(rule)));
+      throw new IllegalArgumentException("expected a mapping, got " + shown(flat(rule)));
     }
     if (depth > MERGES_MAX) {
       throw new IllegalArgumentException("expected at most " + MERGES_MAX + " nested merges");
@@ -212,7 +213,8 @@ record RelabelConfig(
 
   private static String name(@Nullable Object key) {
     if (!(key instanceof String name) || !FIELDS.contains(name)) {
-      throw new IllegalArgumentException("no field " + shown(key) + ", expected some of " + FIELDS);
+      throw new IllegalArgumentException(
+          "unknown field " + shown(key) + ", expected one or more of " + FIELDS);
     }
     return name;
   }
@@ -243,7 +245,8 @@ record RelabelConfig(
   private static String text(Map<?, ?> fields, String name, String otherwise) {
     Object value = fields.get(name);
     if (value instanceof List<?> || value instanceof Map<?, ?>) {
-      throw new IllegalArgumentException("expected one text as " + name + ", got " + shown(value));
+      throw new IllegalArgumentException(
+          "expected a single string for " + name + ", got " + shown(value));
     }
     return fields.containsKey(name) ? Objects.toString(value, "") : otherwise;
   }

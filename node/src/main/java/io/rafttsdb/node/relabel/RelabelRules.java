@@ -181,7 +181,7 @@ public final class RelabelRules {
     for (String field : RelabelConfig.FIELDS) {
       if (config.changes(field) && !action.fields().contains(field)) {
         throw new IllegalArgumentException(
-            word(action) + " takes " + action.fields() + " alone, not " + field);
+            word(action) + " accepts only " + action.fields() + ", not " + field);
       }
     }
     if (action.needsTarget() && config.target().isEmpty()) {
@@ -218,7 +218,7 @@ public final class RelabelRules {
       return compiler.apply(regex);
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
-          "regex " + regex + " can't be read: " + e.getDescription(), e);
+          "regex " + regex + " is invalid: " + e.getDescription(), e);
     }
   }
 
@@ -354,7 +354,7 @@ public final class RelabelRules {
         return Long.remainderUnsigned(
             ByteBuffer.wrap(hash).getLong(hash.length - Long.BYTES), modulus);
       } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every Java platform has MD5", e);
+        throw new IllegalStateException("this JVM does not support MD5", e);
       }
     }
   }

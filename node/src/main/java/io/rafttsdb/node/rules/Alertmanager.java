@@ -98,7 +98,10 @@ final class Alertmanager implements AutoCloseable {
     if (lost > 0) {
       dropped.add(lost);
       full.log(
-          ("has a full queue of " + (queueBytesMax >> 20) + " MiB, and the oldest " + lost)
+          "has a full alert queue of "
+              + (queueBytesMax >> 20)
+              + " MiB, and the oldest "
+              + lost
               + " alerts were dropped; the queue grows with the heap (-Xmx)");
     }
     notifyAll();
@@ -186,13 +189,13 @@ final class Alertmanager implements AutoCloseable {
       errors.add(size);
       String reason = " alerts with status " + answer.status() + ": " + answer.text();
       if (answer.status() == BAD_REQUEST) {
-        invalid.log("refuses some or all of " + size + reason);
+        invalid.log("rejected some or all of " + size + reason);
         return true;
       }
-      failed.log("refuses " + size + reason);
+      failed.log("rejected " + size + reason);
     } catch (IOException | RuntimeException e) { // no failure may end the thread
       errors.add(size);
-      failed.log("can't be told of " + size + " alerts: " + e);
+      failed.log("failed to receive " + size + " alerts; retrying: " + e);
     }
     return false;
   }
@@ -208,16 +211,20 @@ final class Alertmanager implements AutoCloseable {
   }
 
   void collect(MetricSink sink) {
-    sink.counter("prometheus_notifications_sent_total", "Alerts told.", sent.sum());
+    sink.counter(
+        "prometheus_notifications_sent_total", "Alerts sent to the Alertmanager.", sent.sum());
     sink.counter(
         "prometheus_notifications_errors_total",
-        "Alerts that could not be told at once.",
+        "Alerts in failed attempts to send to the Alertmanager.",
         errors.sum());
     sink.counter(
         "prometheus_notifications_dropped_total",
-        "Alerts that were not told, as there were too many or it took too long.",
+        "Alerts dropped because the queue was full or sending took too long.",
         dropped.sum());
-    sink.gauge("prometheus_notifications_queue_length", "Alerts to be told.", queueLength());
+    sink.gauge(
+        "prometheus_notifications_queue_length",
+        "Alerts queued for the Alertmanager.",
+        queueLength());
   }
 
   synchronized int queueLength() {
@@ -265,7 +272,7 @@ final class Alertmanager implements AutoCloseable {
         return;
       }
       String more = omitted == 0 ? "" : " (and " + omitted + " times since the last such line)";
-      log.warn("{} {}{}", address, text, more);
+      log.warn("Alertmanager {} {}{}", address, text, more);
       loggedMs = nowMs;
       omitted = 0;
     }

@@ -64,7 +64,7 @@ final class AlertmanagerClient {
     try {
       return exchange.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw new IOException("no answer within " + TIMEOUT.toSeconds() + " s", e);
+      throw new IOException("timed out after " + TIMEOUT.toSeconds() + " s", e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof SSLException) {
         sockets = null; // the CA may have been rotated

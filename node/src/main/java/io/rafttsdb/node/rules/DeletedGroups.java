@@ -71,7 +71,9 @@ final class DeletedGroups {
                       || alerts.stream()
                           .anyMatch(each -> awaited.contains(each.labels().get(Alert.NAME)))) {
                     throw new ApiError(
-                        ApiError.Type.UNAVAILABLE, "another group may continue its series");
+                        ApiError.Type.UNAVAILABLE,
+                        "postponing the stale markers of a deleted rule group, since"
+                            + " another group may continue its series");
                   }
                   try {
                     state.end(key, last, staleMarkers(storage, key, last.status(), alerts));
@@ -147,7 +149,11 @@ final class DeletedGroups {
       if (e instanceof ApiError error && error.type() == ApiError.Type.UNAVAILABLE) {
         throw error;
       }
-      log.warn("{}: stale markers were left out: {}", key, e.getMessage());
+      log.warn(
+          "deleted rule group {}: writing stale markers failed, so its series end only"
+              + " after the lookback period: {}",
+          key,
+          e.getMessage());
     }
     return ends;
   }

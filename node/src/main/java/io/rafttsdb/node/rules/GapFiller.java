@@ -133,7 +133,8 @@ final class GapFiller {
           context.counters().missed.increment();
           if (warned.add(due.group.key())) {
             log.warn(
-                "{}: missed evaluations could not be recorded in full: {}",
+                "rule group {}: backfilling missed evaluations failed, so its series may"
+                    + " have a gap: {}",
                 due.group.key(),
                 rule.problem());
           }

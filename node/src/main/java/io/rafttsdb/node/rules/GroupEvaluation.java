@@ -189,7 +189,11 @@ final class GroupEvaluation {
       }
     } catch (ApiError | RuntimeException e) {
       log.warn(
-          "group {}: stale markers of {} were left out: {}", group.name(), output.name, reason(e));
+          "rule group {}: skipped the stale markers of {}, so vanished series end only"
+              + " after the lookback period: {}",
+          group.name(),
+          output.name,
+          reason(e));
     }
   }
 
@@ -328,8 +332,13 @@ final class GroupEvaluation {
     room.replace(before, next);
     if (omitted > 0) {
       problem =
-          (omitted + " of " + elements.size() + " alerts are only counted, by one with the label ")
-              + (Alert.OMITTED_LABEL + ", because they exceed the limit of " + sizeMax)
+          omitted
+              + " of "
+              + elements.size()
+              + " alerts are only counted, by one with the label "
+              + Alert.OMITTED_LABEL
+              + ", because they exceed the limit of "
+              + sizeMax
               + " characters: aggregate the expression, shorten the annotations, split the group or"
               + " give the nodes more heap (-Xmx)";
     }
@@ -415,11 +424,11 @@ final class GroupEvaluation {
     }
     int conflicts = draft.record();
     String problem =
-        (conflicts
-                + " of "
-                + elements.size()
-                + " results were not stored: "
-                + Reason.DUPLICATE.words())
+        conflicts
+            + " of "
+            + elements.size()
+            + " results were not stored: "
+            + Reason.DUPLICATE.words()
             + " (an earlier rule of the group records the same series)";
     return new Outcome(elements.size(), 0, conflicts == 0 ? "" : problem);
   }

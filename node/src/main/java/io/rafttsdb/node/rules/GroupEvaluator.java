@@ -216,13 +216,18 @@ final class GroupEvaluator {
       if (mayWait
           && backlog.outageMs() >= resumedMs
           && nowMs - resumedMs < SENDERS_WAIT.toMillis()) {
-        throw new ApiError(ApiError.Type.UNAVAILABLE, "waiting for the senders after an outage");
+        throw new ApiError(
+            ApiError.Type.UNAVAILABLE,
+            "waiting for the senders to deliver their backlog after an outage");
       }
       // Read after the slot: if the alerts are newer, so is the stored slot, and the commit fails.
       List<Alert> alerts = state.alerts(key).parse();
       if (before != null && earlier == null) {
         long presentMs = choice.slotMs();
-        log.warn("{}: its last evaluation lies in the future; it goes back to the present", key);
+        log.warn(
+            "rule group {}: its last evaluation is in the future, probably because a"
+                + " clock was ahead; resuming at the current time",
+            key);
         alerts = movedBack(alerts, before.status().slotMs(), presentMs);
         if (state.filledMs(key) > presentMs) { // gaps before that time would count as filled
           state.filled(group, 0);
@@ -484,7 +489,7 @@ final class GroupEvaluator {
         if (status.rules().get(place).refusal().isEmpty()
             && !rules.get(place).refusal().isEmpty()) {
           log.warn(
-              "{}, rule {}: {}",
+              "rule group {}, rule {}: {}",
               key,
               group.group().rules().get(place).name(),
               rules.get(place).refusal());

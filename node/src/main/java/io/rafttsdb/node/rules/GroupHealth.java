@@ -104,16 +104,19 @@ final class GroupHealth implements MetricSource {
   private static String lateness(GroupStatus status, SlotPlan plan, long filledMs) {
     Carryover carryover = status.carryover();
     if (carryover.isSlow()) {
-      return ("the group takes " + DurationText.format(status.nanos() / 1_000_000))
-          + (", longer than its interval of " + DurationText.format(plan.intervalMs()))
-          + ", and skips evaluations: raise the interval, split the group or make its rules cheaper";
+      return "the group takes "
+          + DurationText.format(status.nanos() / 1_000_000)
+          + ", longer than its interval of "
+          + DurationText.format(plan.intervalMs())
+          + ", and skips evaluations: raise the interval, split the group or make its"
+          + " rules cheaper";
     }
     Gap gap = carryover.gapAfter(filledMs, plan);
     if (gap == null) {
       return "";
     }
-    return (plan.count(gap.firstMs(), gap.lastMs())
-            + " missed evaluations are still to be recorded")
+    return plan.count(gap.firstMs(), gap.lastMs())
+        + " missed evaluations are still to be recorded"
         + (carryover.outageMs() == 0 ? "" : ", once the senders have delivered their backlog");
   }
 

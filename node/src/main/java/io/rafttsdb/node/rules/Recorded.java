@@ -45,7 +45,7 @@ final class Recorded {
   private static final int NO_RULE = -1;
 
   /** The size of an entry of samples that are not committed with their slot. */
-  private static final int PART_BYTES = 1 << 20;
+  private static final int BATCH_BYTES = 1 << 20;
 
   /** A result with its labels' object, its map entries and its row in a batch. */
   private static final int RESULT_BYTES = 224;
@@ -165,8 +165,10 @@ final class Recorded {
     return isSame ? entry.rule : NO_RULE;
   }
 
-  /** All samples in parts that each fit into log entries; a part is built when it is asked for. */
-  Iterable<ShardedSamples> parts() {
+  /**
+   * All samples in batches that each fit into log entries; a batch is built when it is asked for.
+   */
+  Iterable<ShardedSamples> batches() {
     return () -> {
       Iterator<Map.Entry<Labels, Entry>> rest = results.entrySet().iterator();
       return new Iterator<>() {
@@ -177,7 +179,7 @@ final class Recorded {
 
         @Override
         public ShardedSamples next() {
-          return take(rest, PART_BYTES);
+          return take(rest, BATCH_BYTES);
         }
       };
     };
@@ -204,9 +206,9 @@ final class Recorded {
         batch.histogram(timeMs, result.histogram);
       }
     }
-    Map<Integer, SampleBatch> parts = new TreeMap<>();
-    builders.forEach((shard, batch) -> parts.put(shard, batch.build()));
-    return new ShardedSamples(parts);
+    Map<Integer, SampleBatch> batches = new TreeMap<>();
+    builders.forEach((shard, batch) -> batches.put(shard, batch.build()));
+    return new ShardedSamples(batches);
   }
 
   /** A view of the storage that includes these results, and charges the query's budget. */
@@ -331,7 +333,7 @@ final class Recorded {
         return below().histogram();
       }
       if (result.histogram == null) {
-        throw new IllegalStateException("a histogram was asked for at a float");
+        throw new IllegalStateException("the current sample is a float, not a histogram");
       }
       return result.histogram;
     }

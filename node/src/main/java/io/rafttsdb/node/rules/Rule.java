@@ -25,10 +25,12 @@ public record Rule(
 
   public Rule {
     if (forMs < 0 || keepFiringForMs < 0) {
-      throw new IllegalArgumentException("for " + forMs + " ms, keep for " + keepFiringForMs);
+      throw new IllegalArgumentException(
+          "invalid rule durations: for " + forMs + " ms, keep_firing_for " + keepFiringForMs);
     }
     if (!isAlert && (forMs > 0 || keepFiringForMs > 0 || !annotations.isEmpty())) {
-      throw new IllegalArgumentException(name + " is recorded, but has what only alerts have");
+      throw new IllegalArgumentException(
+          name + " is a recording rule, but has fields of an alerting rule");
     }
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
     annotations = Collections.unmodifiableSortedMap(new TreeMap<>(annotations));

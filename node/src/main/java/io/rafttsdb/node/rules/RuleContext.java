@@ -44,7 +44,8 @@ record RuleContext(
           } catch (StoreUnavailable e) {
             counters.commitsFailed.increment();
             throw new ApiError(
-                ApiError.Type.UNAVAILABLE, "its results can't be committed: " + e.getMessage());
+                ApiError.Type.UNAVAILABLE,
+                "committing the group's results failed: " + e.getMessage());
           }
         });
   }

@@ -27,18 +27,21 @@ final class RuleCounters implements MetricSource {
   public void collect(MetricSink sink) {
     sink.counter(
         "prometheus_rule_evaluations_total", "Rules that this node evaluated.", evaluations.sum());
-    sink.counter("prometheus_rule_evaluation_failures_total", "Those that failed.", failures.sum());
+    sink.counter(
+        "prometheus_rule_evaluation_failures_total",
+        "Rule evaluations that failed.",
+        failures.sum());
     sink.counter(
         "raft_tsdb_rule_evaluations_without_series_total",
-        "Those whose selectors found nothing.",
+        "Rule evaluations whose selectors matched no series.",
         withoutSeries.sum());
     sink.counter(
         "prometheus_rule_group_iterations_total",
-        "Slots of groups that this node evaluated.",
+        "Rule group evaluations on this node.",
         slots.sum());
     sink.counter(
         "prometheus_rule_group_iterations_missed_total",
-        "Slots that nobody evaluated, because they were too old or their group too slow.",
+        "Rule group evaluations skipped because they were too old or the group was too slow.",
         missed.sum());
     sink.counter(
         "raft_tsdb_rule_results_refused_total",
@@ -46,7 +49,7 @@ final class RuleCounters implements MetricSource {
         resultsRefused.sum());
     sink.counter(
         "raft_tsdb_rule_commits_failed_total",
-        "Attempts to commit a slot that failed or were refused.",
+        "Failed or rejected attempts to commit the results of a rule group evaluation.",
         commitsFailed.sum());
   }
 }

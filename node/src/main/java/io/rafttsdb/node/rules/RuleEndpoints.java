@@ -88,7 +88,9 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
             ? HttpReply.unavailable(String.valueOf(e.getMessage()))
             : HttpReply.text(
                 400,
-                ("these rules need more than " + (e.neededBytes() >> 20) + " MiB of memory, which")
+                "these rules need more than "
+                    + (e.neededBytes() >> 20)
+                    + " MiB of memory, which"
                     + " exceeds the limit for one request: split the namespace, or give the node"
                     + " more heap (-Xmx)");
       } catch (RequestTimedOut e) {
@@ -112,7 +114,10 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
       int bytes = request.body().length;
       if (bytes > BODY_BYTES_MAX) {
         throw new IllegalArgumentException(
-            ("the rules have " + bytes + " bytes and exceed the limit of " + RuleFile.LENGTH_MAX)
+            "the rules have "
+                + bytes
+                + " bytes and exceed the limit of "
+                + RuleFile.LENGTH_MAX
                 + " characters: split them into several namespaces");
       }
       try (PooledBudget budget = queries.budget((long) EXPECTED_BYTES_PER_BYTE * bytes)) {
@@ -243,7 +248,9 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
     }
     if (StoredNamespace.isUnreadable(group.group())) {
       return HttpReply.text(
-          400, "this group stands for stored rules that can't be read; delete the whole namespace");
+          400,
+          "this group is a placeholder for stored rules that can't be read; delete the"
+              + " whole namespace");
     }
     store.change(group.namespace(), budget, groups -> groups.remove(names.getLast()));
     return accepted();

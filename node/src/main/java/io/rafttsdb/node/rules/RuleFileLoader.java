@@ -59,22 +59,23 @@ final class RuleFileLoader implements AutoCloseable {
     try {
       if (store.fill(groups)) {
         log.info(
-            "rule_files: the cluster has its first rules: {}", String.join(", ", groups.keySet()));
+            "rule_files: loaded the cluster's initial rules: {}",
+            String.join(", ", groups.keySet()));
         return true;
       }
       SortedMap<String, List<RuleGroup>> present = StoredGroup.byNamespace(store.read());
       int differences = RuleChange.between(present, groups).size();
       if (differences > 0) {
         log.warn(
-            "rule_files: {} groups differ from the cluster's, which count; `raft-tsdb rules diff"
-                + " {}` shows them, `raft-tsdb rules sync` with the same files makes them the"
-                + " cluster's",
+            "rule_files: {} groups differ from the cluster's, which stay in effect; run"
+                + " `raft-tsdb rules diff {}` to see the differences, and `raft-tsdb rules"
+                + " sync` with the same files to apply them",
             differences,
             String.join(" ", places));
       }
       return true;
     } catch (StoreUnavailable e) {
-      log.debug("rule_files: tried again", e);
+      log.debug("rule_files: loading failed; retrying", e);
       return false;
     }
   }

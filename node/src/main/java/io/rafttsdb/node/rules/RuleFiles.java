@@ -58,8 +58,12 @@ public final class RuleFiles {
         Path other = files.put(namespace, file);
         if (other != null && !other.equals(file)) {
           throw new ConfigError(
-              ("expected files with different names, got " + other + " and " + file)
-                  + (": both are the namespace " + namespace));
+              "expected files with different names, got "
+                  + other
+                  + " and "
+                  + file
+                  + ": both map to the namespace "
+                  + namespace);
         }
       }
     }
@@ -113,7 +117,7 @@ public final class RuleFiles {
       found.forEach(files::add);
     }
     if (files.isEmpty()) {
-      throw new ConfigError("expected files of rules, found none: " + place);
+      throw new ConfigError("expected rule files, found none: " + place);
     }
     files.sort(null);
     return files;

@@ -37,8 +37,15 @@ public record RuleGroup(
   public RuleGroup {
     if (name.isEmpty() || intervalMs < 0 || queryOffsetMs < -1 || limit < 0) {
       throw new IllegalArgumentException(
-          ("group \"" + name + "\", interval " + intervalMs + " ms")
-              + (", query offset " + queryOffsetMs + " ms, limit " + limit));
+          "group \""
+              + name
+              + "\", interval "
+              + intervalMs
+              + " ms"
+              + ", query offset "
+              + queryOffsetMs
+              + " ms, limit "
+              + limit);
     }
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
     rules = List.copyOf(rules);

@@ -200,7 +200,7 @@ final class RuleReader {
   private static String shown(Node node) {
     return node instanceof ScalarNode scalar
         ? quoted(scalar.getValue())
-        : node instanceof SequenceNode ? "a list" : "names and values";
+        : node instanceof SequenceNode ? "a list" : "a mapping";
   }
 
   private static String quoted(String text) {
@@ -224,7 +224,7 @@ final class RuleReader {
       return known;
     }
     if (depth > MERGES_MAX) {
-      throw tooMany(mapping, MERGES_MAX, "merges in one another");
+      throw tooMany(mapping, MERGES_MAX, "nested merges");
     }
     merged.put(mapping, List.of()); // ends the recursion if a mapping merges itself
     List<NodeTuple> all = new ArrayList<>();
@@ -251,7 +251,7 @@ final class RuleReader {
           }
         }
       } else {
-        fault(source, "names and values to be merged", shown(source));
+        fault(source, "a mapping to merge", shown(source));
       }
     }
     merged.put(mapping, all);
@@ -283,7 +283,7 @@ final class RuleReader {
       }
     }
     if (node != null && !(node instanceof MappingNode) && !isNothing(node)) {
-      fault(node, of + " as names and values", shown(node));
+      fault(node, of + " as a mapping", shown(node));
     }
     return pairs;
   }
@@ -325,7 +325,7 @@ final class RuleReader {
     String text = scalar.getValue();
     count(node, text.length());
     if (!UTF_8.newEncoder().canEncode(text)) {
-      fault(node, "characters that UTF-8 has", "half of one");
+      fault(node, "valid Unicode characters", "an unpaired surrogate");
     }
     return text;
   }
@@ -351,7 +351,7 @@ final class RuleReader {
     try {
       return DurationText.parseMs(text);
     } catch (IllegalArgumentException e) {
-      fault(node, "a duration as 30s, 5m or 1h30m", quoted(text));
+      fault(node, "a duration such as 30s, 5m or 1h30m", quoted(text));
       return 0;
     }
   }
@@ -484,7 +484,7 @@ final class RuleReader {
       if (name.isEmpty() || (name.equals(Labels.METRIC_NAME) && what.equals("labels"))) {
         fault(value, "the name of a label", quoted(name));
       }
-      String text = text(value, "one text as " + name);
+      String text = text(value, "a single string for " + name);
       labels.put(name, text);
       if (checks != Checks.NONE && templates && value instanceof ScalarNode scalar) {
         try (ScopedBudget tree = new ScopedBudget(budget)) {

@@ -144,7 +144,7 @@ final class RuleScheduler implements AutoCloseable {
         return poll(voters, self, home.isLeader());
       }
     } catch (RuntimeException e) {
-      log.error("looking for rules that are due failed", e);
+      log.error("scheduling rule evaluations failed; retrying", e);
     }
     return POLL_PERIOD;
   }
@@ -281,7 +281,8 @@ final class RuleScheduler implements AutoCloseable {
         && (before == null
             || Math.max(nowMs - slotMs, slotMs - reachedMs())
                 >= ClockVerdict.OFFSET_MAX.toMillis())) {
-      health.failed(group.key(), "the members' clocks disagree: set the wrong ones right");
+      health.failed(
+          group.key(), "the members' clocks disagree: correct the wrong clocks (check NTP)");
       return false;
     }
     List<String> order = new ArrayList<>(plan.order(voters));

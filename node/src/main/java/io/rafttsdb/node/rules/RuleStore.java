@@ -228,14 +228,16 @@ final class RuleStore implements MetricSource {
         }
       }
     }
-    throw new StoreUnavailable("others change rules all the time");
+    throw new StoreUnavailable(
+        "the update kept conflicting with concurrent rule changes; try again");
   }
 
   /** Rules can always be deleted or shortened, even if the heap has become smaller. */
   private void checkGrowth(long moreBytes) {
     if (moreBytes > 0 && memoryBytes() + moreBytes > memoryBytesMax) {
       throw new IllegalArgumentException(
-          ("all rules together would exceed the limit of " + (memoryBytesMax >> 20))
+          "all rules together would exceed the limit of "
+              + (memoryBytesMax >> 20)
               + " MiB of this node's heap: delete some rules, or give the nodes more heap (-Xmx)");
     }
   }

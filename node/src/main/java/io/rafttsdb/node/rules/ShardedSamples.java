@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
  * The samples of a slot, split by shard. Those of shard 0 are committed with the slot. The others
  * are stored next to it as text, so that whichever node continues the group can deliver them.
  */
-record ShardedSamples(Map<Integer, SampleBatch> parts) {
+record ShardedSamples(Map<Integer, SampleBatch> batches) {
 
   /** The samples of all shards but 0, one line per shard. */
   String others() {
-    return parts.entrySet().stream()
+    return batches.entrySet().stream()
         .filter(each -> each.getKey() > 0)
         .map(each -> each.getKey() + " " + text(each.getValue()))
         .collect(Collectors.joining("\n"));
@@ -33,14 +33,14 @@ record ShardedSamples(Map<Integer, SampleBatch> parts) {
 
   /** The inverse of {@link #others}. */
   static ShardedSamples parse(String others) {
-    Map<Integer, SampleBatch> parts = new TreeMap<>();
+    Map<Integer, SampleBatch> batches = new TreeMap<>();
     others
         .lines()
         .forEach(line -> {
-          String[] parted = line.split(" ", 2);
-          parts.put(Integer.parseInt(parted[0]), samples(Base64.getDecoder().decode(parted[1])));
+          String[] fields = line.split(" ", 2);
+          batches.put(Integer.parseInt(fields[0]), samples(Base64.getDecoder().decode(fields[1])));
         });
-    return new ShardedSamples(parts);
+    return new ShardedSamples(batches);
   }
 
   private static SampleBatch samples(byte[] entry) {
@@ -49,9 +49,9 @@ record ShardedSamples(Map<Integer, SampleBatch> parts) {
           && transaction.samples() != null) {
         return transaction.samples();
       }
-      throw new IllegalStateException("samples of rules that are none");
+      throw new IllegalStateException("the stored rule results are not a batch of samples");
     } catch (UnknownFormat e) {
-      throw new IllegalStateException("samples of rules that can't be read", e);
+      throw new IllegalStateException("decoding the stored rule results failed", e);
     }
   }
 }

@@ -70,7 +70,7 @@ final class SlotStore {
       GroupStatus status = JsonObject.parse(value.value().getBytes(UTF_8), GroupStatus::of);
       return new Slot(status, value.revision());
     } catch (IOException e) {
-      throw new UncheckedIOException("the state of rules can't be read: " + value.key(), e);
+      throw new UncheckedIOException("decoding the stored rule state failed: " + value.key(), e);
     }
   }
 
@@ -175,7 +175,7 @@ final class SlotStore {
     Committed committed;
     try {
       committed =
-          commit.of(evaluated.status, evaluated.alerts, sharded.others(), sharded.parts().get(0));
+          commit.of(evaluated.status, evaluated.alerts, sharded.others(), sharded.batches().get(0));
     } catch (IllegalArgumentException e) {
       return commitWithoutSamples(commit, evaluated);
     }
@@ -221,8 +221,8 @@ final class SlotStore {
   /** Writes samples in entries of their own, one at a time, so that other writes go on. */
   Refusals write(Recorded samples) throws StoreUnavailable, InterruptedException {
     Refusals refusals = Refusals.NONE;
-    for (ShardedSamples part : samples.parts()) {
-      refusals = refusals.plus(write(part, 0));
+    for (ShardedSamples batch : samples.batches()) {
+      refusals = refusals.plus(write(batch, 0));
     }
     return refusals;
   }
@@ -242,7 +242,7 @@ final class SlotStore {
                   List.of(change(key, status)),
                   null));
     } catch (IllegalArgumentException e) {
-      log.warn("{}: its status was not stored: {}", key, e.getMessage());
+      log.warn("rule group {}: storing its evaluation status failed: {}", key, e.getMessage());
     }
   }
 
@@ -287,7 +287,9 @@ final class SlotStore {
   }
 
   private static String error(String what, @Nullable String refusal) {
-    return (what + ": " + refusal)
+    return what
+        + ": "
+        + refusal
         + ". Split the group, aggregate its results, shorten its name or delete other rules,"
         + " depending on the limit";
   }
@@ -371,7 +373,7 @@ final class SlotStore {
   private Refusals write(ShardedSamples samples, int firstShard)
       throws StoreUnavailable, InterruptedException {
     Refusals refusals = Refusals.NONE;
-    for (Map.Entry<Integer, SampleBatch> each : samples.parts().entrySet()) {
+    for (Map.Entry<Integer, SampleBatch> each : samples.batches().entrySet()) {
       if (each.getKey() < firstShard) {
         continue;
       }

@@ -26,7 +26,8 @@ public final class Authorities {
       context.init(null, new TrustManager[] {trust(file)}, null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IOException("the authorities in " + file + " can't be used: " + e.getMessage(), e);
+      throw new IOException(
+          "the CA certificates in " + file + " can't be used: " + e.getMessage(), e);
     }
   }
 
@@ -47,7 +48,7 @@ public final class Authorities {
         .filter(kind::isInstance)
         .map(kind::cast)
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("the JDK has made no " + kind));
+        .orElseThrow(() -> new IllegalStateException("the JDK did not provide a " + kind));
   }
 
   static KeyStore emptyStore() throws GeneralSecurityException, IOException {

@@ -54,9 +54,10 @@ public final class NodeAuthority {
       if (Files.exists(authority.certificate())) {
         throw new IOException(
             authority.certificate()
-                + " is there, but not "
+                + " exists, but its signing key "
                 + authority.store()
-                + ", which signs: put it back, or take an empty directory for another authority");
+                + " is missing: restore it, or use an empty directory to create a new"
+                + " certificate authority");
       }
       authority.make();
     }
@@ -94,7 +95,7 @@ public final class NodeAuthority {
       Files.setPosixFilePermissions(store, PosixFilePermissions.fromString("rw-------"));
       Files.move(store, store());
     } catch (GeneralSecurityException e) {
-      throw new IOException("no authority was made: " + e.getMessage(), e);
+      throw new IOException("creating the certificate authority failed: " + e.getMessage(), e);
     } finally {
       delete(hidden);
     }
@@ -108,7 +109,10 @@ public final class NodeAuthority {
   public Instant certify(String node, List<String> hosts) throws IOException, InterruptedException {
     MemberAddress.checkName(node);
     if (node.equals(NAME)) {
-      throw new IllegalArgumentException("a node called " + NAME + " would take its files' names");
+      throw new IllegalArgumentException(
+          "a node cannot be called "
+              + NAME
+              + ": the files of the certificate authority have that name");
     }
     Set<String> all = new LinkedHashSet<>(hosts);
     all.addAll(HERE);
@@ -127,7 +131,7 @@ public final class NodeAuthority {
       write(privateKey(node), "PRIVATE KEY", key);
       return certificate.getNotAfter().toInstant();
     } catch (GeneralSecurityException e) {
-      throw new IOException("no certificate was made: " + e.getMessage(), e);
+      throw new IOException("creating the certificate failed: " + e.getMessage(), e);
     } finally {
       delete(hidden);
     }
@@ -137,7 +141,7 @@ public final class NodeAuthority {
     return hosts.stream()
         .map(host -> {
           if (!HOST.matcher(host).matches()) {
-            throw new IllegalArgumentException("\"" + host + "\" is no host name or IP number");
+            throw new IllegalArgumentException("\"" + host + "\" is not a host name or IP address");
           }
           return (IP.matcher(host).matches() ? "ip:" : "dns:") + host;
         })
@@ -168,7 +172,7 @@ public final class NodeAuthority {
     String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
     int code = process.waitFor();
     if (code != 0) {
-      throw new IOException("keytool ended with " + code + ": " + said);
+      throw new IOException("keytool failed with exit code " + code + ": " + said);
     }
   }
 

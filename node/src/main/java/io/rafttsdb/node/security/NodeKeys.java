@@ -108,7 +108,7 @@ final class NodeKeys {
       context.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java machine has TLS", e);
+      throw new IllegalStateException("this JVM does not support TLS", e);
     }
   }
 

@@ -64,10 +64,11 @@ public final class NodeSecurity implements MetricSource {
     return switch (failure) {
       case AccessDeniedException denied ->
           denied.getFile()
-              + ": permission denied. Give the file to the user that runs the node (chown), and let that user enter its directory";
+              + ": permission denied. Give the file to the user that runs the node"
+              + " (chown), and let that user enter its directory";
       case NoSuchFileException missing ->
           missing.getFile() + ": no such file. Copy it there, or correct the path";
-      case CharacterCodingException _ -> "the users file is not in UTF-8: save it as that";
+      case CharacterCodingException _ -> "the users file is not in UTF-8: convert it to UTF-8";
       default -> String.valueOf(failure.getMessage());
     };
   }
@@ -77,7 +78,8 @@ public final class NodeSecurity implements MetricSource {
         Stream.of(config.httpBind(), config.raftBind()).filter(NodeSecurity::isExposed).toList();
     if (!exposed.isEmpty()) {
       log.warn(
-          "listens on {} without TLS and users: whoever reaches it may read, change and delete"
+          "listening on {} without TLS or authentication: anyone who can reach this node"
+              + " can read, change and delete"
               + " everything. Keep it in a trusted network, or see docs/security.md",
           exposed);
     }
@@ -104,7 +106,7 @@ public final class NodeSecurity implements MetricSource {
   public void collect(MetricSink sink) {
     sink.gauge(
         "raft_tsdb_certificate_expiry_timestamp_seconds",
-        "Until when this node's certificate is good, in seconds since 1970.",
+        "Expiry time of this node's certificate, in seconds since the Unix epoch.",
         keys.expiry().getEpochSecond());
   }
 }

@@ -66,7 +66,7 @@ final class Pem {
       }
       return certificates;
     } catch (CertificateException e) {
-      throw new IOException(file + " has a damaged certificate: " + e.getMessage(), e);
+      throw new IOException(file + " has a corrupt certificate: " + e.getMessage(), e);
     }
   }
 
@@ -91,7 +91,7 @@ final class Pem {
                     file
                         + " has a private key that is "
                         + form
-                        + ", expected it as it is: openssl"
+                        + "; convert it to unencrypted PKCS #8: openssl"
                         + " pkey -in OLD -out NEW");
           });
     } catch (IllegalArgumentException | IndexOutOfBoundsException | GeneralSecurityException e) {

@@ -61,13 +61,13 @@ final class ReloadedFiles<T> implements Supplier<T> {
       if (!now.equals(times)) {
         times = now; // before reading, so that a concurrent change is not missed
         value = reading.read();
-        NodeSecurity.log.info("read anew: {}", files);
+        NodeSecurity.log.info("reloaded {}", files);
       }
       problem = "";
     } catch (IOException | RuntimeException e) {
       if (!problem.equals(e.toString())) {
         NodeSecurity.log.error(
-            "{} can't be read, what they said before holds: {}", files, e.toString());
+            "reloading {} failed; keeping the previous version: {}", files, e.toString());
       }
       problem = e.toString();
     }

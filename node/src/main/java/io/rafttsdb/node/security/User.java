@@ -41,14 +41,15 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
       throw new IllegalArgumentException(
           "\""
               + name
-              + "\" is no user's name: expected 1 to 63 letters, digits, '_', '.', '@', '-'");
+              + "\" is not a valid user name: expected 1 to 63 letters, digits, '_', '.',"
+              + " '@', '-'");
     }
     if (roles.isEmpty()) {
-      throw new IllegalArgumentException("user " + name + " without a role");
+      throw new IllegalArgumentException("user " + name + " has no role");
     }
     if (!HASH.matcher(secretHash).matches()) {
       throw new IllegalArgumentException(
-          "the secret of " + name + " is no SHA-256: expected 64 hexadecimal digits");
+          "the secret of " + name + " is not a SHA-256 hash: expected 64 hexadecimal digits");
     }
   }
 
@@ -68,7 +69,7 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
     List<String> fields = Arrays.asList(line.strip().split("\\s+", -1));
     if (fields.size() != 3 && fields.size() != 4) {
       throw new IllegalArgumentException(
-          "expected a name, roles, the SHA-256 of a secret and perhaps a label, got "
+          "expected a name, roles, the SHA-256 of a secret and an optional label, got "
               + fields.size()
               + " words");
     }

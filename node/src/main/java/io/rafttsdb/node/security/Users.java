@@ -135,7 +135,8 @@ public final class Users {
       try {
         User user = User.parse(line);
         if (!names.add(user.name()) || byHash.put(user.secretHash(), user) != null) {
-          throw new IllegalArgumentException(user.name() + " or its secret is there twice");
+          throw new IllegalArgumentException(
+              user.name() + " has the same name or secret as another user");
         }
       } catch (IllegalArgumentException e) {
         throw new IOException(file + ", line " + (i + 1) + ": " + e.getMessage(), e);
@@ -210,8 +211,11 @@ public final class Users {
     if (user.label() != null && !WRITES.contains(path) && !isOpenToLabeledUsers(path)) {
       return new Refusal(
           403,
-          ("user " + user.name() + " is restricted to series with " + user.label())
-              + ", and this path is not: expected a user without a label");
+          "user "
+              + user.name()
+              + " is restricted to series with "
+              + user.label()
+              + ", which this path cannot enforce: use a user without a label");
     }
     return new Pass(user.label());
   }

@@ -11,12 +11,14 @@ import io.rafttsdb.node.template.StringFunctions.HostPort;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.DurationText;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.regex.RegexInput;
 import io.rafttsdb.storage.regex.RegexTemplate;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Go's and Prometheus's template functions. They throw IllegalArgumentException for bad arguments.
@@ -149,11 +151,13 @@ final class Functions {
   }
 
   /** Why a template can't call a function of this name; empty if it can. */
-  static String problem(String name) {
+  static Optional<Refusal> refusal(String name) {
     return switch (name) {
-      case "tmpl" -> "is for console templates only, as in Prometheus: use {{template \"name\" .}}";
-      case "call" -> "is not supported";
-      default -> ALL.containsKey(name) ? "" : "is not defined";
+      case "tmpl" ->
+          Refusal.because(
+              "is for console templates only, as in Prometheus: use {{template \"name\" .}}");
+      case "call" -> Refusal.because("is not supported");
+      default -> ALL.containsKey(name) ? Optional.empty() : Refusal.because("is not defined");
     };
   }
 

@@ -107,7 +107,7 @@ final class Lexer {
     boolean trims = isTrimmedClose(at);
     at += trims ? 2 : 0;
     if (!template.startsWith(CLOSE, at)) {
-      throw error(at, "expected }} right behind the comment");
+      throw error(at, "expected }} directly after the comment");
     }
     at += CLOSE.length();
     return trims;

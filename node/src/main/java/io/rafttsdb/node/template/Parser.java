@@ -17,11 +17,13 @@ import io.rafttsdb.node.template.Node.Pipeline;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.parse.Literals;
+import io.rafttsdb.storage.api.Refusal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +61,8 @@ final class Parser {
     Parser parser = new Parser(template);
     List<Node> body = parser.nodes(true);
     if (parser.peek().kind() != Kind.END) {
-      throw parser.unexpected(parser.tokens.get(parser.at + 1), "no open action for it");
+      throw parser.unexpected(
+          parser.tokens.get(parser.at + 1), "there is no matching opening action");
     }
     return new Template(template, body, Map.copyOf(parser.defined));
   }
@@ -169,7 +172,7 @@ final class Parser {
   private String name(String of) {
     Token token = take();
     if (token.kind() != Kind.STRING) {
-      throw unexpected(token, "expected the name of the template in quotes behind " + of);
+      throw unexpected(token, "expected the name of the template in quotes after " + of);
     }
     return string(token);
   }
@@ -289,7 +292,7 @@ final class Parser {
     }
     Operand head = words.getFirst();
     if (piped && (head instanceof Constant || head instanceof Dot)) {
-      throw unexpected(first, "expected a function behind |");
+      throw unexpected(first, "expected a function after |");
     }
     if (head instanceof Constant constant && constant.value() == Nil.NIL) {
       throw unexpected(first, "expected a value");
@@ -353,7 +356,7 @@ final class Parser {
     while (peek().kind() == Kind.FIELD && !peek().spaced()) {
       Token field = take();
       if (operand instanceof Constant || operand instanceof Dot) {
-        throw unexpected(field, "expected no field of this value");
+        throw unexpected(field, "this value has no fields");
       }
       descend(field.offset());
       last = new Field(field.offset(), last, field.text());
@@ -371,9 +374,9 @@ final class Parser {
         if (KEYWORDS.contains(word)) {
           throw unexpected(token, "expected it at the beginning of an action");
         }
-        String problem = Functions.problem(word);
-        if (!problem.isEmpty()) {
-          throw error(token.offset(), "function " + word + " " + problem);
+        Optional<Refusal> refusal = Functions.refusal(word);
+        if (refusal.isPresent()) {
+          throw error(token.offset(), "function " + word + " " + refusal.get().reason());
         }
         yield new Function(token.offset(), word);
       }

@@ -107,7 +107,7 @@ public final class TextInput extends InputStream {
         isOver = text.read(chars) < 0;
       } catch (CharacterCodingException e) {
         throw new UnreadableText(
-            "expected a text in " + charset + ", found bytes that are none", e);
+            "expected text in " + charset + ", found bytes that are invalid in that encoding", e);
       }
       ByteBuffer encoded = ByteBuffer.allocate(3 * CHARS);
       encoder.encode(chars.flip(), encoded, isOver);

@@ -65,14 +65,14 @@ final class ActivityTrackerTest {
   }
 
   @Test
-  void longTextsAreTruncatedAndWorkBeyondTheSlotsIsNotRecorded() throws IOException {
+  void longTextsAreTruncatedAndWorkBeyondTheCapacityIsNotRecorded() throws IOException {
     try (ActivityTracker tracker = open()) {
       List<Activity> all = new ArrayList<>();
-      for (int i = 0; i <= ActivityTracker.SLOTS; i++) {
+      for (int i = 0; i <= ActivityTracker.CELLS; i++) {
         all.add(tracker.begin("é".repeat(5000)));
       }
       assertThat(unfinished())
-          .hasSize(ActivityTracker.SLOTS)
+          .hasSize(ActivityTracker.CELLS)
           .containsOnly("é".repeat(ActivityTracker.TEXT_BYTES_MAX / 2));
       all.forEach(Activity::close);
       Activity _ = tracker.begin("next");
@@ -88,7 +88,7 @@ final class ActivityTrackerTest {
       left = Files.readAllBytes(file());
     }
     left[18] ^= 1;
-    Files.write(file(), Arrays.copyOf(left, 2 * ActivityTracker.SLOT_BYTES + 20));
+    Files.write(file(), Arrays.copyOf(left, 2 * ActivityTracker.CELL_BYTES + 20));
     assertThat(unfinished()).containsExactly("intact");
     try (ActivityTracker _ = open()) {
       assertThat(unfinished()).isEmpty();

@@ -23,7 +23,7 @@ final class BallastTest {
   }
 
   @Test
-  void itGoesWhenNothingElseIsLeftAndComesBackAfterAWhile() throws Exception {
+  void theBallastIsDeletedOnAFullDiskAndRecreatedLater() throws Exception {
     Ballast ballast = new Ballast(directory, new Random(1), () -> nowNanos);
     Path file = directory.resolve(Ballast.NAME);
     long enough = RESERVE + Ballast.BYTES;

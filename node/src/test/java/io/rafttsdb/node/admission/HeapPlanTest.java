@@ -13,13 +13,13 @@ final class HeapPlanTest {
 
   @ParameterizedTest
   @CsvSource({"64, 16", "512, 128", "1024, 256", "2048, 640", "4096, 1536", "65536, 28416"})
-  void theHeadHasItsPartOfAHeap(long heapMiB, long headMiB) {
+  void theHeadGetsItsShareOfTheHeap(long heapMiB, long headMiB) {
     assertThat(HeapPlan.headBytesMaxOf(heapMiB * MIB)).isEqualTo(headMiB * MIB);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {256, 512, 600, 1024, 1500, 2048, 4096, 8192, 65536, 1 << 20})
-  void allPartsTogetherFit(long heapMiB) {
+  void allSharesFitIntoTheHeap(long heapMiB) {
     long heap = heapMiB * MIB;
     long head = HeapPlan.headBytesMaxOf(heap);
     HeapPlan plan = new HeapPlan(heap, head);
@@ -28,7 +28,7 @@ final class HeapPlanTest {
   }
 
   @Test
-  void readsHaveWhatTheHeadsDoNotTake() {
+  void readsGetTheMemoryThatHeadsDoNotUse() {
     HeapPlan plan = new HeapPlan(4096 * MIB, 1536 * MIB);
     assertThat(plan.readBytesMax(100 * MIB)).isEqualTo(1536 * MIB);
     assertThat(plan.readBytesMax(1000 * MIB)).isEqualTo(1072 * MIB);
@@ -37,14 +37,14 @@ final class HeapPlanTest {
 
   @ParameterizedTest
   @CsvSource({"128, 40", "512, 64", "4096, 128"})
-  void bodiesHaveTheirPartOfASmallHeap(long heapMiB, long bodiesMiB) {
+  void requestBodiesGetAShareOfASmallHeap(long heapMiB, long bodiesMiB) {
     HeapPlan plan = new HeapPlan(heapMiB * MIB, 16 * MIB);
     assertThat(plan.bodyBytes(128 * MIB, 20 * MIB)).isEqualTo(bodiesMiB * MIB);
   }
 
   @ParameterizedTest
   @CsvSource({"128, 20", "512, 32", "1024, 64", "8192, 64"})
-  void oneBodyHasHalfOfThat(long heapMiB, long bodyMiB) {
+  void oneBodyIsLimitedToHalfOfTheBodyMemory(long heapMiB, long bodyMiB) {
     HeapPlan plan = new HeapPlan(heapMiB * MIB, HeapPlan.headBytesMaxOf(heapMiB * MIB));
     assertThat(plan.bodyBytesEach(64 << 20)).isEqualTo((int) (bodyMiB * MIB));
   }

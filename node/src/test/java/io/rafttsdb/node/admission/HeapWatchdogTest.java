@@ -18,7 +18,7 @@ final class HeapWatchdogTest {
   }
 
   @Test
-  void dataThatDoNotFitAreTold() {
+  void dataThatExceedsTheHeapIsReported() {
     assertThat(look(0.95, new Progress(120 * MIB, 0.8, false))).isTrue();
     assertThat(told)
         .singleElement()

@@ -28,7 +28,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void whatIsCountedIsTakenUntilItIsGivenBack() throws Exception {
+  void chargedMemoryIsHeldUntilReleased() throws Exception {
     try (MemoryPool.Share share = pool.take(MIB, LONG)) {
       share.add(10 * MIB + 1);
       assertThat(pool.numbers().takenBytes()).isEqualTo(11 * MIB);
@@ -89,7 +89,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void whatWasWaitedForStaysSetApart() throws Exception {
+  void awaitedMemoryStaysReserved() throws Exception {
     try (MemoryPool.Share share = pool.take(60 * MIB, LONG);
         MemoryPool.Share other = pool.take(MIB, LONG)) {
       share.add(30 * MIB);
@@ -100,7 +100,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void oneThatIsLargerThanThePoolIsToldSo() throws Exception {
+  void aRequestLargerThanThePoolIsRejected() throws Exception {
     try (MemoryPool.Share share = pool.take(MIB, LONG);
         MemoryPool.Share _ = pool.take(MIB, LONG)) {
       MemoryRefused refused = refusalOf(() -> share.add(101 * MIB));
@@ -150,7 +150,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void whoWaitsForTheMostIsNotRefusedBecauseTheHeadGrowsMeanwhile() throws Exception {
+  void aWaitingMaximumShareIsNotRejectedWhenTheHeadGrows() throws Exception {
     MemoryPool.Share first = pool.take(60 * MIB, LONG);
     CompletableFuture<Void> large =
         CompletableFuture.runAsync(() -> takeAndClose(87 * MIB), Thread::startVirtualThread);
@@ -162,7 +162,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void whoHasAShareNeverWaitsForMore() throws Exception {
+  void aRequestThatHoldsMemoryNeverWaitsForMore() throws Exception {
     try (MemoryPool.Share one = pool.take(60 * MIB, LONG);
         MemoryPool.Share other = pool.take(max.get() / 8 * 7 - 60 * MIB, LONG)) {
       one.add(60 * MIB);
@@ -174,7 +174,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void whoHasNothingWaitsInTurnAndSmallOnesPassBy() throws Exception {
+  void newRequestsQueueAndSmallOnesSkipTheQueue() throws Exception {
     MemoryPool.Share first = pool.take(60 * MIB, LONG);
     CompletableFuture<Void> large =
         CompletableFuture.runAsync(() -> takeAndClose(80 * MIB), Thread::startVirtualThread);
@@ -212,7 +212,7 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void waitingEndsInTime() throws Exception {
+  void waitingTimesOut() throws Exception {
     try (MemoryPool.Share _ = pool.take(60 * MIB, LONG)) {
       assertThat(refusalOf(() -> take(50 * MIB, Duration.ofMillis(1))).kind())
           .isEqualTo(Kind.TAKEN);

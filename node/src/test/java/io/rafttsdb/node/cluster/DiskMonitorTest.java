@@ -90,7 +90,7 @@ final class DiskMonitorTest {
   void aDiskReportExpiresAfterTenSeconds() {
     monitor.measure(0);
     monitor.decideAsLeader(VOTERS, "n1", said(false, "n2", "n3"), heard(3));
-    assertThat(gauge.refusal())
+    assertThat(gauge.refusal().orElseThrow().reason())
         .startsWith("low disk: less than the reserve is left on n2, n3; 2 of 3 nodes");
 
     nowNanos += DiskMonitor.ANSWER_MAX_AGE.toNanos();
@@ -107,7 +107,8 @@ final class DiskMonitorTest {
     Map<String, RaftGroupAdmin.Contact> contacts = new HashMap<>(heard(3));
     contacts.put(VOTERS.get(2).id(), new RaftGroupAdmin.Contact(5, 60_000));
     monitor.decideAsLeader(VOTERS, "n1", said(false, "n2"), contacts);
-    assertThat(gauge.refusal()).contains("left on n2, and n3 can't be reached");
+    assertThat(gauge.refusal().orElseThrow().reason())
+        .contains("left on n2, and n3 can't be reached");
   }
 
   @Test

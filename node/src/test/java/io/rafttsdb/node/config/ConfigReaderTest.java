@@ -79,7 +79,7 @@ final class ConfigReaderTest {
   }
 
   @Test
-  void aFlagIsStrongerThanTheFile() throws Exception {
+  void aFlagOverridesTheFile() throws Exception {
     NodeConfig config =
         ConfigReader.read(
             file(THREE),
@@ -123,10 +123,10 @@ final class ConfigReaderTest {
       delimiter = '|',
       textBlock =
           """
-          name = "a b"                              | 1: raft-tsdb.name: "a b" is not a node's name
+          name = "a b"                              | 1: raft-tsdb.name: "a b" is not a valid node name
           http-address = 9090                       | 1: raft-tsdb.http-address: "9090" has no port
           http-address = "h:0"                      | 1: raft-tsdb.http-address: port 0, expected 1 to 65535
-          http-address = "h:65000"                  | 1: raft-tsdb.http-address: raft-address is left out and would be port 66000
+          http-address = "h:65000"                  | 1: raft-tsdb.http-address: raft-address is not set, and its default is invalid: port 66000
           raft-address = "127.0.0.1:9090"           | node node1 has 127.0.0.1:9090 for both HTTP and Raft
           storage.pth = x                           | 1: unknown key raft-tsdb.storage.pth; did you mean raft-tsdb.storage.path?
           nmae = x                                  | 1: unknown key raft-tsdb.nmae; did you mean raft-tsdb.name?
@@ -155,7 +155,7 @@ final class ConfigReaderTest {
           members = [ { name = n, http = "h:1", raft = "h:2" } ]       | this node's name, node1, is not among members [n]
           members = [ { name = node1, http = ":1", raft = "h:2" } ]    | member node1 has the address 0.0.0.0:1, which no other node can reach
           """)
-  void whatIsWrongIsNamedWithItsPlace(String line, String message) throws IOException {
+  void anErrorNamesItsLocation(String line, String message) throws IOException {
     Path file = file("raft-tsdb { " + line + " }");
 
     assertThatThrownBy(() -> ConfigReader.read(file, Map.of()))
@@ -169,7 +169,7 @@ final class ConfigReaderTest {
   }
 
   @Test
-  void aWrongFlagIsNamed() {
+  void anInvalidFlagIsNamed() {
     assertThatThrownBy(
             () -> ConfigReader.read(null, Map.of("--storage.tsdb.min-block-duration", "two hours")))
         .isInstanceOf(ConfigError.class)
@@ -177,7 +177,7 @@ final class ConfigReaderTest {
   }
 
   @Test
-  void aKeyOutsideTheRootIsToldWhereItBelongs() throws IOException {
+  void theErrorForAKeyOutsideTheRootSaysWhereItBelongs() throws IOException {
     for (String line : List.of("security { users = x }", "admin-api = true")) {
       Path file = file("raft-tsdb { name = x }\n" + line);
 
@@ -206,7 +206,7 @@ final class ConfigReaderTest {
         .hasMessageContaining("unknown key raft-tsb; did you mean raft-tsdb?");
     assertThatThrownBy(() -> ConfigReader.read(directory.resolve("none.conf"), Map.of()))
         .isInstanceOf(ConfigError.class)
-        .hasMessageContaining("none.conf is not there");
+        .hasMessageContaining("none.conf does not exist");
   }
 
   /** In the configuration as on the command line. */
@@ -252,7 +252,7 @@ final class ConfigReaderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void aMarkSaysTheEncoding(String charset) throws Exception {
+  void aByteOrderMarkSelectsTheEncoding(String charset) throws Exception {
     Files.writeString(directory.resolve("more.conf"), "raft-tsdb.name = other\n");
     String text =
         "\ufeff# a node\rinclude \"more.conf\"\r\nraft-tsdb.storage.path = \"/d\u00e4ta\"\r\n";
@@ -274,7 +274,7 @@ final class ConfigReaderTest {
 
   /** Each would be a new, empty data directory beside the right one. */
   @Test
-  void aPathIsWhatWasMeant() throws Exception {
+  void pathsAreResolvedAsIntended() throws Exception {
     Path home = Path.of(System.getProperty("user.home"));
     String key = "raft-tsdb.storage.path = ";
     assertThat(ConfigReader.read(file(key + "~/data"), Map.of()).storagePath())

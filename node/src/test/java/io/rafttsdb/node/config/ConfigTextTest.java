@@ -37,7 +37,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void whatIsInForceIsShownAsYaml() throws ConfigError {
+  void theEffectiveConfigurationIsShownAsYaml() throws ConfigError {
     NodeConfig config =
         ConfigReader.read(
             null, Map.of("--storage.tsdb.path", "/a b", "--storage.tsdb.retention.time", "3d"));

@@ -20,7 +20,7 @@ final class RuleSettingsTest {
           alert_relabel_configs | - {regex: no, action: keep} | - {regex: "no", action: keep}
           receive_relabel_configs | - {regex: 1.10, action: keep} | - {regex: 1.1, action: keep}
           """)
-  void whatOnlyThisReleaseReadsIsNamed(String name, String newer, String older) {
+  void settingsThatOlderReleasesCannotReadAreNamed(String name, String newer, String older) {
     Map<String, String> stored = RuleSettings.toStore(Map.of(name, newer));
     assertThat(RuleSettings.unknownToEarlierReleases(stored)).startsWith(name);
     assertThat(RuleSettings.unknownToEarlierReleases(Map.of(name, older))).isEmpty();

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SettingsTextTest {
 
   @Test
-  void whatIsShownCanBeRead() {
+  void formattedSettingsCanBeParsed() {
     for (Settings settings :
         List.of(
             new Settings(7_200_000, 0),
@@ -35,7 +35,7 @@ class SettingsTextTest {
 
   /** The warning of a node whose configuration differs names a command that works. */
   @Test
-  void whatAChangeSaysOfItselfCanBeRead() {
+  void aFormattedChangeCanBeParsed() {
     SettingsChange change = new SettingsChange(1_800_000L, Settings.UNLIMITED, 10L << 30, 3);
     Map<String, List<String>> values = new TreeMap<>();
     for (String pair : change.toString().split(" ", -1)) {
@@ -57,19 +57,19 @@ class SettingsTextTest {
     "influx_bucket_label, false, an empty value for no label",
     "promote_resource_attributes, '[a, b]', expected comma-separated attribute names",
     "start_time_zeros, no, expected true or false",
-    "block_range, 2h, is fixed",
-    "wal, 1, 'expected some of [out_of_order_window, retention_time, retention_size,'",
+    "block_range, 2h, cannot be changed",
+    "wal, 1, 'expected one or more of [out_of_order_window, retention_time, retention_size,'",
   })
-  void theRestIsRefused(String name, String value, String problem) {
+  void invalidSettingsAreRejected(String name, String value, String problem) {
     assertThatThrownBy(() -> SettingsText.parse(Map.of(name, List.of(value))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(problem);
   }
 
   @Test
-  void nothingAndTwoValuesAreRefused() {
+  void emptyChangesAndRepeatedValuesAreRejected() {
     assertThatThrownBy(() -> SettingsText.parse(Map.of()))
-        .hasMessageContaining("expected some of")
+        .hasMessageContaining("expected one or more of")
         .hasMessageContaining("got none");
     assertThatThrownBy(() -> SettingsText.parse(Map.of("retention_time", List.of("1d", "2d"))))
         .hasMessageContaining("expected one value");

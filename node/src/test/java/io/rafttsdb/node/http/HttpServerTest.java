@@ -197,7 +197,7 @@ class HttpServerTest {
     "/prometheushello, 404",
     "/prometheus/prometheus/hello, 404",
   })
-  void allPathsAreThereBelowMimirsPrefix(String path, int status) throws IOException {
+  void allPathsAreServedUnderMimirsPrefix(String path, int status) throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       assertThat(client.send("GET " + path + " HTTP/1.1\r\nHost: a\r\n\r\n").reply().status())
           .isEqualTo(status);
@@ -244,7 +244,7 @@ class HttpServerTest {
 
   /** curl says of whatever it sends by -d that it is a form. */
   @Test
-  void dataIsNoForm() throws IOException {
+  void aDataBodyIsNotParsedAsAForm() throws IOException {
     String form = "Content-Type: application/x-www-form-urlencoded\r\n";
     String text = "# HELP busy in % of a core" + "&x".repeat(Parameters.COUNT_MAX);
     try (RawClient client = start(HttpLimits.DEFAULT)) {
@@ -267,7 +267,7 @@ class HttpServerTest {
     "/stream?lines=20000, 'Connection: keep-alive\r\n', 200, ",
     "/nothing, '', 404, 19",
   })
-  void whoSpeaksAnOlderHttpGetsNoChunks(
+  void http10ClientsGetNoChunkedEncoding(
       String path, String headers, int status, @Nullable String length) throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       byte[] body = client.send(get(path)).reply().body();
@@ -283,7 +283,7 @@ class HttpServerTest {
   }
 
   @Test
-  void whoSpeaksAnOlderHttpMayStayIfItAsksTo() throws IOException {
+  void http10ClientsMayRequestKeepAlive() throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       for (int i = 0; i < 2; i++) {
         client.send("GET /hello HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
@@ -295,7 +295,7 @@ class HttpServerTest {
   }
 
   @Test
-  void manyUsualUrlsAreNoLongOne() throws IOException {
+  void manyShortUrlsDoNotCountAsALongOne() throws IOException {
     String value = "x".repeat(1000);
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       for (int i = 0; i < 2 * LongRequestLimiter.USUAL_BYTES / value.length(); i++) {
@@ -365,7 +365,7 @@ class HttpServerTest {
     "GET,     /overflow,                  500, ",
     "GET,     /overflow?streamed,         500, ",
   })
-  void whatNoHandlerAnswersHasItsStatus(
+  void unhandledRequestsGetTheRightStatus(
       String method, String path, int status, @Nullable String allow) throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       RawClient.Reply reply =
@@ -412,7 +412,7 @@ class HttpServerTest {
     "/stream?lines=20000, gzip, true",
     "/stream?lines=1, gzip, false",
   })
-  void bodiesAreCompressedForThoseWhoTakeIt(String path, String accepted, boolean compressed)
+  void responsesAreCompressedIfTheClientAcceptsIt(String path, String accepted, boolean compressed)
       throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       byte[] plain = client.send(get(path)).reply().body();
@@ -505,7 +505,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aBodyOfExactlyTheLimitIsTaken() throws IOException {
+  void aBodyOfExactlyTheLimitIsAccepted() throws IOException {
     try (RawClient client = start(SMALL)) {
       assertThat(client.send(post("/echo", "", "x".repeat(1000))).reply().text())
           .isEqualTo("POST {} 1000\n");
@@ -518,7 +518,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aClientThatAsksFirstIsToldToContinueOrNot() throws IOException {
+  void expectContinueIsAcceptedOrRejected() throws IOException {
     try (RawClient client = start(SMALL)) {
       String head = "POST /echo HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: ";
       assertThat(client.send(head + "3\r\n\r\n").reply().status()).isEqualTo(100);
@@ -544,7 +544,7 @@ class HttpServerTest {
   }
 
   @Test
-  void requestsBeyondTheLimitAreToldToComeAgainButProbesAreAnswered() throws IOException {
+  void requestsOverTheLimitGet503ButProbesAreAnswered() throws IOException {
     List<RawClient> waiting = new ArrayList<>(List.of(start(SMALL), client(), client(), client()));
     for (RawClient client : waiting) {
       client.send(get("/wait"));
@@ -565,7 +565,7 @@ class HttpServerTest {
   }
 
   @Test
-  void bodiesBeyondTheLimitOfAllTogetherAreToldToComeAgain() throws IOException {
+  void bodiesOverTheTotalLimitGet503() throws IOException {
     try (RawClient half = start(limits(8, 1000, Duration.ofSeconds(30)));
         RawClient other = client()) {
       half.send("POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 600\r\n\r\n" + "x".repeat(500));
@@ -578,7 +578,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aClientThatLeavesGivesBackWhatItHeld() throws IOException {
+  void aDisconnectReleasesTheClientsResources() throws IOException {
     try (RawClient client = start(SMALL)) {
       client.send(
           "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 600\r\n\r\n" + "x".repeat(500));
@@ -588,7 +588,7 @@ class HttpServerTest {
   }
 
   @Test
-  void connectionsThatStandStillAreClosedUnlessAHandlerRuns() throws Exception {
+  void idleConnectionsAreClosedUnlessAHandlerRuns() throws Exception {
     // Long enough for a busy machine to read the request before the connection counts as idle.
     try (RawClient idle = start(limits(8, 4000, Duration.ofSeconds(1)));
         RawClient half = client();
@@ -605,7 +605,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aClientThatThereIsNoRoomForIsToldSo() throws IOException {
+  void aClientOverTheConnectionLimitGetsAnError() throws IOException {
     try (RawClient first = start(limits(1, 4000, Duration.ofSeconds(30)))) {
       assertThat(first.send(get("/hello")).reply().status()).isEqualTo(200);
       RawClient second = client();
@@ -622,7 +622,7 @@ class HttpServerTest {
 
   /** Nodes send more of them than any client: they get through, and stay. */
   @Test
-  void anotherNodeIsLetInWhereNoClientIs() throws IOException {
+  void peersAreAdmittedAtTheClientConnectionLimit() throws IOException {
     try (RawClient first = start(limits(1, 4000, Duration.ofSeconds(30)))) {
       assertThat(first.send(get("/hello")).reply().status()).isEqualTo(200);
       RawClient node = node();
@@ -647,7 +647,7 @@ class HttpServerTest {
   }
 
   @Test
-  void whoHasAskedNothingForTheLongestGivesWay() throws Exception {
+  void theLongestIdleConnectionIsEvicted() throws Exception {
     try (RawClient running = start(limits(3, 4000, Duration.ofSeconds(30)));
         RawClient early = client();
         RawClient late = client()) {
@@ -673,7 +673,7 @@ class HttpServerTest {
 
   /** The log and the blocks take the files that they need, whatever clients have. */
   @Test
-  void thereIsRoomForAsManyClientsAsTheFilesAllow() throws IOException {
+  void theConnectionLimitFollowsTheOpenFileLimit() throws IOException {
     filesLeft.set(ConnectionLimiter.FILES_KEPT + 80);
     try (RawClient _ = start(limits(1000, 4000, Duration.ofSeconds(30)))) {
       ConnectionLimiter room = new ConnectionLimiter(1000, filesLeft::get, nanos::get);
@@ -687,7 +687,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aRefusedClientIsLetGoWhereAnotherNodeIsBetter() throws IOException {
+  void aRejectedClientIsDisconnectedIfItShouldTryAnotherNode() throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT);
         RawClient node = node()) {
       assertThat(client.send(get("/busy")).reply().headers()).doesNotContainKey("connection");
@@ -742,7 +742,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aHandlerHearsThatTheClientIsGone() throws Exception {
+  void aHandlerIsNotifiedOfADisconnect() throws Exception {
     try (RawClient client = start(SMALL)) {
       client.send("GET /gone HTTP/1.1\r\n\r\n");
       assertThat(entered.await(20, TimeUnit.SECONDS)).isTrue();
@@ -752,7 +752,7 @@ class HttpServerTest {
 
   /** As {@code nc} does: it sends, closes its side, and waits for the answer. */
   @Test
-  void whoClosesOnlyItsSideIsAnsweredAndThenTheConnectionEnds() throws Exception {
+  void aHalfClosedConnectionIsAnsweredAndThenClosed() throws Exception {
     try (RawClient client = start(SMALL)) {
       client.send("GET /gone HTTP/1.1\r\n\r\n");
       assertThat(entered.await(20, TimeUnit.SECONDS)).isTrue();

@@ -115,7 +115,7 @@ final class PeerTransportTest {
   }
 
   @Test
-  void whoeverIsMeantAnswersByAllThatIsKnownOfIt() throws Exception {
+  void theAddressedNodeAnswersToAFullOrPartialName() throws Exception {
     for (PeerName name : List.of(NODE, PeerName.anyOf(OURS), PeerName.called("node2"))) {
       assertThat(ask(at(server, name))).isEqualTo(400);
       assertThat(askSlowly(at(server, name))).isEqualTo(400);
@@ -124,7 +124,7 @@ final class PeerTransportTest {
   }
 
   @Test
-  void anotherNodeDoesNothingAndItsAnswerIsNone() {
+  void aMisdirectedRequestFailsWithoutBeingHandled() {
     for (PeerName name :
         List.of(
             new PeerName(THEIRS.toString(), "node2", "ab12"),
@@ -137,7 +137,7 @@ final class PeerTransportTest {
         assertThatThrownBy(() -> ask(at(server, name)))
             .isInstanceOf(WrongNode.class)
             .hasMessageContaining("expected " + name.shown())
-            .hasMessageContaining("got an answer of node2-ab12 of the cluster " + OURS);
+            .hasMessageContaining("got a response from node2-ab12 of the cluster " + OURS);
         assertThatThrownBy(() -> askSlowly(at(server, name))).isInstanceOf(WrongNode.class);
       }
     }
@@ -150,18 +150,18 @@ final class PeerTransportTest {
   }
 
   @Test
-  void anAnswerWithoutANameCountsWhileOlderMembersGiveNone() throws Exception {
+  void unnamedResponsesAreAcceptedWhileOlderMembersExist() throws Exception {
     areAllNamed.set(false);
     assertThat(ask(at(nobody, NODE))).isEqualTo(400);
     areAllNamed.set(true);
     assertThatThrownBy(() -> ask(at(nobody, NODE)))
         .isInstanceOf(WrongNode.class)
-        .hasMessageContaining("got 400 of something that is no raft-tsdb node");
+        .hasMessageContaining("got 400 from a server that is not a raft-tsdb node");
     assertThatThrownBy(() -> askSlowly(at(nobody, NODE))).isInstanceOf(WrongNode.class);
   }
 
   @Test
-  void whatANodeAsksWithoutANameCountsWhileOlderMembersGiveNone() throws Exception {
+  void unnamedPeerRequestsAreAcceptedWhileOlderMembersExist() throws Exception {
     for (String mark : List.of("X-Raft-Tsdb-Hops", "X-Raft-Tsdb-Forwarded-Ms-Left")) {
       areAllNamed.set(false);
       assertThat(unnamed("/asked", mark).statusCode()).isEqualTo(400);
@@ -186,18 +186,18 @@ final class PeerTransportTest {
   }
 
   @Test
-  void aRequestThatNamesNobodyIsNotSent() {
+  void aRequestWithoutATargetNodeIsNotSent() {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.address().getPort()))
             .build();
     assertThatThrownBy(() -> http.send(request, BodyHandlers.discarding()))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("names no node");
+        .hasMessageContaining("does not name its target node");
   }
 
   /** As the properties http.proxyHost and https.proxyHost make it. */
   @Test
-  void noProxyIsAskedWhateverTheJavaMachineIsTold() throws Exception {
+  void jvmProxySettingsAreIgnored() throws Exception {
     ProxySelector before = ProxySelector.getDefault();
     ProxySelector.setDefault(new OneProxy(nobody.address()));
     try (PeerTransport direct = new PeerTransport(null, () -> true)) {

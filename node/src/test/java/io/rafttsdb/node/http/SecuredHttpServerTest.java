@@ -77,7 +77,7 @@ final class SecuredHttpServerTest extends HttpServerTest {
   }
 
   @Test
-  void whoMayNotAskIsToldSoBeforeTheBodyComes() throws IOException {
+  void unauthorizedRequestsAreRejectedBeforeTheBodyArrives() throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       client.send(
           "POST /echo?a=1 HTTP/1.1\r\nHost: a\r\n" + SECRET + "Content-Length: 100000\r\n\r\n");

@@ -96,7 +96,7 @@ class AttachmentDecodingTest {
 
   /** As in Prometheus, where the request does not fail by them. */
   @Test
-  void refusedExemplarsAreCountedAndNotTold() throws BadRequest {
+  void refusedExemplarsAreCountedAndNotReported() throws BadRequest {
     SampleBatch batch =
         decode(
             series(
@@ -120,7 +120,7 @@ class AttachmentDecodingTest {
 
   /** An exemplar that finds the labels wrong does not take from what is said of samples. */
   @Test
-  void badLabelsAreToldWithTheFirstSample() throws BadRequest {
+  void badLabelsAreReportedWithTheFirstSample() throws BadRequest {
     byte[] both =
         new RawRequest()
             .raw(NAMELESS)
@@ -134,7 +134,7 @@ class AttachmentDecodingTest {
   }
 
   @Test
-  void bytesThatAreNoExemplarRefuseTheRequest() {
+  void aMalformedExemplarFailsTheRequest() {
     assertThatThrownBy(() -> decode(series(UP, new byte[] {0x11, 9})))
         .isInstanceOfSatisfying(BadRequest.class, e -> assertThat(e.status()).isEqualTo(400));
     assertThatThrownBy(() -> decode(about(new byte[] {0x12, 9})))
@@ -156,7 +156,7 @@ class AttachmentDecodingTest {
 
   /** A request can't take the memory that its empty messages would. */
   @Test
-  void moreThanAShardKeepsAreNotTakenFromOneRequest() throws BadRequest {
+  void oneRequestAddsNoMoreThanAShardKeeps() throws BadRequest {
     byte[] empty = {0x1a, 0};
     RawRequest many = new RawRequest().raw(UP);
     for (int i = 0; i < ExemplarAndMetadataDecoder.EXEMPLARS_MAX + 5; i++) {

@@ -77,7 +77,7 @@ public final class CheckedWrite {
   List<SampleBatch> store(RequestBody body, Place start, Home home) throws Exception {
     List<SampleBatch> batches = new ArrayList<>();
     for (Place place = start; place != null; ) {
-      RequestBody.Part part =
+      RequestBody.Slice slice =
           decoder.decode(
               body,
               place,
@@ -87,11 +87,11 @@ public final class CheckedWrite {
               home,
               refusals,
               RequestDecoder.Allowance.UNLIMITED);
-      if (!part.batch().isEmpty()) {
-        apply(part.batch());
-        batches.add(part.batch());
+      if (!slice.batch().isEmpty()) {
+        apply(slice.batch());
+        batches.add(slice.batch());
       }
-      place = part.next();
+      place = slice.next();
     }
     return batches;
   }

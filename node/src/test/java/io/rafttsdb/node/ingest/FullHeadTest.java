@@ -29,7 +29,7 @@ final class FullHeadTest {
   @TempDir Path directory;
 
   @Test
-  void newSeriesAreRefusedByNameAndKnownOnesGoOn() throws Exception {
+  void newSeriesAreRefusedByNameAndKnownOnesContinue() throws Exception {
     try (NodesInProcess nodes =
         new NodesInProcess(directory, 1, "storage.head-bytes-max = 16MiB")) {
       nodes.startAll();
@@ -96,7 +96,7 @@ final class FullHeadTest {
   }
 
   @Test
-  void rulesDoNotFillTheHeadAndGoOnWithKnownSeriesAndAlerts() throws Exception {
+  void rulesDoNotFillTheHeadAndContinueWithKnownSeriesAndAlerts() throws Exception {
     String many =
         IntStream.range(0, 30)
             .mapToObj(i -> "label_replace(vector(time()), \"i\", \"" + i + "\", \"\", \"\")")
@@ -143,13 +143,13 @@ final class FullHeadTest {
   }
 
   @Test
-  void roomThatOthersHaveOnlyReservedRefusesNothingForGood() {
+  void otherReservationsCauseNoPermanentRejection() {
     HeadGauge head = new HeadGauge(List::of, 1000, System::nanoTime);
     try (HeadGauge.Reservation first = head.newReservation();
         HeadGauge.Reservation second = head.newReservation()) {
       assertThat(first.admit(600)).isEmpty();
       assertThatThrownBy(() -> second.admit(600)).isInstanceOf(HeadGauge.RoomReserved.class);
-      assertThat(first.admit(600)).startsWith("no new series: ");
+      assertThat(first.admit(600).orElseThrow().reason()).startsWith("no new series: ");
     }
     assertThat(head.reservedBytes()).isZero();
   }

@@ -106,7 +106,7 @@ final class HaPairTest {
   private SampleBatch filtered(RawRequest request) throws Exception {
     RequestBody body = RequestBody.plain(request.bytes());
     Refusals refusals = new Refusals();
-    RequestBody.Part part =
+    RequestBody.Slice part =
         decoder.decode(
             body,
             RequestBody.Place.START,
@@ -260,7 +260,7 @@ final class HaPairTest {
   }
 
   @Test
-  void aTargetThatOneServerHasLostGoesOnByTheOther() throws Exception {
+  void aTargetThatOneServerHasLostContinuesByTheOther() throws Exception {
     begin(IngestSettings.DEFAULT);
     for (int i = 0; i < 10; i++) {
       write("a", T0 + i * SCRAPE_MS, i);
@@ -662,7 +662,7 @@ final class HaPairTest {
   }
 
   @Test
-  void aPreferredReplicaBecomesTheOnlyWriterAtALongInterval() throws Exception {
+  void aPreferredSenderBecomesTheOnlyWriterAtALongInterval() throws Exception {
     begin(IngestSettings.DEFAULT.with(Map.of(IngestSettings.PREFERENCES, "c&b&" + 2 * T0)));
     for (long offsetMs = 0; offsetMs < 300_000; offsetMs += 10_000) {
       String name = "offset_" + offsetMs;
@@ -686,7 +686,7 @@ final class HaPairTest {
   }
 
   @Test
-  void aRequestWithTooManyReplicasIsRefused() throws Exception {
+  void aRequestWithTooManySendersIsRejected() throws Exception {
     begin(IngestSettings.DEFAULT);
     RawRequest request = new RawRequest();
     for (int i = 0; i < 2 * SenderReader.REPLICAS_MAX; i++) {
@@ -698,7 +698,7 @@ final class HaPairTest {
     add(request, "c", "one more", "m", T0, 0);
     assertThatThrownBy(() -> write(request))
         .isInstanceOfSatisfying(BadRequest.class, e -> assertThat(e.status()).isEqualTo(413))
-        .hasMessageContaining("more than 1000 HA replicas");
+        .hasMessageContaining("more than 1000 HA senders");
   }
 
   @Test
@@ -722,7 +722,7 @@ final class HaPairTest {
   }
 
   @Test
-  void seriesWithoutTheLabelAreStoredAsEver() throws Exception {
+  void seriesWithoutTheReplicaLabelAreStoredNormally() throws Exception {
     begin(IngestSettings.OFF);
     write("a", T0, 1);
     write("b", T0 + 1, 2);

@@ -37,7 +37,7 @@ final class HistogramDecoderTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatWasSentIsDecodedBitForBit(long seed) throws Exception {
+  void histogramsAreDecodedBitForBit(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 100; i++) {
       NativeHistogram histogram = RawHistogram.any(random);
@@ -48,7 +48,7 @@ final class HistogramDecoderTest {
   }
 
   @Test
-  void anEmptyMessageIsAHistogramOfNothing() throws Exception {
+  void anEmptyMessageIsAnEmptyHistogram() throws Exception {
     assertThat(decode(new byte[0]))
         .isEqualTo(
             new IntegerHistogram(
@@ -57,7 +57,7 @@ final class HistogramDecoderTest {
   }
 
   @Test
-  void numbersComeOneByOneTooAndTheLastOfAFieldCounts() throws Exception {
+  void unpackedNumbersAreAcceptedAndTheLastValueOfAFieldWins() throws Exception {
     byte[] message =
         new RawRequest()
             .varint(12, RawHistogram.zigzag(4)) // of the other kind of histogram: passed over
@@ -87,7 +87,7 @@ final class HistogramDecoderTest {
   }
 
   @Test
-  void aStaleMarkerIsOneWhateverItsNumbersAre() throws Exception {
+  void aStaleMarkerIsRecognizedWhateverItsCounts() throws Exception {
     RawRequest message = new RawRequest().fixed64(3, Samples.STALE).varint(4, 98).varint(1, 9);
     assertThat(decode(message.bytes())).isEqualTo(IntegerHistogram.stale(CounterResetHint.UNKNOWN));
     message.fixed64(2, 0).varint(14, 3);
@@ -149,7 +149,7 @@ final class HistogramDecoderTest {
 
   @ParameterizedTest
   @MethodSource("wrongOnes")
-  void aWrongOneIsRefusedInTheWordsOfPrometheus(RawRequest message, String words) {
+  void anInvalidHistogramIsRejectedWithPrometheusWording(RawRequest message, String words) {
     assertThatThrownBy(() -> decode(message.varint(15, NOW).bytes()))
         .isInstanceOf(BadItem.class)
         .hasMessage(words);
@@ -170,7 +170,7 @@ final class HistogramDecoderTest {
     message.varint(12, 0);
     assertThatThrownBy(() -> decode(message.bytes()))
         .isInstanceOf(BadItem.class)
-        .hasMessage("native histogram with 10001 buckets a side, expected at most 10000");
+        .hasMessage("native histogram with 10001 buckets on one side, expected at most 10000");
   }
 
   @Test

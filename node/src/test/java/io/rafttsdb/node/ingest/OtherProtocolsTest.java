@@ -96,7 +96,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void whatOtlpCantHaveIsAPartialSuccessThatSaysHowMuch() throws Exception {
+  void rejectedOtlpPointsAreCountedInAPartialSuccess() throws Exception {
     assertThat(
             nodes
                 .post(0, OTLP, OtlpBodies.counters("otlp.partly", 20, nowMs, 1), PROTOBUF)
@@ -113,7 +113,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void whatTheNodeAddsIsNoRefusalOfTheSender() throws Exception {
+  void generatedSamplesDoNotCountAsRejectedPoints() throws Exception {
     // Yesterday is too old only for a shard that has newer samples.
     byte[] present = OtlpBodies.counters("otlp.present", 100, nowMs, 1);
     assertThat(nodes.post(0, OTLP, present, PROTOBUF).statusCode()).isEqualTo(200);
@@ -144,7 +144,7 @@ final class OtherProtocolsTest {
 
   /** The first point of a counter is an increase where it says since when it counts. */
   @Test
-  void whatANewCounterHasCountedIsThere() throws Exception {
+  void theInitialIncreaseOfANewCounterIsKept() throws Exception {
     for (long timeMs : List.of(nowMs - 2000, nowMs - 1000, nowMs)) {
       String json =
           """
@@ -171,7 +171,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void badOtlpIsTold() throws Exception {
+  void badOtlpIsReported() throws Exception {
     HttpResponse<String> text = nodes.post(0, OTLP, "{}".getBytes(UTF_8), TEXT);
     assertThat(text.statusCode()).isEqualTo(415);
     assertThat(text.body())
@@ -192,18 +192,18 @@ final class OtherProtocolsTest {
     byte[] pieces = Arrays.copyOf(gzip(new byte[50]), 2 * gzip(new byte[50]).length);
     System.arraycopy(pieces, 0, pieces, pieces.length / 2, pieces.length / 2);
     assertThat(nodes.post(0, OTLP, pieces, gzipped(PROTOBUF)).body())
-        .contains("expected one piece compressed by gzip, found several");
+        .contains("expected a single gzip stream, found several concatenated ones");
     for (String[] format : List.of(PROTOBUF, JSON)) {
       HttpResponse<String> long65MiB =
           nodes.post(0, OTLP, gzip(" ".repeat(65 << 20).getBytes(UTF_8)), gzipped(format));
       assertThat(long65MiB.statusCode()).isEqualTo(413);
-      assertThat(long65MiB.body()).contains("at most 67108864: send fewer samples at a time");
+      assertThat(long65MiB.body()).contains("the limit of 67108864: send fewer samples at a time");
     }
     assertThat(nodes.post(0, OTLP, new byte[0], PROTOBUF).statusCode()).isEqualTo(200);
   }
 
   @Test
-  void aTextIsStoredWithExtraLabelsAndTheTimeThatIsSaid() throws Exception {
+  void textIsStoredWithExtraLabelsAndTheGivenTimestamp() throws Exception {
     String text =
         "# TYPE text_a counter\ntext_a{n=\"1\",dc=\"no\"} 1\ntext_a{n=\"2\"} 2 "
             + (nowMs - 5000)
@@ -223,7 +223,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void aLongTextIsStoredAndItsWrongLinesAreTold() throws Exception {
+  void aLongTextIsStoredAndItsInvalidLinesAreReported() throws Exception {
     int good = 60_000;
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < good; i++) {
@@ -245,7 +245,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void whatTelegrafSendsToAnInfluxDbIsStored() throws Exception {
+  void telegrafWritesAreStored() throws Exception {
     HttpResponse<String> created =
         nodes.post(0, "/query?q=CREATE+DATABASE+%22telegraf%22", new byte[0], TEXT);
     assertThat(created.statusCode()).isEqualTo(200);
@@ -264,7 +264,7 @@ final class OtherProtocolsTest {
 
   /** Telegraf drops what a "partial write" refuses, and sends all else again without end. */
   @Test
-  void whatAnInfluxDbWouldRefuseIsToldInItsWords() throws Exception {
+  void invalidLinesAreRejectedWithInfluxDbWording() throws Exception {
     String lines = "influx_bad v=1 1\ninflux_bad v=one\ninflux_bad v=3 " + nowMs;
     HttpResponse<String> partial =
         nodes.post(0, "/write?precision=ms", lines.getBytes(UTF_8), TEXT);
@@ -377,7 +377,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void openMetricsThatIsCutOffIsToldSo() throws Exception {
+  void truncatedOpenMetricsIsReported() throws Exception {
     String[] openMetrics = {"Content-Type", "application/openmetrics-text; version=1.0.0"};
     String text = "# TYPE text_om counter\ntext_om_total 5 " + nowMs / 1000.0 + " # {a=\"b\"} 1\n";
     HttpResponse<String> answer = nodes.post(0, IMPORT, text.getBytes(UTF_8), openMetrics);
@@ -390,7 +390,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void whatIsAskedWronglyIsTold() throws Exception {
+  void invalidRequestsAreReported() throws Exception {
     byte[] text = "text_bad 1\n".getBytes(UTF_8);
     assertThat(nodes.post(0, IMPORT, text, "Content-Type", "application/json").statusCode())
         .isEqualTo(415);
@@ -399,7 +399,7 @@ final class OtherProtocolsTest {
     HttpResponse<String> cutGzip =
         nodes.post(0, IMPORT, Arrays.copyOf(gzip(text), 20), gzipped(TEXT));
     assertThat(cutGzip.statusCode()).isEqualTo(400);
-    assertThat(cutGzip.body()).contains("compressed by gzip, to its end");
+    assertThat(cutGzip.body()).contains("the gzip body is truncated or corrupt");
     assertThat(query("text_bad")).contains("\"result\":[]");
   }
 
@@ -425,7 +425,7 @@ final class OtherProtocolsTest {
 
   /** What curl sends by -d, if nobody says a type. */
   @Test
-  void aTextThatIsSentAsAFormIsToldWhatToDo() throws Exception {
+  void textSentAsAFormIsRejectedWithAdvice() throws Exception {
     for (String text :
         List.of("text_form 1", "# HELP text_form in % of all", "&x".repeat(10_001))) {
       HttpResponse<String> answer =
@@ -437,7 +437,7 @@ final class OtherProtocolsTest {
   }
 
   @Test
-  void aTimeOfAnotherUnitIsTold() throws Exception {
+  void aTimeOfAnotherUnitIsReported() throws Exception {
     byte[] seconds = ("text_unit 1 " + nowMs / 1000).getBytes(UTF_8);
     assertThat(nodes.post(0, IMPORT, seconds, TEXT).body())
         .contains("line 1: expected a time in milliseconds since 1970")

@@ -22,7 +22,7 @@ final class PlainLabelsTest {
   }
 
   @Test
-  void whatItTakesIsWhatTheParserReads() throws Exception {
+  void theFastPathAgreesWithTheParser() throws Exception {
     SplittableRandom random = new SplittableRandom(1);
     int taken = 0;
     for (int round = 0; round < 200_000; round++) {

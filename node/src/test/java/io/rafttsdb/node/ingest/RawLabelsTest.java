@@ -73,7 +73,7 @@ final class RawLabelsTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void anyBytesEndInAnAnswer(long seed) {
+  void arbitraryBytesAreParsedOrRejected(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int round = 0; round < 500; round++) {
       String[] labels = randomLabels(random);
@@ -119,15 +119,15 @@ final class RawLabelsTest {
   }
 
   @Test
-  void unsortedLabelsAndEmptyValuesAreBroughtIntoForm() throws Exception {
+  void unsortedLabelsAndEmptyValuesAreNormalized() throws Exception {
     byte[] raw = RawRequest.labels("b", "2", "__name__", "m", "c", "", "a", "1");
     assertThat(RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
         .isEqualTo(Labels.of("__name__", "m", "a", "1", "b", "2"));
   }
 
   @Test
-  void whatNoSeriesCanHaveIsRefusedWithItsReason() {
-    assertBad("a label name is there twice", "__name__", "m", "a", "1", "a", "2");
+  void invalidLabelsAreRejectedWithAReason() {
+    assertBad("duplicate label name", "__name__", "m", "a", "1", "a", "2");
     assertBad("no label __name__", "a", "1");
     assertBad("empty label name with the value \"1\"", "__name__", "m", "", "1");
   }
@@ -140,7 +140,7 @@ final class RawLabelsTest {
   }
 
   @Test
-  void aStringThatIsNoUtf8IsRefused() {
+  void invalidUtf8IsRejected() {
     byte[] raw =
         new RawRequest()
             .field(

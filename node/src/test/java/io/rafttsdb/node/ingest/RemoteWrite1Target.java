@@ -42,19 +42,21 @@ public final class RemoteWrite1Target implements FuzzTarget {
     // The series are known now, so this takes the decoder's shortcuts.
     var _ = write.store(body, Place.START.withBytesMax(ENTRY_BYTES), RequestDecoderTest.ONLY_SHARD);
 
-    List<RequestSplitter.Part> parts;
+    List<RequestSplitter.ShardMessage> shardMessages;
     try {
-      parts = write.decoder().split(body, SHARDS, CheckedWrite.SETTINGS, RequestBudget.UNLIMITED);
+      shardMessages =
+          write.decoder().split(body, SHARDS, CheckedWrite.SETTINGS, RequestBudget.UNLIMITED);
     } catch (BadRequest e) {
       // Splitting reads the labels of series without samples too, which decoding does not.
       assertThat(e).hasMessageStartingWith("expected a protobuf message");
       return false;
     }
     long routed = 0;
-    for (RequestSplitter.Part part : parts) {
+    for (RequestSplitter.ShardMessage shardMessage : shardMessages) {
       CheckedWrite shard = new CheckedWrite();
-      Home home = new Home(part.shard(), SHARDS);
-      routed += samples(shard.store(RequestBody.plain(part.message()), Place.START, home), shard);
+      Home home = new Home(shardMessage.shard(), SHARDS);
+      routed +=
+          samples(shard.store(RequestBody.plain(shardMessage.message()), Place.START, home), shard);
     }
     assertThat(routed).as("samples in all shards").isEqualTo(samples);
     return write.refusals().isEmpty();

@@ -8,6 +8,7 @@ import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.Labels;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -40,7 +42,7 @@ final class RequestDecoderTest {
 
   private final Shard storage = new Shard();
   private final SeriesCache cache = new SeriesCache();
-  private String seriesRefusal = "";
+  private Optional<Refusal> seriesRefusal = Optional.empty();
   private final RequestDecoder decoder = decoder(cache);
   private final RequestDecoder.Allowance allowance =
       new RequestDecoder.Allowance(RequestBudget.UNLIMITED, _ -> seriesRefusal);
@@ -238,7 +240,7 @@ final class RequestDecoderTest {
 
   /** An empty histogram takes two bytes of the message, and a hundred times as many in memory. */
   @Test
-  void aPartHasNoMoreSamplesThanAnEntryTakes() throws BadRequest {
+  void aSliceFitsIntoOneLogEntry() throws BadRequest {
     int count = 1_200_000;
     RawRequest series = new RawRequest().raw(UP);
     for (int i = 0; i < count; i++) {
@@ -247,15 +249,15 @@ final class RequestDecoderTest {
     byte[] body = body(series.bytes());
     int read = 0;
     for (RequestBody.Place place = RequestBody.Place.START; place != null; ) {
-      RequestBody.Part part = part(body, place);
-      assertThat(part.batch().sampleCount()).isBetween(1, (4 << 20) / Long.BYTES);
-      read += part.batch().sampleCount();
-      place = part.next();
+      RequestBody.Slice slice = slice(body, place);
+      assertThat(slice.batch().sampleCount()).isBetween(1, (4 << 20) / Long.BYTES);
+      read += slice.batch().sampleCount();
+      place = slice.next();
     }
     assertThat(read).isEqualTo(count);
   }
 
-  private RequestBody.Part part(byte[] body, RequestBody.Place place) throws BadRequest {
+  private RequestBody.Slice slice(byte[] body, RequestBody.Place place) throws BadRequest {
     refusals = new Refusals();
     return decoder.decode(
         RequestBody.snappy(body),
@@ -268,10 +270,10 @@ final class RequestDecoderTest {
         allowance);
   }
 
-  /** However short the parts are. */
+  /** However short the slices are. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void partsTogetherAreTheWhole(long seed) throws BadRequest {
+  void slicesAddUpToTheWholeRequest(long seed) throws BadRequest {
     SplittableRandom random = new SplittableRandom(seed);
     RawRequest request = new RawRequest();
     for (int i = random.nextInt(80); i >= 0; i--) {
@@ -289,12 +291,12 @@ final class RequestDecoderTest {
     int bytesMax = 1 + random.nextInt(400);
     for (RequestBody.Place place = RequestBody.Place.START.withBytesMax(bytesMax);
         place != null; ) {
-      RequestBody.Part part = part(body, place);
-      List<String> some = items(part.batch());
-      assertThat(part.bytes() <= bytesMax || some.size() == 1).as("%s", some).isTrue();
+      RequestBody.Slice slice = slice(body, place);
+      List<String> some = items(slice.batch());
+      assertThat(slice.bytes() <= bytesMax || some.size() == 1).as("%s", some).isTrue();
       items.addAll(some);
       ofParts.addAll(refusals);
-      place = part.next();
+      place = slice.next();
     }
     assertThat(byKind(items)).isEqualTo(byKind(whole));
     assertThat(ofParts.text()).isEqualTo(refused);
@@ -348,11 +350,11 @@ final class RequestDecoderTest {
   }
 
   @Test
-  void whereThereIsNoRoomForNewSeriesKnownOnesGoOn() throws BadRequest {
+  void knownSeriesAreAcceptedWhileNewOnesAreRejected() throws BadRequest {
     byte[] sample = RawRequest.sample(NOW, 1);
     storage.append(decode(body(series(UP, sample))));
     storage.publish(++index);
-    seriesRefusal = "no new series: full";
+    seriesRefusal = Refusal.because("no new series: full");
     byte[] both = body(series(DOWN, sample, sample), series(UP, RawRequest.sample(NOW, 2)));
     SampleBatch batch = decode(both);
     assertThat(batch.rowCount()).isEqualTo(1);
@@ -365,7 +367,7 @@ final class RequestDecoderTest {
   }
 
   @Test
-  void labelsThatNoEntryHoldsAreRefusedWithTheirMetric() throws BadRequest {
+  void oversizedLabelsAreRejectedWithTheirMetricName() throws BadRequest {
     byte[] labels =
         RawRequest.labels("__name__", "up", "sql", "x".repeat(RequestDecoder.LABELS_BYTES_MAX));
     byte[] sample = RawRequest.sample(NOW, 1);
@@ -377,7 +379,7 @@ final class RequestDecoderTest {
   }
 
   @Test
-  void whatIsRefusedLeavesTheRest() throws BadRequest {
+  void rejectedSamplesDoNotAffectTheRest() throws BadRequest {
     byte[] wrong = new RawRequest().varint(15, NOW).varint(1, 5).bytes();
     byte[] ahead = new RawRequest().varint(15, NOW + 1).bytes();
     byte[] histograms =
@@ -437,7 +439,7 @@ final class RequestDecoderTest {
   }
 
   @Test
-  void manyRefusalsAreCountedAndTheFirstTold() throws BadRequest {
+  void manyRefusalsAreCountedAndTheFirstReported() throws BadRequest {
     byte[][] samples = new byte[25][];
     for (int i = 0; i < samples.length; i++) {
       samples[i] = RawRequest.sample(NOW + 1 + i, 1);
@@ -488,7 +490,7 @@ final class RequestDecoderTest {
   /** Telegraf, Datadog's pipelines and others collect them so. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatASeriesHasIsSortedByTime(long seed) throws BadRequest {
+  void theSamplesOfASeriesAreSortedByTime(long seed) throws BadRequest {
     SplittableRandom random = new SplittableRandom(seed);
     NativeHistogram histogram = RawHistogram.any(random);
     RawRequest series = new RawRequest().raw(UP);
@@ -512,7 +514,7 @@ final class RequestDecoderTest {
   }
 
   @Test
-  void labelsThatNoSeriesCanHaveAreToldAsTheyCame() throws BadRequest {
+  void invalidLabelsAreReportedAsReceived() throws BadRequest {
     byte[] sample = RawRequest.sample(NOW, 1);
     byte[] latin =
         new RawRequest()
@@ -540,18 +542,18 @@ final class RequestDecoderTest {
     assertThat(refusals.text())
         .isEqualTo(
             """
-            a label name is there twice: series={__name__="up", zone="a", zone="b"}
+            duplicate label name: series={__name__="up", zone="a", zone="b"}
             empty label name with the value "x": series={__name__="up", ="x"}
             no label __name__: series={job="a \\"b\\""}
-            a text that is not UTF-8: series={__name__="up", a="\ufffd"}
-            a label name is there twice: series={__name__="up", sql="%s...", a="1", a="2"}
+            a string is not valid UTF-8: series={__name__="up", a="\ufffd"}
+            duplicate label name: series={__name__="up", sql="%s...", a="1", a="2"}
             all other samples of the request are stored\
             """
                 .formatted("x".repeat(200)));
   }
 
   @Test
-  void unknownFieldsArePassedOver() throws BadRequest {
+  void unknownFieldsAreSkipped() throws BadRequest {
     byte[] rich =
         new RawRequest()
             .raw(UP)
@@ -565,7 +567,7 @@ final class RequestDecoderTest {
   }
 
   @Test
-  void aBodyThatIsNoRequestIsRefusedWhole() throws BadRequest {
+  void aMalformedBodyIsRejectedEntirely() throws BadRequest {
     assertMalformed(new byte[0], "snappy");
     assertMalformed(new byte[] {5, 1, 2, 3}, "snappy");
     assertMalformed(RawRequest.compress(new byte[] {0x0a, 0x7f, 1}), "more than there are");
@@ -576,10 +578,10 @@ final class RequestDecoderTest {
     assertThat(decode(body(series(DOWN, RawRequest.sample(NOW, 1)))).rowCount()).isEqualTo(1);
   }
 
-  private void assertMalformed(byte[] body, String part) {
+  private void assertMalformed(byte[] body, String slice) {
     assertThatThrownBy(() -> decode(body))
         .isInstanceOfSatisfying(BadRequest.class, e -> assertThat(e.status()).isEqualTo(400))
-        .hasMessageContaining(part);
+        .hasMessageContaining(slice);
   }
 
   @Test
@@ -587,7 +589,7 @@ final class RequestDecoderTest {
     byte[] bomb = {(byte) 0x81, (byte) 0x80, (byte) 0x80, 0x08, 0}; // claims 16 MiB and a byte
     assertThatThrownBy(() -> decode(bomb))
         .isInstanceOfSatisfying(BadRequest.class, e -> assertThat(e.status()).isEqualTo(413))
-        .hasMessageContaining("at most 16777216");
+        .hasMessageContaining("the limit of 16777216");
   }
 
   static LongStream seeds() {
@@ -596,7 +598,7 @@ final class RequestDecoderTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void anyBytesEndInABatchOrARefusal(long seed) throws BadRequest {
+  void arbitraryBytesEndInABatchOrARefusal(long seed) throws BadRequest {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] good =
         new RawRequest()

@@ -3,7 +3,7 @@ package io.rafttsdb.node.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.ingest.RequestSplitter.Part;
+import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -31,51 +31,52 @@ class RequestSplitterTest {
         .bytes();
   }
 
-  private List<Part> split(byte[] message) throws MalformedMessage {
+  private List<ShardMessage> split(byte[] message) throws MalformedMessage {
     return splitter.split(
         message, message.length, SHARDS, RequestDecoderTest.NOBODY, RequestBudget.UNLIMITED);
   }
 
   @Test
   void eachSeriesGoesAsItIsToTheShardOfItsSortedLabels() throws MalformedMessage {
-    List<Part> parts =
+    List<ShardMessage> shardMessages =
         split(
             new RawRequest()
                 .field(RawRequest.SERIES, UP)
                 .field(RawRequest.SERIES, UP_OF_NODE)
                 .field(RawRequest.SERIES, UP)
                 .bytes());
-    assertThat(parts).extracting(Part::shard).containsExactly(0, 3);
-    assertThat(parts.getFirst().message())
+    assertThat(shardMessages).extracting(ShardMessage::shard).containsExactly(0, 3);
+    assertThat(shardMessages.getFirst().message())
         .isEqualTo(new RawRequest().field(RawRequest.SERIES, UP_OF_NODE).bytes());
-    assertThat(parts.getLast().message())
+    assertThat(shardMessages.getLast().message())
         .isEqualTo(
             new RawRequest().field(RawRequest.SERIES, UP).field(RawRequest.SERIES, UP).bytes());
   }
 
-  /** The log takes a part as it is, so its labels stand first there. */
+  /** The log takes a shardMessage as it is, so its labels stand first there. */
   @Test
-  void labelsBehindASampleAreBroughtBeforeIt() throws MalformedMessage {
+  void labelsAfterASampleAreMovedBeforeIt() throws MalformedMessage {
     byte[] mixed =
         new RawRequest()
             .raw(RawRequest.labels("job", "node"))
             .field(RawRequest.SAMPLE, RawRequest.sample(1, 2))
             .raw(RawRequest.labels("__name__", "up", "instance", "a:9090"))
             .bytes();
-    List<Part> parts = split(new RawRequest().field(RawRequest.SERIES, mixed).bytes());
-    assertThat(parts).extracting(Part::shard).containsExactly(0);
-    assertThat(parts.getFirst().message())
+    List<ShardMessage> shardMessages =
+        split(new RawRequest().field(RawRequest.SERIES, mixed).bytes());
+    assertThat(shardMessages).extracting(ShardMessage::shard).containsExactly(0);
+    assertThat(shardMessages.getFirst().message())
         .isEqualTo(new RawRequest().field(RawRequest.SERIES, UP_OF_NODE).bytes());
   }
 
   @Test
-  void whatIsNoSeriesGoesHomeAndSoDoesOneWithoutALabelSet() throws MalformedMessage {
+  void otherFieldsAndSeriesWithoutValidLabelsGoToTheHomeShard() throws MalformedMessage {
     byte[] message =
         new RawRequest().field(RawRequest.SERIES, TWICE).field(3, new byte[] {1, 2}).bytes();
-    List<Part> parts = split(message);
-    assertThat(parts).hasSize(1);
-    assertThat(parts.getFirst().shard()).isZero();
-    assertThat(parts.getFirst().message()).isEqualTo(message);
+    List<ShardMessage> shardMessages = split(message);
+    assertThat(shardMessages).hasSize(1);
+    assertThat(shardMessages.getFirst().shard()).isZero();
+    assertThat(shardMessages.getFirst().message()).isEqualTo(message);
   }
 
   @Test
@@ -86,29 +87,30 @@ class RequestSplitterTest {
             .field(RawRequest.EXEMPLAR, RawRequest.exemplar(1, 2, "trace_id", "t"))
             .bytes();
     byte[] about = RawRequest.metadata(2, "up", "Whether it is up.", "");
-    List<Part> parts =
+    List<ShardMessage> shardMessages =
         split(
             new RawRequest()
                 .field(RawRequest.METADATA, about)
                 .field(RawRequest.SERIES, up)
                 .field(RawRequest.METADATA, about)
                 .bytes());
-    assertThat(parts).extracting(Part::shard).containsExactly(0, 3);
-    assertThat(parts.getFirst().message())
+    assertThat(shardMessages).extracting(ShardMessage::shard).containsExactly(0, 3);
+    assertThat(shardMessages.getFirst().message())
         .isEqualTo(
             new RawRequest()
                 .field(RawRequest.METADATA, about)
                 .field(RawRequest.METADATA, about)
                 .bytes());
-    assertThat(parts.getLast().message())
+    assertThat(shardMessages.getLast().message())
         .isEqualTo(new RawRequest().field(RawRequest.SERIES, up).bytes());
   }
 
   @Test
-  void anotherNodeReadsAPartAsItWasMade() throws MalformedMessage {
-    Part part = split(new RawRequest().field(RawRequest.SERIES, UP).bytes()).getFirst();
-    assertThat(Snappy.decompress(RequestBody.plain(part.message()).compressed()))
-        .isEqualTo(part.message());
+  void aForwardedShardMessageIsReadUnchanged() throws MalformedMessage {
+    ShardMessage shardMessage =
+        split(new RawRequest().field(RawRequest.SERIES, UP).bytes()).getFirst();
+    assertThat(Snappy.decompress(RequestBody.plain(shardMessage.message()).compressed()))
+        .isEqualTo(shardMessage.message());
   }
 
   /** In whatever order labels come, with whatever lengths, and with empty ones between them. */
@@ -137,8 +139,9 @@ class RequestSplitterTest {
         }
       }
       byte[] series = series(sent.toArray(String[]::new));
-      List<Part> parts = split(new RawRequest().field(RawRequest.SERIES, series).bytes());
-      assertThat(parts.getFirst().shard())
+      List<ShardMessage> shardMessages =
+          split(new RawRequest().field(RawRequest.SERIES, series).bytes());
+      assertThat(shardMessages.getFirst().shard())
           .as("%s", sent)
           .isEqualTo(ShardRouting.shardOf(set.build(), SHARDS));
       byte[] labels = RawRequest.labels(sent.toArray(String[]::new));
@@ -148,7 +151,7 @@ class RequestSplitterTest {
   }
 
   @Test
-  void aRequestThatIsNoneIsRefusedAsAWhole() {
+  void aMalformedRequestIsRejectedEntirely() {
     byte[] cut = new RawRequest().field(RawRequest.SERIES, UP).bytes();
     assertThatThrownBy(() -> split(Arrays.copyOf(cut, cut.length - 1)))
         .isInstanceOf(MalformedMessage.class);

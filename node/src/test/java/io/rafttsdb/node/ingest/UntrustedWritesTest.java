@@ -133,7 +133,7 @@ final class UntrustedWritesTest {
 
     assertThat(answer.statusCode()).isEqualTo(400);
     assertThat(answer.body())
-        .startsWith("a label name is there twice: series={__name__=\"" + name)
+        .startsWith("duplicate label name: series={__name__=\"" + name)
         .contains(Refusals.END);
     assertThat(series(name))
         .contains("[{\"__name__\":\"" + name + "\",\"good\":\"1\",\"tenant\":\"x\"}]");

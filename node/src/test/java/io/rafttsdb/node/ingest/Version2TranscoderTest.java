@@ -29,7 +29,7 @@ final class Version2TranscoderTest {
   }
 
   @Test
-  void everyPartOfASeriesHasItsPlace() throws Exception {
+  void everyFieldOfASeriesIsTranscoded() throws Exception {
     NativeHistogram histogram = RawHistogram.any(new SplittableRandom(3));
     RawRequest2 request = new RawRequest2();
     request.series(
@@ -92,7 +92,7 @@ final class Version2TranscoderTest {
   }
 
   @Test
-  void aFamilyIsSaidOnceByTheNameWithoutWhatItsPartsAdd() throws Exception {
+  void metadataIsWrittenOncePerFamilyWithoutSuffixes() throws Exception {
     RawRequest2 request = new RawRequest2();
     for (String part : new String[] {"took_bucket", "took_sum", "took_count", "took_sum"}) {
       request.series(
@@ -144,7 +144,7 @@ final class Version2TranscoderTest {
   }
 
   @Test
-  void aWrongSeriesIsToldAndLeftOutAndTheOthersStay() throws Exception {
+  void anInvalidSeriesIsReportedAndLeftOutAndTheOthersStay() throws Exception {
     RawRequest2 request = new RawRequest2();
     byte[] sample = RawRequest.sample(17, 1);
     request.series(
@@ -218,7 +218,7 @@ final class Version2TranscoderTest {
 
   /** A short request that would be gigabytes long in the other form. */
   @Test
-  void whatGrowsTooLongIsRefusedBeforeItIsMade() {
+  void oversizedOutputIsRejectedBeforeItIsBuilt() {
     RawRequest2 request = new RawRequest2();
     String longText = "v".repeat(1 << 20);
     for (int i = 0; i < 1000; i++) {
@@ -232,7 +232,7 @@ final class Version2TranscoderTest {
   }
 
   @Test
-  void noDamagedRequestIsAnythingButBadOrRead() throws Exception {
+  void aCorruptRequestIsEitherParsedOrRejected() throws Exception {
     RawRequest2 request = new RawRequest2();
     request.series(
         request

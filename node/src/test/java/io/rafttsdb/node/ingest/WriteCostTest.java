@@ -20,6 +20,7 @@ import io.rafttsdb.wire.SeriesMessage;
 import java.io.ByteArrayInputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,7 +39,7 @@ final class WriteCostTest {
     storage.publish(1);
   }
 
-  private RequestBody.Part decode(byte[] message, RequestBudget budget) throws BadRequest {
+  private RequestBody.Slice decode(byte[] message, RequestBudget budget) throws BadRequest {
     return RequestDecoderTest.decoder(new SeriesCache())
         .decode(
             RequestBody.plain(message),
@@ -52,7 +53,7 @@ final class WriteCostTest {
                 budget,
                 bytes -> {
                   admitted.add(bytes);
-                  return "";
+                  return Optional.empty();
                 }));
   }
 
@@ -95,14 +96,14 @@ final class WriteCostTest {
   }
 
   @Test
-  void aPartOfTinyHistogramsEndsAtItsMemoryLimit() throws BadRequest {
+  void aSliceOfTinyHistogramsEndsAtItsMemoryLimit() throws BadRequest {
     RawRequest series = new RawRequest().raw(RawRequest.labels("__name__", "m"));
     for (int i = 0; i < 300_000; i++) {
       series.field(SeriesMessage.HISTOGRAM >> 3, new byte[0]);
     }
     byte[] message = new RawRequest().field(RawRequest.SERIES, series.bytes()).bytes();
 
-    assertThat(decode(message, new CountingBudget(RequestDecoder.PART_MEMORY_MAX + MIB)).next())
+    assertThat(decode(message, new CountingBudget(RequestDecoder.SLICE_MEMORY_MAX + MIB)).next())
         .isNotNull();
     assertThatThrownBy(() -> decode(message, new CountingBudget(MIB))).hasMessage("memory");
     assertThatThrownBy(() -> decode(message, CountingBudget.timedOut())).hasMessage("time");

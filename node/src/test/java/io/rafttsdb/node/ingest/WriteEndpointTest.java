@@ -148,7 +148,7 @@ final class WriteEndpointTest {
   }
 
   @Test
-  void whatAnyNodeAcknowledgesEveryNodeReadsAtOnce() throws Exception {
+  void acknowledgedWritesAreReadableOnEveryNodeAtOnce() throws Exception {
     SplittableRandom random = new SplittableRandom(7);
     for (int round = 0; round < 30; round++) {
       URI node = addresses.get(round % NODES);
@@ -191,7 +191,7 @@ final class WriteEndpointTest {
   }
 
   @Test
-  void aRefusalWithLongLabelsIsOneOnEveryNode() throws Exception {
+  void aRejectionWithLongLabelsIsReportedByEveryNode() throws Exception {
     Map<String, String> labels = Map.of("__name__", "long", "text", "x".repeat(70_000));
     RemoteWriteRequest first = RemoteWriteRequest.of(List.of(TimeSeries.of(labels, NOW, 1)));
     RemoteWriteRequest other = RemoteWriteRequest.of(List.of(TimeSeries.of(labels, NOW, 2)));
@@ -363,7 +363,7 @@ final class WriteEndpointTest {
   }
 
   @Test
-  void ofAMalformedRequestNothingIsStoredHoweverFarBehindTheFaultIs() throws Exception {
+  void aMalformedRequestStoresNothingWhereverTheErrorIs() throws Exception {
     byte[] body =
         largeBlock("malformed", 8_000)
             .field(RawRequest.SERIES, series("malformed", new byte[] {0x09, 1}))
@@ -444,7 +444,7 @@ final class WriteEndpointTest {
   }
 
   @Test
-  void version2TellsHowMuchIsStoredOnAnyNodeAndWhateverTheAnswer() throws Exception {
+  void version2ReportsHowMuchIsStoredOnAnyNodeAndWhateverTheAnswer() throws Exception {
     NativeHistogram histogram = RawHistogram.any(new SplittableRandom(17));
     RawRequest2 request = new RawRequest2();
     request.series(
@@ -504,7 +504,7 @@ final class WriteEndpointTest {
       assertThat(answer.statusCode()).isEqualTo(400);
       assertThat(answer.body())
           .contains("duplicate sample for timestamp: series={__name__=\"version_2\", n=\"0\"}")
-          .contains("a label name is there twice")
+          .contains("duplicate label name")
           .contains("expected at least one sample or histogram of a series, found none")
           .contains("and 13 more")
           .endsWith("all other samples of the request are stored\n");
@@ -542,7 +542,7 @@ final class WriteEndpointTest {
       } else {
         assertThat(answer.statusCode()).isEqualTo(503);
         assertThat(answer.headers().firstValue("Retry-After")).contains("1");
-        assertThat(answer.body()).contains("does not lead");
+        assertThat(answer.body()).contains("no longer the leader");
       }
       assertThat(writeForwarded(node, body, "0").statusCode()).isEqualTo(503);
     }
@@ -550,7 +550,7 @@ final class WriteEndpointTest {
   }
 
   @Test
-  void whoeverPassesARequestOnTellsWhereTheLeaderIs() throws Exception {
+  void aForwardingNodeReportsTheLeadersAddress() throws Exception {
     List<String> told = new ArrayList<>();
     List<URI> leaders = new ArrayList<>();
     for (URI node : addresses) {
@@ -565,7 +565,7 @@ final class WriteEndpointTest {
   }
 
   @Test
-  void aRequestIsDecidedBeforeTheClientGoesOn() {
+  void aRequestIsDecidedBeforeTheClientContinues() {
     assertThat(WriteEndpoint.DEADLINE.plus(LogAppender.GRACE).plusSeconds(2))
         .as("with time for the answer to arrive")
         .isLessThan(ClientOptions.ATTEMPT_TIMEOUT_DEFAULT);

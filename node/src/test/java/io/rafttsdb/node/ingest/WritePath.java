@@ -56,7 +56,7 @@ public final class WritePath {
 
   private Decoded decode(Part part, Shard leader, Naming naming) throws BadRequest {
     Refusals refusals = new Refusals();
-    RequestBody.Part decoded =
+    RequestBody.Slice decoded =
         decoder.decode(
             RequestBody.plain(part.message),
             RequestBody.Place.START,

@@ -50,7 +50,7 @@ final class ClockTest {
   }
 
   @Test
-  void oneOfTwoWhoseClocksDifferTakesNothing() throws Exception {
+  void twoNodesWhoseClocksDisagreeRejectWrites() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 2, "")) {
       nodes.startAll();
       int leader = nodes.leader();
@@ -59,7 +59,7 @@ final class ClockTest {
       awaitClock(nodes, leader, "disputed");
       long now = System.currentTimeMillis();
       assertThat(nodes.write(leader, "w", now, 1, Duration.ofMillis(300)).toString())
-          .contains("in doubt of its clock");
+          .contains("cannot trust its clock");
       nodes.setClock(1 - leader, Duration.ZERO);
       awaitClock(nodes, leader, "fit");
       assertThat(nodes.write(leader, "w", now, 1, NodesInProcess.LIMIT)).isEqualTo(stored());

@@ -81,12 +81,13 @@ final class ClockVerdictTest {
   }
 
   @Test
-  void aRefusalSaysByHowMuch() {
-    assertThat(new ClockVerdict(Kind.UNFIT, 3_600_040).refusal())
+  void aRefusalReportsTheClockOffset() {
+    assertThat(new ClockVerdict(Kind.UNFIT, 3_600_040).refusal().orElseThrow().reason())
         .startsWith("this leader's clock is 3600.0 s ahead of the median");
-    assertThat(new ClockVerdict(Kind.UNFIT, -61_250).refusal())
+    assertThat(new ClockVerdict(Kind.UNFIT, -61_250).refusal().orElseThrow().reason())
         .contains("61.3 s behind the median");
-    assertThat(new ClockVerdict(Kind.DISPUTED, 0).refusal()).contains("in doubt of its clock");
+    assertThat(new ClockVerdict(Kind.DISPUTED, 0).refusal().orElseThrow().reason())
+        .contains("cannot trust its clock");
     assertThat(new ClockVerdict(Kind.FIT, 59_000).refusal()).isEmpty();
     assertThat(ClockVerdict.NONE.refusal()).isEmpty();
   }
@@ -100,7 +101,7 @@ final class ClockVerdictTest {
     assertThat(gauge.isTrusted()).isFalse(); // never compared
     assertThat(gauge.refusal()).isEmpty();
     wall.addAndGet(3_600_000); // as by NTP just after a boot; the agreed time is still the old one
-    assertThat(gauge.refusal()).contains("was set by 3600000 ms");
+    assertThat(gauge.refusal().orElseThrow().reason()).contains("jumped by 3600000 ms");
 
     gauge.judged(new ClockVerdict(Kind.FIT, 5), gauge.wallLessSteadyMs());
     wall.addAndGet(500_000);
@@ -109,9 +110,9 @@ final class ClockVerdictTest {
 
     wall.addAndGet(60_001);
     assertThat(gauge.isTrusted()).isFalse();
-    assertThat(gauge.refusal()).contains("was set by 60001 ms");
+    assertThat(gauge.refusal().orElseThrow().reason()).contains("jumped by 60001 ms");
     wall.addAndGet(-120_002);
-    assertThat(gauge.refusal()).contains("was set by -60001 ms");
+    assertThat(gauge.refusal().orElseThrow().reason()).contains("jumped by -60001 ms");
 
     gauge.judged(new ClockVerdict(Kind.FIT, -7), gauge.wallLessSteadyMs());
     assertThat(gauge.isTrusted()).isTrue();

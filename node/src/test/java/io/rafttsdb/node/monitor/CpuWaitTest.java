@@ -55,7 +55,7 @@ class CpuWaitTest {
   }
 
   @Test
-  void theShareIsThatOfTheTimeBeyondTheNaps() {
+  void theWaitRatioCountsOnlyOversleeping() {
     assertThat(after(CpuWait.NONE, 120, 200).share()).isCloseTo(0.75, within(0.001));
   }
 
@@ -65,7 +65,7 @@ class CpuWaitTest {
   }
 
   @Test
-  void oneStandstillIsNotStarvation() {
+  void onePauseIsNotStarvation() {
     assertThat(CpuWait.NONE.after(NAP, Duration.ofSeconds(5)).isStarved()).isFalse();
   }
 

@@ -7,9 +7,11 @@ import io.rafttsdb.node.admission.DiskGauge.DiskPlan.DiskReports;
 import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.admission.DiskGauge.DiskState.Level;
 import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
+import io.rafttsdb.storage.api.Refusal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -109,7 +111,7 @@ final class DiskPlanTest {
     DiskReports words = new DiskReports(split(room), split(full), split(absent));
     DiskPlan plan = DiskPlan.ofLeader(state(own), "n1", names(voters), words);
 
-    assertThat(plan.refusal().isEmpty()).as(plan.refusal()).isEqualTo(takesSamples);
+    assertThat(plan.refusal().isEmpty()).as("%s", plan.refusal()).isEqualTo(takesSamples);
     assertThat(String.join(" ", plan.handOverTo())).isEqualTo(handOverTo);
     assertThat(plan.stops()).isFalse();
   }
@@ -120,9 +122,12 @@ final class DiskPlanTest {
     assertThat(DiskPlan.ofLeader(state(Level.LOW), "n1", names(3), words))
         .isEqualTo(
             new DiskPlan(
-                "low disk: less than the reserve is left on n1, n2, and n3 can't be reached; 2 of"
-                    + " 3 nodes must have room. Free or add disk space, or shorten the retention;"
-                    + " n1 has 77 bytes free and keeps 100 in reserve",
+                Refusal.because(
+                    "low disk: less than the reserve is left on n1, n2, and n3 can't be"
+                        + " reached; 2 of"
+                        + " 3 nodes must have enough disk space. Free or add disk space,"
+                        + " or shorten the retention;"
+                        + " n1 has 77 bytes free and keeps 100 in reserve"),
                 List.of(),
                 false));
   }
@@ -145,7 +150,7 @@ final class DiskPlanTest {
   })
   void aFollowerStopsWhereTheOthersAreEnough(Level own, int voters, String room, boolean stops) {
     assertThat(DiskPlan.ofFollower(state(own), "n1", names(voters), split(room)))
-        .isEqualTo(new DiskPlan("", List.of(), stops));
+        .isEqualTo(new DiskPlan(Optional.empty(), List.of(), stops));
   }
 
   /**

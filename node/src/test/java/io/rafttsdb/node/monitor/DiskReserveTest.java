@@ -19,7 +19,7 @@ final class DiskReserveTest {
 
   /** On a small disk the reserve for two segments of 32 MiB would end writes long before time. */
   @Test
-  void isOfTheSegmentsThatTheLogReallyHas() throws Exception {
+  void theReserveUsesTheActualSegmentSize() throws Exception {
     try (NodesInProcess node =
         new NodesInProcess(
             directory, 1, "storage.free-bytes-margin = 1MiB, storage.snapshot-log-bytes = 1MiB")) {

@@ -18,7 +18,7 @@ final class FreeSpaceTest {
 
   /** Others make files meanwhile, but not as many as it has bytes. */
   @Test
-  void freeInodesAreThoseThatStatTells() throws Exception {
+  void freeInodesMatchStat() throws Exception {
     if (!System.getProperty("os.name").equals("Linux")) {
       System.out.println("skipped: inodes are counted on Linux");
       abort();

@@ -13,7 +13,7 @@ class HeadRoomTest {
   }
 
   @Test
-  void eachPartOfTheLimitTakesAway() {
+  void eachThresholdRestrictsWritesFurther() {
     HeadRoom room = HeadRoom.UNKNOWN;
     assertThat(after(room, 69, false).level()).isEqualTo(Level.ROOM);
     assertThat(after(room, 70, false).level()).isEqualTo(Level.LARGE);
@@ -24,7 +24,7 @@ class HeadRoomTest {
   }
 
   @Test
-  void itOpensOnceThereIsRoomAndWhatWasCutOffIsABlock() {
+  void theHeadReopensOnceThereIsRoomAndTheImmutableHeadIsABlock() {
     HeadRoom closed = after(HeadRoom.UNKNOWN, 101, false);
     closed = after(closed, 84, false);
     assertThat(closed.level()).isEqualTo(Level.CLOSED);

@@ -73,7 +73,7 @@ final class HostMetricsTest {
   }
 
   @Test
-  void disksNetworkAndTheDataDirectoryAreTold() throws IOException {
+  void disksNetworkAndTheDataDirectoryAreReported() throws IOException {
     file(
         "diskstats",
         """
@@ -143,7 +143,7 @@ final class HostMetricsTest {
   }
 
   @Test
-  void theJavaMachineIsTold() {
+  void jvmMetricsAreReported() {
     assertThat(text(new JvmMetrics()).lines())
         .anyMatch(line -> line.matches("jvm_memory_used_bytes\\{area=\"heap\"} [1-9][0-9]*"))
         .anyMatch(line -> line.matches("jvm_gc_collection_seconds_count\\{gc=\".*\"} [0-9]+"))

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class HttpMetricsTest {
 
   @Test
-  void methodsThatNobodyKnowsAreCountedAsOne() {
+  void unknownMethodsShareOneLabelValue() {
     Instruments instruments = new Instruments();
     HttpMetrics metrics = new HttpMetrics(instruments);
     for (String method : List.of("GET", "FETCH", "X", "get", "")) {

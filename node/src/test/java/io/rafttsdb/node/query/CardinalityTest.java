@@ -28,7 +28,7 @@ class CardinalityTest {
   }
 
   @Test
-  void whatSeveralShardsHaveIsAddedUp() {
+  void countsAreSummedAcrossShards() {
     Shard first =
         shard(
             Labels.of("__name__", "up", "job", "api", "n", "1"),
@@ -59,7 +59,7 @@ class CardinalityTest {
   }
 
   @Test
-  void onlyTheLargestAreTold() {
+  void onlyTheLargestAreReported() {
     Labels[] series =
         IntStream.range(0, 100)
             .mapToObj(i -> Labels.of("__name__", "m" + i % 7, "n", String.valueOf(i)))

@@ -42,7 +42,7 @@ final class ConsistencyTest {
       assertThat(Long.parseLong(header(read, "X-Raft-Tsdb-Time"))).isPositive();
       assertThat(header(read, ReadToken.HEADER)).startsWith(cluster + ";0:");
 
-      assertBad(nodes, other, UUID.randomUUID() + ";0:1", "it is of the cluster");
+      assertBad(nodes, other, UUID.randomUUID() + ";0:1", "the token was issued by cluster");
       assertBad(nodes, other, "0:1", "expected <cluster id>;<shard>:<index>");
       HttpResponse<String> future =
           nodes.get(
@@ -51,7 +51,7 @@ final class ConsistencyTest {
               ReadToken.HEADER,
               cluster + ";0:" + (index + 1_000_000));
       assertThat(future.statusCode()).isEqualTo(503);
-      assertThat(future.body()).contains("which the token names");
+      assertThat(future.body()).contains("which the read token refers to");
 
       assertThat(nodes.get(leader, QUERY + "&consistency=leader").statusCode()).isEqualTo(200);
       HttpResponse<String> elsewhere = nodes.get(follower, QUERY + "&consistency=leader");

@@ -150,7 +150,7 @@ class FederationTest {
   }
 
   @Test
-  void onlyWhatIsNotOlderThanFiveMinutes() throws Exception {
+  void samplesOlderThanFiveMinutesAreOmitted() throws Exception {
     double[] old = new double[25];
     old[3] = 3; // 315 s ago
     server.store(Labels.of("__name__", "m", "n", "all"), old);
@@ -166,7 +166,7 @@ class FederationTest {
     "rate(up%5B5m%5D),expected a series",
     "up%5B5m%5D,expected"
   })
-  void aSelectorThatIsNoneIsRefusedInPlainText(String selector, String words) throws Exception {
+  void anInvalidSelectorIsRejectedInPlainText(String selector, String words) throws Exception {
     HttpResponse<String> answer = federate("match%5B%5D=" + selector, "*/*");
     assertThat(answer.statusCode()).isEqualTo(400);
     assertThat(answer.headers().firstValue("Content-Type")).contains("text/plain; charset=utf-8");

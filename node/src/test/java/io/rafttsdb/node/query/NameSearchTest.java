@@ -33,7 +33,7 @@ class NameSearchTest {
     "JAROWINKLER, 0.5, marhta, martha, 0.9611",
     "JAROWINKLER, 0.5, abc, xyz, -1",
   })
-  void namesFitMoreOrLess(
+  void namesAreScoredBySimilarity(
       Algorithm algorithm, double least, String text, String name, double expected) {
     assertThat(score(algorithm, least, text, name)).isCloseTo(expected, within(1e-4));
   }

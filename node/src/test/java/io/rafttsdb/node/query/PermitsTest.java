@@ -14,7 +14,7 @@ final class PermitsTest {
   private final Permits permits = new Permits("tests", 2);
 
   @Test
-  void whatTheWorkGivesOrThrowsComesBack() throws Exception {
+  void resultsAndExceptionsReachTheCaller() throws Exception {
     assertThat(permits.call(Permits.WAIT_MAX, () -> Thread.currentThread().isVirtual())).isFalse();
     ApiError refused = new ApiError(ApiError.Type.UNAVAILABLE, "not now");
     assertThatThrownBy(() ->
@@ -34,7 +34,7 @@ final class PermitsTest {
   }
 
   @Test
-  void whoInterruptsTheCallerInterruptsTheWorkAndItsEndIsWaitedFor() throws Exception {
+  void interruptingTheCallerInterruptsAndAwaitsTheTask() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     AtomicBoolean isEnded = new AtomicBoolean();
     FutureTask<Boolean> caller =

@@ -263,7 +263,7 @@ class QueryEndpointsTest {
   }
 
   @Test
-  void whatAPrometheusWithoutTargetsAnswersIsAnswered() throws Exception {
+  void answersLikeAPrometheusWithoutTargets() throws Exception {
     assertThat(server.get("targets").body())
         .isEqualTo(
             success("{\"activeTargets\":[],\"droppedTargets\":[],\"droppedTargetCounts\":{}}"));
@@ -307,7 +307,7 @@ class QueryEndpointsTest {
   }
 
   @Test
-  void everyReadTellsTheStateThatItSaw() throws Exception {
+  void everyReadReportsTheStateThatItSaw() throws Exception {
     String index = Long.toString(server.index());
     for (HttpResponse<String> answer :
         List.of(
@@ -322,7 +322,7 @@ class QueryEndpointsTest {
   }
 
   @Test
-  void aKeptResultIsPassedByWhereTheClientSaysSo() throws Exception {
+  void theClientCanBypassTheCache() throws Exception {
     String range = "query_range?query=up&start=1699999940&end=1700000000&step=15";
     String body = body(range, "max-age=0");
     assertThat(server.cacheHits()).isZero();

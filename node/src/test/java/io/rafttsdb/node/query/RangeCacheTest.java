@@ -140,7 +140,7 @@ class RangeCacheTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void answersAreThoseOfAllStepsEvaluatedAnew(long seed) throws Exception {
+  void cachedResultsEqualAFullEvaluation(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> panels = random.ints(PANELS, 0, QUERIES.size()).mapToObj(QUERIES::get).toList();
     for (int round = 0; round < ROUNDS; round++) {
@@ -326,7 +326,7 @@ class RangeCacheTest {
   }
 
   @Test
-  void whatHasNotChangedIsSentAsItWas() throws InterruptedException {
+  void unchangedResultsAreServedFromTheCache() throws InterruptedException {
     SplittableRandom random = new SplittableRandom(2);
     for (int i = 0; i < 40; i++) {
       nowMs += STEP_MS;
@@ -362,7 +362,7 @@ class RangeCacheTest {
   }
 
   @Test
-  void memoryIsBoundedAndWhatWasAskedLastStays() throws InterruptedException {
+  void memoryIsBoundedAndRecentlyUsedResultsStay() throws InterruptedException {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < 100; i++) {
       nowMs += STEP_MS;

@@ -22,7 +22,7 @@ final class ReadLimitsTest {
 
   private static final long MEMORY_BYTES = 8 << 20;
   private static final int SERIES = 2_000;
-  private static final String TOO_LARGE = "one request may have 7 MiB";
+  private static final String TOO_LARGE = "one request is currently limited to 7 MiB";
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private static ReadServer filled(QueryPolicy policy) throws IOException {

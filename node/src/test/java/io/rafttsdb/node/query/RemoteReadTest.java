@@ -221,7 +221,7 @@ class RemoteReadTest {
   }
 
   @Test
-  void whoNeedsLabelsAloneGetsNoChunks() throws Exception {
+  void aLabelsOnlyRequestGetsNoChunks() throws Exception {
     byte[] query = query("m", 0, ReadServer.NOW_MS, "series");
     Map<String, Map<Long, Double>> series = decode(read(types(CHUNKS), query).body());
     assertThat(series)
@@ -295,11 +295,12 @@ class RemoteReadTest {
         });
     HttpResponse<byte[]> refused = read(types(SAMPLES), query);
     assertThat(refused.statusCode()).isEqualTo(422);
-    assertThat(new String(refused.body(), UTF_8)).contains("one request may have 56 MiB");
+    assertThat(new String(refused.body(), UTF_8))
+        .contains("one request is currently limited to 56 MiB");
   }
 
   @Test
-  void theFirstKnownTypeIsTaken() throws Exception {
+  void theFirstKnownTypeIsAccepted() throws Exception {
     byte[] query = query("m", 0, ReadServer.NOW_MS, "");
     for (byte[] first : List.of(types(), types(SAMPLES, CHUNKS), types(7, SAMPLES))) {
       assertThat(read(first, query).headers().firstValue("Content-Type"))

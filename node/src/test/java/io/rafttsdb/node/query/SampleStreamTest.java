@@ -48,7 +48,7 @@ class SampleStreamTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void whatWasStoredComesBack(long seed) throws Exception {
+  void storedSamplesAreReadBack(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, NavigableMap<Long, Object>> stored = new TreeMap<>();
     try (ReadServer server = new ReadServer();
@@ -218,7 +218,7 @@ class SampleStreamTest {
   }
 
   @Test
-  void aSeriesThatIsNotReadIsPassedOver() throws Exception {
+  void aSeriesThatIsNotReadIsSkipped() throws Exception {
     try (ReadServer server = new ReadServer();
         RaftTsdbClient client = client(server)) {
       double[] values = new double[1000];

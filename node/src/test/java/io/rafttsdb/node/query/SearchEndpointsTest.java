@@ -41,7 +41,7 @@ class SearchEndpointsTest {
   }
 
   @Test
-  void namesAndValuesAreFoundByParts() throws Exception {
+  void namesAndValuesAreFoundByFragments() throws Exception {
     assertThat(lines("metric_names", "search[]=htotal"))
         .isEqualTo(
             "{\"results\":[{\"name\":\"http_errors_total\"},{\"name\":\"http_requests_total\"}]}\n"
@@ -83,7 +83,7 @@ class SearchEndpointsTest {
         "match[]=1",
         "start=x",
       })
-  void wrongParametersAreRefusedByName(String parameter) throws Exception {
+  void invalidParametersAreRefusedByName(String parameter) throws Exception {
     HttpResponse<String> answer = server.get("search/metric_names", parameter);
     assertThat(answer.statusCode()).isEqualTo(400);
     assertThat(answer.body())

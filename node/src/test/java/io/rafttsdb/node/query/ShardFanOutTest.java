@@ -28,6 +28,7 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.ShardSetup;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.nio.file.Path;
@@ -36,6 +37,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
@@ -77,7 +79,7 @@ final class ShardFanOutTest {
   @TempDir Path directory;
 
   @Test
-  void whereOneShardFailsTheOthersHaveItAndItCanBeAskedAgain() throws Exception {
+  void oneFailedShardDoesNotStopTheOthersAndTheRequestCanBeRetried() throws Exception {
     try (PeerTransport client = new PeerTransport(null, () -> true);
         RaftNode node = start(client)) {
       List<ShardReplica> shards = node.shards();
@@ -109,7 +111,7 @@ final class ShardFanOutTest {
   }
 
   @Test
-  void whatIsWrittenToSeveralShardsTakesOfTheMemoryForItUntilItIsStored() throws Exception {
+  void aWriteToSeveralShardsHoldsMemoryUntilItIsStored() throws Exception {
     try (PeerTransport client = new PeerTransport(null, () -> true);
         RaftNode node = start(client)) {
       await("each shard leads and has its settings, without which it takes no samples")
@@ -120,14 +122,14 @@ final class ShardFanOutTest {
       ShardTable table = new ShardTable();
       table.running(node);
       CountDownLatch isTaken = new CountDownLatch(1);
-      Supplier<String> standstill =
+      Supplier<Optional<Refusal>> standstill =
           () -> {
             try {
               isTaken.await();
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
             }
-            return "";
+            return Optional.empty();
           };
       Instruments instruments = new Instruments();
       WriteEndpoint endpoint =
@@ -143,7 +145,7 @@ final class ShardFanOutTest {
           RemoteWriteRequest.of(
                   List.of(TimeSeries.of(Map.of("__name__", "m"), System.currentTimeMillis(), 1)))
               .body();
-      FutureTask<String> writing = new FutureTask<>(() -> endpoint.write(body));
+      FutureTask<String> writing = new FutureTask<>(() -> endpoint.writeOwn(body));
       Thread _ = Thread.ofVirtual().start(writing);
       try {
         await("only the parts stay reserved")

@@ -34,7 +34,7 @@ class SlowQueriesTest {
   }
 
   @Test
-  void whatTakesLongerThanTheThresholdIsLoggedInOneLine() {
+  void aSlowQueryIsLoggedInOneLine() {
     SlowQueries slow = new SlowQueries(SECOND);
     Asked asked = new Asked("up{a=\"\n\"}", 1_500, 61_500, 15_000);
     slow.ended(asked, "10.0.0.7", SECOND, 5, "success");

@@ -25,7 +25,7 @@ class StatusEndpointsTest {
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
 
   @Test
-  void blocksAreToldAsTheirFilesSay() throws Exception {
+  void listedBlocksMatchTheirFiles() throws Exception {
     try (ReadServer server = new ReadServer()) {
       assertThat(server.get("status/tsdb/blocks").body()).contains("{\"blocks\":[]}");
 

@@ -92,7 +92,8 @@ final class RelabelRulesTest {
           - {source_labels: [a], regex: '(?P<n>b)|(?P<n>c)', action: drop} => a=c => dropped
           - {source_labels: [a], regex: '.*\\x{2026}', action: drop} => a=b… => dropped
           """)
-  void whatEarlierReleasesMisreadIsReadAsWritten(String rules, String labels, String expected) {
+  void valuesThatEarlierReleasesMisreadAreReadAsWritten(
+      String rules, String labels, String expected) {
     RelabelRules.check(rules);
     assertThat(relabelled(labels, rules)).isEqualTo(expected);
     assertThat(RelabelRules.isReadAlikeByEarlierReleases(rules)).isFalse();
@@ -141,16 +142,16 @@ final class RelabelRulesTest {
           - {action: keep} \\n- {action: destroy} => rule 2: unknown action destroy
           - {source_labels: [a]} => rule 1: replace needs a target_label
           - {target_label: a, action: hashmod} => rule 1: hashmod needs a modulus above 0
-          - {source_label: [a]} => rule 1: no field source_label, expected some of
+          - {source_label: [a]} => rule 1: unknown field source_label, expected one or more of
           - {source_labels: a, action: keep} => expected source_labels as a list, got a
-          - {regex: '(', action: keep} => rule 1: regex ( can't be read: missing closing )
-          - {regex: a, separator: b, action: labeldrop} => labeldrop takes
+          - {regex: '(', action: keep} => rule 1: regex ( is invalid: missing closing )
+          - {regex: a, separator: b, action: labeldrop} => labeldrop accepts only
           - {regex: a{1001}, action: keep} => rules in YAML
-          - {regex: [a, b], action: keep} => expected one text as regex, got a list
-          - [a, b] => expected names and values, got a list
+          - {regex: [a, b], action: keep} => expected a single string for regex, got a list
+          - [a, b] => expected a mapping, got a list
           action: keep => expected a list
           """)
-  void whatIsWrongIsSaid(String rules, String message) {
+  void invalidRulesAreReported(String rules, String message) {
     assertThatThrownBy(() -> RelabelRules.check(rules.replace("\\n", "\n")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);

@@ -36,14 +36,14 @@ final class StoredRelabelingTest {
   }
 
   @Test
-  void whatAnEarlierReleaseStoredKeepsItsMeaning() {
+  void rulesStoredByAnEarlierReleaseKeepTheirMeaning() {
     assertEarlierMeaning(RelabelRules.parse(RULES));
     assertEarlierMeaning(RuleSettings.DEFAULT.with(Map.of(ALERTS, RULES)).alertRelabeling());
     assertThat(StoredRelabeling.needsEarlierReader(RULES)).isTrue();
   }
 
   @Test
-  void whatIsSetNowIsReadAsWrittenAndShownAsTyped() {
+  void newRulesAreReadAsWrittenAndShownAsTyped() {
     Settings settings =
         SettingsText.parse(Map.of(RELABEL_CONFIGS, List.of(RULES)))
             .over(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));

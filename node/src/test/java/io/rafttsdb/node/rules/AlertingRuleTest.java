@@ -421,14 +421,14 @@ final class AlertingRuleTest {
   }
 
   @Test
-  void twoOfEqualLabelsAreAnError() {
+  void twoAlertsWithEqualLabelsAreAnError() {
     assertThatThrownBy(() -> next(annotated(0, ""), List.of(), 1, 1, 2))
         .isInstanceOf(RuleFailure.class)
         .hasMessageContaining("same labelset");
   }
 
   @Test
-  void alertmanagersAreToldAgainAndOfTheEnd() throws RuleFailure {
+  void alertsAreResentAndTheirResolutionIsSent() throws RuleFailure {
     Alert firing = next(group(0, 0), List.of(), 10, 0).getFirst();
     long tenMs = 10 * MINUTE_MS;
     assertThat(firing.isToBeSent(tenMs, false)).isTrue();

@@ -36,7 +36,7 @@ final class AlertmanagerClientTest {
   }
 
   @Test
-  void changedFilesCountWithoutARestart(@TempDir Path right, @TempDir Path foreign)
+  void changedFilesApplyWithoutARestart(@TempDir Path right, @TempDir Path foreign)
       throws Exception {
     TestAuthority authority = TestAuthority.in(right);
     Path secret = Files.writeString(right.resolve("secret"), "first\n");

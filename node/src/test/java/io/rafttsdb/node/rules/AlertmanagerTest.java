@@ -178,6 +178,6 @@ final class AlertmanagerTest {
       }
       assertThat(queue.queueLength()).isBetween(100, (1 << 17) / 750);
     }
-    assertThat(log.all()).filteredOn(line -> line.contains("full queue")).hasSize(1);
+    assertThat(log.all()).filteredOn(line -> line.contains("full alert queue")).hasSize(1);
   }
 }

@@ -125,7 +125,7 @@ final class AlertsClusterTest {
   }
 
   @Test
-  void anAlertGoesOnWhateverNodeStops() throws Exception {
+  void anAlertContinuesWhateverNodeStops() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "\uFEFFit is safe\r\n");
     String access = "alertmanager { user = raft-tsdb, secret-file = \"" + secret + "\" }";
     try (FakeAlertmanager hanging = new FakeAlertmanager(true);

@@ -213,7 +213,7 @@ final class EarlierLabelsTest {
   }
 
   @Test
-  void aFloodThatReturnsWhileItsAlertIsKeptGoesOnFiring() throws Exception {
+  void aFloodThatReturnsWhileItsAlertIsKeptContinuesFiring() throws Exception {
     String[] flood = {"a", "b", "c", "d", "e"};
     Evaluations rule = new Evaluations(30, 5, 0, Map.of("team", TEAM));
     rule.room = 1500;

@@ -92,13 +92,13 @@ final class RecordedTest {
       var _ = draft.add(Labels.of("__name__", "m", "a", "x".repeat(i + 1)), Result.of(i));
     }
     int _ = draft.record();
-    SampleBatch batch = Objects.requireNonNull(recorded.byShard().parts().get(0));
+    SampleBatch batch = Objects.requireNonNull(recorded.byShard().batches().get(0));
     long encoded = CommandCodec.encodeRequest(batch).length;
     assertThat(draft.total().firstBytes()).isBetween(encoded, encoded + batch.rowCount());
   }
 
   @Test
-  void resultsStandInTheirPlaceAmongWhatIsStored() {
+  void resultsAreMergedInOrderWithStoredSamples() {
     Recorded recorded = new Recorded(20, 1);
     record(recorded, M, 7);
     record(recorded, M, 8);
@@ -119,11 +119,11 @@ final class RecordedTest {
   }
 
   @Test
-  void whatIsNotRecordedAnyMoreEnds() {
+  void seriesThatAreNoLongerRecordedGoStale() {
     Recorded recorded = new Recorded(20, 1);
     record(recorded, M, 7);
     recorded.end(Set.of(M, N), UNLIMITED);
-    SampleBatch batch = Objects.requireNonNull(recorded.byShard().parts().get(0));
+    SampleBatch batch = Objects.requireNonNull(recorded.byShard().batches().get(0));
     assertThat(batch.valueBits(0)).isEqualTo(7);
     assertThat(batch.valueBits(1)).isEqualTo(Samples.STALE);
   }

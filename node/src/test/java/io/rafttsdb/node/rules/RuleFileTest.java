@@ -119,13 +119,11 @@ final class RuleFileTest {
                 new TreeMap<>()));
     assertThat(read.get(2).labels()).containsOnly(Map.entry("team", "a"), Map.entry("more", "b"));
 
-    assertFault(
-        "groups: [ { name: g, <<: text } ]",
-        "expected names and values to be merged, got \"text\"");
+    assertFault("groups: [ { name: g, <<: text } ]", "expected a mapping to merge, got \"text\"");
   }
 
   @Test
-  void whatIsMergedHasLimits() {
+  void yamlMergesAreLimited() {
     StringBuilder rules = new StringBuilder("groups:\n- name: g\n  rules:\n");
     rules.append("  - {record: a, expr: b, labels: &many {");
     for (int i = 0; i < 1_000; i++) {
@@ -138,7 +136,7 @@ final class RuleFileTest {
     for (int i = 1; i <= 60; i++) {
       chain.append("    l%d: &a%d {<<: *a%d}\n".formatted(i, i, i - 1));
     }
-    assertFault(chain + "    <<: *a60\n", "at most 50 merges in one another, got more");
+    assertFault(chain + "    <<: *a60\n", "at most 50 nested merges, got more");
   }
 
   @Test
@@ -175,7 +173,7 @@ final class RuleFileTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void whatIsWrittenIsReadAsItWas(long seed) {
+  void ruleFilesSurviveARoundTrip(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<RuleGroup> groups = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
@@ -253,7 +251,7 @@ final class RuleFileTest {
   }
 
   @Test
-  void allFaultsAreToldAtOnce() {
+  void allFaultsAreReportedAtOnce() {
     String yaml =
         """
         groups:
@@ -289,7 +287,7 @@ final class RuleFileTest {
         .hasMessage(
             """
             3:5: group "a": expected interval, got the unknown field intervall
-            4:15: group "a": expected a duration as 30s, 5m or 1h30m, got "15 days"
+            4:15: group "a": expected a duration such as 30s, 5m or 1h30m, got "15 days"
             7:21: group "a", rule "Up": expected an expression, got an error at 1:7: parse error: unclosed left parenthesis
             8:28: group "a", rule "Up": expected the name of a label, got "__name__"
             9:17: group "a", rule "b{c="d"}": expected a metric's name without braces, got "b{c="d"}"
@@ -301,7 +299,7 @@ final class RuleFileTest {
             22:18: group "a", rule "Text": expected a template as other, got an error at 1:14: unexpected }}, expected a value
             25:5: group "a": expected another name, got that of the group in line 2
             26:5: expected a group with a name, got none
-            26:12: expected rules as a list, each beginning with "- ", got names and values
+            26:12: expected rules as a list, each beginning with "- ", got a mapping
             27:1: expected groups, got the unknown field group\
             """);
   }
@@ -320,9 +318,9 @@ final class RuleFileTest {
           {groups: [{name: a, labels: {"": b}}]} => expected the name of a label, got ""
           {groups: [{name: a, rules: [{alert: b, expr: up, labels: {c: "{{"}}]}]} => expected a template as c, got an error at 1:1
           {groups: [{name: a, rules: [{record: "\\ud800", expr: up}]}]} => expected
-          [] => 1:1: expected a rule file as names and values, got a list
+          [] => 1:1: expected a rule file as a mapping, got a list
           """)
-  void aFaultHasItsPlace(String yaml, String message) {
+  void anErrorHasALocation(String yaml, String message) {
     assertThatThrownBy(() -> RuleFile.parse(yaml))
         .isInstanceOf(RuleError.class)
         .hasMessageContaining(message);
@@ -380,8 +378,8 @@ final class RuleFileTest {
   }
 
   @Test
-  void aRecordingRuleHasNothingOfAlerts() {
+  void aRecordingRuleRejectsAlertFields() {
     assertThatThrownBy(() -> new Rule(false, "a", "up", 1000, 0, labels(), new TreeMap<>(Map.of())))
-        .hasMessageContaining("what only alerts have");
+        .hasMessageContaining("fields of an alerting rule");
   }
 }

@@ -164,7 +164,7 @@ final class RuleIncidentsTest {
   }
 
   @Test
-  void alertsGoOnAfterAClockThatWasAheadIsSetRight() throws Exception {
+  void alertsContinueAfterAClockThatWasAheadIsSetRight() throws Exception {
     skip(Duration.ofHours(2));
     load(
         "g",
@@ -203,8 +203,10 @@ final class RuleIncidentsTest {
     load(
         "g",
         "interval: 10s",
-        "{alert: NotReady, expr: pod_ready == 0, labels: {severity: page}, annotations: {summary: A pod has not been ready for a quarter of an hour.,"
-            + " description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has not been ready for longer than 15 minutes.'}}");
+        "{alert: NotReady, expr: pod_ready == 0, labels: {severity: page}, annotations:"
+            + " {summary: A pod has not been ready for a quarter of an hour.,"
+            + " description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has not been"
+            + " ready for longer than 15 minutes.'}}");
 
     until(
         "all alerts",

@@ -29,13 +29,13 @@ final class SlotChoiceTest {
   }
 
   @Test
-  void itCatchesUpInOrderWhileItMay() {
+  void aGroupCatchesUpInOrderWithinItsLimit() {
     assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 35_000, 0, true))
         .isEqualTo(new SlotChoice(LAST_MS + 10_000, 0, null, false));
   }
 
   @Test
-  void thenItLeavesAGap() {
+  void beyondTheLimitAGroupLeavesAGap() {
     assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 95_000, 0, false))
         .isEqualTo(
             new SlotChoice(

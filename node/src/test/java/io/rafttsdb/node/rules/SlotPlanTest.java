@@ -35,7 +35,7 @@ final class SlotPlanTest {
   }
 
   @Test
-  void whatIsTooOldIsLeftOutAndCounted() {
+  void slotsThatAreTooOldAreSkippedAndCounted() {
     long slotMs = plan("g").next(null, NOW_MS).slotMs();
     long nowMs = slotMs + 100 * MINUTE_MS;
     Next next = plan("g").next(slotMs, nowMs);
@@ -44,7 +44,7 @@ final class SlotPlanTest {
   }
 
   @Test
-  void membersHaveTheirSharesAndGroupsTheirTimes() {
+  void groupsAreSpreadOverMembersAndTime() {
     List<String> members = List.of("a", "b", "c");
     Map<String, Integer> firsts = new HashMap<>();
     Map<Long, Integer> phases = new HashMap<>();

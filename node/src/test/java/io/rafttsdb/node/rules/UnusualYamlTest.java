@@ -38,7 +38,7 @@ final class UnusualYamlTest {
   }
 
   @Test
-  void unusualFilesAreTaken() {
+  void unusualFilesAreAccepted() {
     files().forEach((yaml, value) -> assertThat(annotation(yaml)).as(yaml).isEqualTo(value));
   }
 

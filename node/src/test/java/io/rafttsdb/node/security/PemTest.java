@@ -80,10 +80,11 @@ final class PemTest {
   @ParameterizedTest
   @CsvSource({
     "nothing, 'has no private key, expected -----BEGIN PRIVATE KEY-----'",
-    "ENCRYPTED, 'has a private key that is ENCRYPTED, expected it as it is: openssl pkey'",
+    "ENCRYPTED, 'has a private key that is ENCRYPTED; convert it to unencrypted PKCS #8:"
+        + " openssl pkey'",
     "EC, has a private key that can't be read",
   })
-  void whatIsNoKeyIsNamed(String type, String reason) throws IOException {
+  void anInvalidKeyIsReported(String type, String reason) throws IOException {
     Path file = file(type + " PRIVATE KEY", new byte[] {1, 2, 3});
 
     assertThatThrownBy(() -> Pem.privateKey(type.equals("nothing") ? file("nothing") : file))
@@ -92,10 +93,10 @@ final class PemTest {
   }
 
   @Test
-  void whatIsNoCertificateIsNamed() throws IOException {
+  void anInvalidCertificateIsReported() throws IOException {
     assertThatThrownBy(() -> Pem.certificates(file("")))
         .hasMessageContaining("file.pem has no certificate");
     assertThatThrownBy(() -> Pem.certificates(file("CERTIFICATE", new byte[] {1, 2, 3})))
-        .hasMessageContaining("file.pem has a damaged certificate");
+        .hasMessageContaining("file.pem has a corrupt certificate");
   }
 }

@@ -30,7 +30,7 @@ final class ReloadedFilesTest {
   }
 
   @Test
-  void whatCannotBeReadChangesNothing() throws Exception {
+  void aFailedReloadKeepsThePreviousVersion() throws Exception {
     Path file = directory.resolve("number");
     ReloadedFiles.Reading<Integer> reading = () -> Integer.valueOf(Files.readString(file));
     assertThatThrownBy(() -> new ReloadedFiles<>(List.of(file), reading, nanos::get))

@@ -50,7 +50,7 @@ final class UsersTest {
   }
 
   @Test
-  void everythingElseIsNobody() throws IOException {
+  void otherCredentialsAreRejected() throws IOException {
     Users users = users(GRAFANA.line());
 
     assertThat(users.of(null)).isNull();
@@ -69,19 +69,19 @@ final class UsersTest {
 
   @ParameterizedTest
   @CsvSource({
-    "grafana read, 'expected a name, roles, the SHA-256 of a secret and perhaps a label, got 2"
+    "grafana read, 'expected a name, roles, the SHA-256 of a secret and an optional label, got 2"
         + " words'",
     "grafana look HASH, 'role \"look\", expected read, send, write or admin'",
-    "grafana read HAS, 'the secret of grafana is no SHA-256'",
+    "grafana read HAS, 'the secret of grafana is not a SHA-256 hash'",
     "x read HASH tenant, 'expected a label such as tenant=x'",
     "x read HASH __name__=x, 'expected a label such as tenant=x'",
     "x read HASH tenant=, 'expected a label such as tenant=x'",
     "x read HASH tenant=x y=z, 'expected a name, roles, the SHA-256'",
-    "a:b read HASH, '\"a:b\" is no user''s name'",
-    "grafana write HASH, grafana or its secret is there twice",
-    "other write GRAFANAS, other or its secret is there twice",
+    "a:b read HASH, '\"a:b\" is not a valid user name'",
+    "grafana write HASH, grafana has the same name or secret as another user",
+    "other write GRAFANAS, other has the same name or secret as another user",
   })
-  void aWrongLineIsNamed(String line, String reason) {
+  void anInvalidLineIsNamed(String line, String reason) {
     String hash = User.hash("another");
     String whole = line.replace("GRAFANAS", GRAFANA.secretHash()).replace("HASH", hash);
 
@@ -160,7 +160,7 @@ final class UsersTest {
   }
 
   @Test
-  void whoMayNotIsToldWhatWasMissing() throws Exception {
+  void aDeniedRequestSaysWhatIsMissing() throws Exception {
     User user = new User("prometheus", Set.of(Role.WRITE), User.hash("s"), null);
     Users users = users(user.line());
 

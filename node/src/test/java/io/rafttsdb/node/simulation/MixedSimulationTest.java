@@ -74,7 +74,7 @@ class MixedSimulationTest {
   }
 
   @Test
-  void whatIsNotDrawnIsReported() {
+  void casesThatWereNeverGeneratedAreReported() {
     assertThat(new Coverage().missing())
         .contains(
             "command Commit", "request section 10", "setting rangeFactor", "setting seriesMax")

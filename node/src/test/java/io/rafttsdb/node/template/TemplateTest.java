@@ -119,7 +119,7 @@ final class TemplateTest {
           """
           a {{ $value => 1:3: expected }} at the end of the action
           a\\n{{ if true }} => 2:4: expected {{end}} for this if
-          {{ end }} => 1:4: unexpected end, no open action for it
+          {{ end }} => 1:4: unexpected end, there is no matching opening action
           {{ if true }}{{ else }}{{ else }}{{ end }} => unexpected else, expected {{end}}
           {{ $none }} => 1:4: undefined variable $none
           {{ define "t" }}{{ $labels.job }}{{ end }} => undefined variable $labels
@@ -130,7 +130,7 @@ final class TemplateTest {
           {{ 2i }} => complex numbers are not supported, got 2i
           {{ printf "%#v" 1 }} => 1:11: %#v of printf is not supported
           {{ printf "%p" 1 }} => %p of printf is not supported
-          {{ 1 | 2 }} => unexpected 2, expected a function behind |
+          {{ 1 | 2 }} => unexpected 2, expected a function after |
           {{ break }} => unexpected break, expected it inside a range
           {{ (1 }} => expected ) before the end of the action
           {{ "a"b }} => unexpected b, expected a space before it
@@ -144,7 +144,7 @@ final class TemplateTest {
           {{ define "t" }}{{ end }}{{ define "t" }}{{ end }} => a template "t" is defined already
           {{/* a }} => expected */ at the end of the comment
           """)
-  void whatCantBeExpandedIsToldWhenItIsLoaded(String template, String message) {
+  void invalidTemplatesAreRejectedOnLoad(String template, String message) {
     assertThatThrownBy(() -> Template.parse(template.replace("\\n", "\n")))
         .isInstanceOf(TemplateError.class)
         .hasMessageContaining(message);
@@ -171,7 +171,7 @@ final class TemplateTest {
           {{ toTime "NaN" }} => toTime: value is NaN or Inf
           {{ range "abc" }}{{ end }} => range can't go over a string
           """)
-  void valuesThatDontFitAreToldWhenItIsExpanded(String template, String message) {
+  void invalidValuesAreReportedOnExpansion(String template, String message) {
     Template parsed = Template.parse(template);
     assertThatThrownBy(() -> parsed.expand(ALERT))
         .isInstanceOf(TemplateError.class)
@@ -222,7 +222,8 @@ final class TemplateTest {
     AlertValues alert =
         AlertExample.of(Map.of(), 1, new PooledBudget(memory, Deadline.after(Duration.ofDays(1))));
     String loop =
-        "{{ range 10000 }}{{ if match (printf `^web-%d[.]example[.]com$` .) `web-9876.example.com` }}"
+        "{{ range 10000 }}{{ if match (printf `^web-%d[.]example[.]com$` .)"
+            + " `web-9876.example.com` }}"
             + "{{ . }}{{ end }}{{ end }}";
 
     assertThat(Template.parse(loop).expand(alert)).isEqualTo("9876");

@@ -22,7 +22,7 @@ final class EpochUnitTest {
     "1796889600000000000,NANOSECONDS",
     "46366.33333,SPREADSHEET_DAYS"
   })
-  void aNumberOfOurDaysShowsItsUnit(String number, EpochUnit unit) {
+  void theUnitOfARecentTimestampIsDetected(String number, EpochUnit unit) {
     assertThat(EpochUnit.likely(Double.parseDouble(number))).contains(unit);
     long expected = number.startsWith("-") ? -725_846_400_000L : NOW_MS;
     assertThat(unit.toMs(new BigDecimal(number))).isEqualTo(expected);
@@ -42,7 +42,7 @@ final class EpochUnitTest {
   }
 
   @Test
-  void aTimeOfAnotherUnitIsDoubted() {
+  void aTimestampInAnotherUnitIsFlagged() {
     assertThat(EpochUnit.MILLISECONDS.doubt(NOW_MS / 1000, NOW_MS))
         .contains(
             "expected a time in milliseconds since 1970, found one that looks like seconds: it"

@@ -29,7 +29,8 @@ final class TextInputTest {
     "UTF-16BE,true",
     "UTF-16BE,false"
   })
-  void unicodeIsSeenWhateverWasStated(String charset, boolean hasMark) throws IOException {
+  void detectedUnicodeOverridesTheDeclaredCharset(String charset, boolean hasMark)
+      throws IOException {
     String text = "b\u00fcro \ud83d\ude00 ".repeat(5000);
     byte[] bytes = ((hasMark ? "\ufeff" : "") + text).getBytes(Charset.forName(charset));
     assertThat(read(bytes, null)).isEqualTo(text);
@@ -39,12 +40,12 @@ final class TextInputTest {
   }
 
   @Test
-  void elseItIsWhatWasStated() throws IOException {
+  void otherwiseTheDeclaredCharsetIsUsed() throws IOException {
     assertThat(read("B\u00fcro \u20ac".getBytes(ANSI), ANSI)).isEqualTo("B\u00fcro \u20ac");
     assertThat(read(new byte[0], null)).isEmpty();
     assertThat(read(new byte[] {'a'}, ANSI)).isEqualTo("a");
     assertThatThrownBy(() -> read("B\u00fcro".getBytes(ANSI), Charset.forName("US-ASCII")))
         .isInstanceOf(TextInput.UnreadableText.class)
-        .hasMessageContaining("expected a text in US-ASCII");
+        .hasMessageContaining("expected text in US-ASCII");
   }
 }

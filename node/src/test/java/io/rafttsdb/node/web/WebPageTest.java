@@ -23,7 +23,7 @@ final class WebPageTest {
   private static final Pattern FILE = Pattern.compile("(?:href|src)=\"([^\"]+)\"");
 
   @Test
-  void thePageHasAllItsFilesAndNeedsNobodyElse() throws Exception {
+  void thePageIsSelfContained() throws Exception {
     Router.Builder router = Router.builder();
     WebPage.register(router);
     try (HttpServer server = PlainServer.start(router.build());

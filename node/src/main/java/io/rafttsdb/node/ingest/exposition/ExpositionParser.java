@@ -124,7 +124,7 @@ public final class ExpositionParser {
     }
     if (!line.hasMore()) {
       if (isOpenMetrics) {
-        throw new BadItem("expected no empty line");
+        throw new BadItem("empty lines are not allowed in OpenMetrics");
       }
       return null;
     }
@@ -166,7 +166,7 @@ public final class ExpositionParser {
     boolean isSame = name.equals(open.name);
     Family before = isSame ? open : new Family(name, MetricType.UNKNOWN, "", "");
     if (line.hasMore() && line.peek() != ' ' && line.peek() != '\t') {
-      throw line.wrong("expected a blank after the name");
+      throw line.wrong("expected a space after the name");
     }
     line.skipBlanks();
     Family now =
@@ -206,7 +206,7 @@ public final class ExpositionParser {
         };
     line.skipBlanks();
     if (type == null || line.hasMore()) {
-      throw new BadItem("expected a type of metrics, found \"" + text + line.rest(false) + "\"");
+      throw new BadItem("expected a metric type, found \"" + text + line.rest(false) + "\"");
     }
     return type;
   }

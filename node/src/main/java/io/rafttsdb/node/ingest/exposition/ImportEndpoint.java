@@ -56,10 +56,10 @@ public final class ImportEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::write);
+    router.postData(PATH, this::handleWrite);
   }
 
-  private HttpReply write(HttpRequest request) throws InterruptedException {
+  private HttpReply handleWrite(HttpRequest request) throws InterruptedException {
     try {
       ExpositionFormat format = format(request);
       BodyEncoding encoding = BodyEncoding.of(request);
@@ -79,13 +79,13 @@ public final class ImportEndpoint {
             } catch (TextInput.UnreadableText e) {
               refusals.addOne(String.valueOf(e.getMessage()));
             } catch (ZipException | EOFException e) {
-              refusals.addOne("expected a body compressed by gzip, to its end: " + e.getMessage());
+              refusals.addOne("the gzip body is truncated or corrupt: " + e.getMessage());
             } catch (IOException e) {
-              throw new IllegalStateException("reading from memory", e);
+              throw new IllegalStateException("reading from an in-memory buffer failed", e);
             }
           };
       long decodedBytes = Math.max(encoding.decodedLength(request.body()), request.body().length);
-      return writer.write(request, decodedBytes, 0, transcoding).http();
+      return writer.transcodeAndWrite(request, decodedBytes, 0, transcoding).http();
     } catch (BadRequest e) {
       return WriteReply.of(e).http();
     }
@@ -166,7 +166,9 @@ public final class ImportEndpoint {
       left -= read;
       if (left < 0) {
         throw new TextInput.UnreadableText(
-            "expected at most " + BYTES_MAX + " bytes of text, found more: send it in parts");
+            "expected at most "
+                + BYTES_MAX
+                + " bytes of text, found more: split it into several requests");
       }
       return result;
     }

@@ -177,7 +177,7 @@ final class LineReader {
     }
     if (at >= length) {
       at = length;
-      throw wrong("expected \" after a text");
+      throw wrong("expected \" at the end of the string");
     }
     String text = text(line, start, at);
     at++;
@@ -214,7 +214,7 @@ final class LineReader {
     try {
       return TextInput.decode(bytes, start, end - start);
     } catch (CharacterCodingException e) {
-      throw new BadItem("expected UTF-8; another encoding has to be stated");
+      throw new BadItem("expected UTF-8; specify the charset if the text has another encoding");
     }
   }
 

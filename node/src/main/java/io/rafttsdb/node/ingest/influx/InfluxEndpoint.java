@@ -63,8 +63,8 @@ public final class InfluxEndpoint {
 
   public void register(Router.Builder router) {
     router
-        .postData("/write", request -> withVersion(write(request)))
-        .postData("/api/v2/write", request -> withVersion(write(request)))
+        .postData("/write", request -> withVersion(handleWrite(request)))
+        .postData("/api/v2/write", request -> withVersion(handleWrite(request)))
         .getOrPost("/query", PrometheusApi.handler(request -> withVersion(query(request))))
         .get("/ping", request -> withVersion(HttpReply.noContent()))
         .get("/health", request -> withVersion(health()));
@@ -74,7 +74,7 @@ public final class InfluxEndpoint {
     return reply.withHeader(VERSION, VERSION_SPOKEN);
   }
 
-  private HttpReply write(HttpRequest request) throws InterruptedException {
+  private HttpReply handleWrite(HttpRequest request) throws InterruptedException {
     try {
       return reply(store(request));
     } catch (BadRequest e) {
@@ -89,7 +89,7 @@ public final class InfluxEndpoint {
     // The text, and for short lines about as much again for TakenMilliseconds.
     long heldBytes = precision.mayBeFinerThanMilliseconds() ? 2L * bytesMax : bytesMax;
     long nowMs = clock.millis();
-    return writer.write(
+    return writer.transcodeAndWrite(
         request,
         bytesMax,
         heldBytes,

@@ -176,7 +176,7 @@ final class LineParser {
     } catch (NumberFormatException e) {
       // reported below
     }
-    throw new BadItem("expected a whole number as time at the end, found " + excerpt(time));
+    throw new BadItem("expected an integer timestamp at the end, found " + excerpt(time));
   }
 
   /** A field's value, or null for a non-numeric string. Some agents send numbers as strings. */
@@ -201,7 +201,7 @@ final class LineParser {
       return value;
     }
     throw new BadItem(
-        "expected a number, true, false or a text in quotes for the field "
+        "expected a number, true, false or a quoted string for the field "
             + excerpt(name)
             + ", found "
             + excerpt(word));
@@ -323,7 +323,7 @@ final class LineParser {
 
   private void expect(char c, String where) throws BadItem {
     if (!isNext(c)) {
-      throw new BadItem("expected " + (c == ' ' ? "a blank" : c) + " " + where);
+      throw new BadItem("expected " + (c == ' ' ? "a space" : c) + " " + where);
     }
   }
 

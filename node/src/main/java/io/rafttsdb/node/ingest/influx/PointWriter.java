@@ -95,8 +95,12 @@ final class PointWriter {
   }
 
   private static String collision(Point point, Field field) {
-    return ("line " + point.line() + ": field " + LineParser.excerpt(field.name()))
-        + (" of " + LineParser.excerpt(point.measurement()))
+    return "line "
+        + point.line()
+        + ": field "
+        + LineParser.excerpt(field.name())
+        + " of "
+        + LineParser.excerpt(point.measurement())
         + " already has a point in this millisecond, and a series stores only one: aggregate the"
         + " points, or tell them apart with a tag";
   }

@@ -88,7 +88,7 @@ final class JsonRequest {
       } catch (StreamConstraintsException e) {
         throw parser.getParsingContext().getNestingDepth() < DEPTH_MAX
             ? BadRequest.tooLarge(bytesMax + 1L, bytesMax)
-            : request.wrong("expected at most " + DEPTH_MAX + " objects within each other");
+            : request.wrong("expected at most " + DEPTH_MAX + " levels of nested objects");
       }
       return out;
     } catch (JsonProcessingException e) {

@@ -50,19 +50,19 @@ public final class OtlpEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::write);
+    router.postData(PATH, this::handleWrite);
   }
 
-  private HttpReply write(HttpRequest request) throws InterruptedException {
+  private HttpReply handleWrite(HttpRequest request) throws InterruptedException {
     try {
       OtlpReply.Format format = OtlpReply.Format.of(request.header("content-type"));
-      return OtlpReply.of(write(request, format), format);
+      return OtlpReply.of(store(request, format), format);
     } catch (BadRequest e) {
       return HttpReply.text(e.status(), String.valueOf(e.getMessage())); // plain text, not OTLP
     }
   }
 
-  private WriteReply write(HttpRequest request, OtlpReply.Format format)
+  private WriteReply store(HttpRequest request, OtlpReply.Format format)
       throws InterruptedException {
     try {
       BodyEncoding encoding = BodyEncoding.of(request);
@@ -70,7 +70,7 @@ public final class OtlpEndpoint {
       long made = format == OtlpReply.Format.JSON ? JSON_GROWTH_MAX * decoded : decoded;
       int bytesMax = (int) Math.min(made, REQUEST_BYTES_MAX);
       long arrivalMs = clock.millis();
-      return writer.write(
+      return writer.transcodeAndWrite(
           request,
           decoded,
           bytesMax,
@@ -103,9 +103,9 @@ public final class OtlpEndpoint {
     try (InputStream json = encoding.open(body)) {
       return JsonRequest.read(json, bytesMax, budget);
     } catch (ZipException | EOFException e) {
-      throw BadRequest.malformed("expected a body compressed by gzip: " + e.getMessage());
+      throw BadRequest.malformed("the body is not valid gzip: " + e.getMessage());
     } catch (IOException e) {
-      throw new IllegalStateException("reading from memory", e);
+      throw new IllegalStateException("reading from an in-memory buffer failed", e);
     }
   }
 

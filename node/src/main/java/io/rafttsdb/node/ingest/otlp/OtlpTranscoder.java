@@ -10,6 +10,7 @@ import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
 import io.rafttsdb.protocol.otlp.Otlp;
 import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
@@ -21,6 +22,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Transcodes an {@code ExportMetricsServiceRequest} to remote write messages, as Prometheus 3.5
@@ -190,7 +192,7 @@ final class OtlpTranscoder {
     Aggregation aggregation = Aggregation.peek(dataTag, data);
     meter.charge(MetricName.wordsBytes(name) + MetricName.wordsBytes(unit));
     String translated = MetricName.of(name, unit, aggregation.kind);
-    String refused = refusal(Refusals.excerpt(name), aggregation, translated);
+    Optional<Refusal> refused = refusal(Refusals.excerpt(name), aggregation, translated);
     if (refused.isEmpty()) {
       series.metadata(aggregation.kind.type(), translated, description, unit);
     }
@@ -229,7 +231,7 @@ final class OtlpTranscoder {
     }
   }
 
-  private void points(Kind kind, String name, String refused, ProtoReader data)
+  private void points(Kind kind, String name, Optional<Refusal> refused, ProtoReader data)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
     while (data.findField(POINT)) {
       point.read(kind.form(), data);
@@ -237,8 +239,8 @@ final class OtlpTranscoder {
         point.timeNanos = arrivalNanos;
       }
       note(point.timeNanos);
-      if (!refused.isEmpty()) {
-        refusals.addOne(refused);
+      if (refused.isPresent()) {
+        refusals.addOne(refused.get().reason());
       } else if (Long.compareUnsigned(point.timeNanos, TIME_NANOS_MIN) < 0) {
         String found = point.timeNanos + " in \"" + Refusals.excerpt(name) + "\"";
         refusals.addOne("expected a time in nanoseconds since 1970, found " + found);
@@ -249,16 +251,19 @@ final class OtlpTranscoder {
   }
 
   /** Why the metric's points can't be stored; empty if they can. */
-  private static String refusal(String name, Aggregation aggregation, String translated) {
+  private static Optional<Refusal> refusal(
+      String name, Aggregation aggregation, String translated) {
     if (aggregation.temporality != CUMULATIVE) {
-      return "invalid temporality and type combination for metric \""
-          + name
-          + "\": expected cumulative, as the SDKs' default"
-          + " OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative gives it";
+      return Refusal.because(
+          "invalid temporality and type combination for metric \""
+              + name
+              + "\": expected cumulative; set"
+              + " OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative, the SDKs'"
+              + " default");
     }
     return translated.isEmpty()
-        ? "expected a name of a metric, found nothing of one in \"" + name + "\""
-        : "";
+        ? Refusal.because("expected a metric name, found no usable characters in \"" + name + "\"")
+        : Optional.empty();
   }
 
   /** Widens the resource's time range, unless the timestamp will be refused. */

@@ -93,18 +93,18 @@ final class ExpositionParserTest {
           a{b} 1               | expected = after the name of a label at byte 4
           a{"b"} 1             | expected = after the name of a label at byte 6
           a{b=c} 1             | expected " before a text at byte 5
-          a{b="c} 1            | expected " after a text at byte 10
+          a{b="c} 1            | expected " at the end of the string at byte 10
           a{b="c" d="e"} 1     | expected , or } after a label at byte 9
           a{b="c"              | expected , or } after a label at byte 8
           a{=} 1               | expected the name of a label at byte 3
           {b="c"} 1            | expected the name of a metric at byte 8
           1a 2                 | expected the name of a metric at byte 1
           a-b 2                | expected a number, found "-b"
-          # TYPE a counters    | expected a type of metrics, found "counters"
+          # TYPE a counters    | expected a metric type, found "counters"
           # TYPE               | expected a name after # TYPE at byte 7
           a 1 # {b="c"} 1      | expected the end of the line at byte 5
           """)
-  void aWrongLineIsToldByItsNumberAndTheOthersAreRead(String wrong, String problem)
+  void anInvalidLineIsReportedByItsNumberAndTheOthersAreRead(String wrong, String problem)
       throws Exception {
     String text = "good 1\n" + wrong + "\nbetter 2\n";
     assertThat(ParsedText.of(text, ExpositionFormat.TEXT))
@@ -117,7 +117,7 @@ final class ExpositionParserTest {
     assertThat(ParsedText.of(text, ExpositionFormat.OPEN_METRICS))
         .containsExactly(
             "line 1: expected a number, found \"x\"",
-            "line 2: expected no empty line",
+            "line 2: empty lines are not allowed in OpenMetrics",
             "line 3: expected # TYPE, # HELP, # UNIT or # EOF",
             "line 4: expected the unit \"s\" at the end of \"a\"",
             "line 6: expected nothing after # EOF");
@@ -142,26 +142,26 @@ final class ExpositionParserTest {
 
   /** All of the text would be a comment. */
   @Test
-  void linesThatNeverEndAreTold() throws Exception {
+  void linesThatNeverEndAreReported() throws Exception {
     assertThat(ParsedText.of("# HELP a A.\ra 1\ra 2\r", ExpositionFormat.TEXT))
         .containsExactly(
             "line 1: expected lines that end with a line feed, found carriage returns alone");
   }
 
   @Test
-  void whatIsNotUtf8IsWrong() throws Exception {
+  void invalidUtf8IsAnError() throws Exception {
     byte[] text = "a{l=\"xy\"} 1\nb 2\n".getBytes(UTF_8);
     text[5] = (byte) 0xff;
     ExpositionParser parser =
         new ExpositionParser(new ByteArrayInputStream(text), ExpositionFormat.TEXT);
     assertThat(parser.next()).isEqualTo(ExpositionParser.Entry.WRONG);
     assertThat(parser.problem())
-        .isEqualTo("line 1: expected UTF-8; another encoding has to be stated");
+        .isEqualTo("line 1: expected UTF-8; specify the charset if the text has another encoding");
     assertThat(parser.next()).isEqualTo(ExpositionParser.Entry.SAMPLE);
   }
 
   @Test
-  void anyBytesAreReadToTheirEnd() throws Exception {
+  void arbitraryBytesAreReadToTheirEnd() throws Exception {
     SplittableRandom random = new SplittableRandom(3);
     byte[] alphabet = "ab{}\"\\=,# 1.e+\n\tTYPEHL_\u00e9".getBytes(UTF_8);
     for (int i = 0; i < 20_000; i++) {

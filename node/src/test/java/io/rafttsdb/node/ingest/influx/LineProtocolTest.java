@@ -108,7 +108,7 @@ final class LineProtocolTest {
     "h,   444444,                1599998400000",
     "s,   9223372036854775807,   9223372036854775807",
   })
-  void aTimeIsCountedAsTheRequestSays(@Nullable String precision, String time, long expectedMs)
+  void timestampsUseTheRequestsPrecision(@Nullable String precision, String time, long expectedMs)
       throws Exception {
     assertThat(samples(("cpu value=1 " + time).getBytes(UTF_8), precision, ""))
         .containsExactly("{__name__=\"cpu_value\"} 1.0 @" + expectedMs);
@@ -262,7 +262,7 @@ final class LineProtocolTest {
   }
 
   @Test
-  void wrongLinesAreToldAndTheOthersStay() throws Exception {
+  void invalidLinesAreReportedAndTheOthersStay() throws Exception {
     String text =
         """
         # a comment
@@ -288,18 +288,17 @@ final class LineProtocolTest {
             "{__name__=\"cpu_v\"} 1.0 @" + NOW,
             "{__name__=\"cpu_v\"} 2.0 @" + NOW,
             "{__name__=\"cpu_v\"} 3.0 @" + NOW);
-    String number =
-        "expected a number, true, false or a text in quotes for the field \"v\", found ";
+    String number = "expected a number, true, false or a quoted string for the field \"v\", found ";
     assertThat(refusals.text().lines())
         .containsExactly(
-            "unable to parse line 4: expected a blank and fields after \"cpu\" and its tags",
+            "unable to parse line 4: expected a space and fields after \"cpu\" and its tags",
             "unable to parse line 5: expected = after the name of the tag \"host\"",
             "unable to parse line 6: expected a measurement, found \",\"",
             "unable to parse line 7: " + number + "\"one\"",
             "unable to parse line 8: " + number + "\"\"",
             "unable to parse line 9: expected the name of a field, found the end of the line",
-            "unable to parse line 10: expected a whole number as time at the end, found \"now\"",
-            "unable to parse line 11: expected a whole number as time at the end, found \"1\"",
+            "unable to parse line 10: expected an integer timestamp at the end, found \"now\"",
+            "unable to parse line 11: expected an integer timestamp at the end, found \"1\"",
             "unable to parse line 12: " + number + "\"1e999\"",
             "unable to parse line 15: expected the name of a field, found \"=\"",
             "and 1 more",
@@ -321,7 +320,7 @@ final class LineProtocolTest {
   /** However it is damaged, a text is read to its end, and each line once. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void anyBytesEndInSamplesOrRefusals(long seed) throws Exception {
+  void arbitraryBytesEndInSamplesOrRefusals(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] good = "cpu,host=a\\ b,dc=\"x\" v=1i,t=\"a\\\"b\",u=t 17\n".repeat(3).getBytes(UTF_8);
     byte[] signs = " ,=\\\"\n\r#ti1".getBytes(UTF_8);

@@ -155,7 +155,7 @@ final class JsonRequestTest {
 
   /** As generic libraries of protobuf write it, and as people do. */
   @Test
-  void otherWritingsOfTheSameAreTaken() throws Exception {
+  void equivalentJsonFormsAreAccepted() throws Exception {
     String other =
         WHOLE
             .replaceAll("\"resourceMetrics\"", "\"resource_metrics\"")
@@ -174,7 +174,7 @@ final class JsonRequestTest {
   }
 
   @Test
-  void whatIsWrongIsToldWithItsPlace() {
+  void anErrorReportsItsLocation() {
     assertThat(refused(WHOLE.replace("\"-7\"", "\"seven\"")))
         .hasMessage(
             "expected a whole number at"
@@ -195,23 +195,23 @@ final class JsonRequestTest {
 
   /** The parser takes leading zero bytes for a sign of UTF-32. */
   @Test
-  void bytesThatAreNoTextAreRefused() {
+  void invalidTextEncodingIsRejected() {
     for (String body : List.of("\0\0\0\0text", "\0\1\0\0", "{\0\0\0\0")) {
       assertThat(refused(body)).hasMessageStartingWith("expected OTLP in JSON");
     }
   }
 
   @Test
-  void whatIsTooLongOrTooDeepIsRefused() {
+  void oversizedOrDeeplyNestedJsonIsRejected() {
     assertThat(refused("{\"a\": \"" + "x".repeat(BYTES_MAX + 20_000) + "\"}").status())
         .isEqualTo(413);
     assertThat(refused(" ".repeat(BYTES_MAX + 20_000)).status()).isEqualTo(413);
     assertThat(refused("{\"a\": " + "[".repeat(1000) + "]".repeat(1000) + "}"))
-        .hasMessageStartingWith("expected at most 200 objects within each other at /a/0/0");
+        .hasMessageStartingWith("expected at most 200 levels of nested objects at /a/0/0");
   }
 
   @Test
-  void noDamagedRequestIsAnythingButBadOrRead() throws Exception {
+  void aCorruptRequestIsEitherParsedOrRejected() throws Exception {
     byte[] good = WHOLE.getBytes(UTF_8);
     SplittableRandom random = new SplittableRandom(5);
     int bad = 0;

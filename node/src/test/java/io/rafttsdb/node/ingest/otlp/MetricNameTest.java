@@ -68,7 +68,7 @@ final class MetricNameTest {
     "__label_starting_with_2underscores,__label_starting_with_2underscores",
     "'',''"
   })
-  void aLabelHasUnderscoresForWhatItCantHave(String key, String expected) {
+  void invalidLabelCharactersBecomeUnderscores(String key, String expected) {
     assertThat(Attributes.labelName(key)).isEqualTo(expected);
   }
 }

@@ -46,7 +46,7 @@ final class OtlpCostTest {
   }
 
   @Test
-  void targetInfoIsWrittenInParts() throws Exception {
+  void targetInfoIsWrittenInBatches() throws Exception {
     RawRequest request = new RawRequest();
     for (int i = 0; i < 4000; i++) {
       request.raw(
@@ -60,7 +60,7 @@ final class OtlpCostTest {
   }
 
   @Test
-  void whatTakesFarMoreMemoryThanBytesIsCharged() {
+  void inputThatExpandsInMemoryIsCharged() {
     RawRequest empties = new RawRequest();
     for (int i = 0; i < 200_000; i++) {
       empties.field(1, new byte[0]);

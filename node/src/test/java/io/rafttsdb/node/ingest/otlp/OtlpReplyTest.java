@@ -19,7 +19,7 @@ final class OtlpReplyTest {
   }
 
   @Test
-  void whatIsRefusedIsCounted() throws Exception {
+  void rejectedPointsAreCounted() throws Exception {
     Refusals refusals = new Refusals();
     refusals.addOne("too old sample: series={a=\"b\"} timestamp=1");
     refusals.addMore(299);
@@ -32,7 +32,7 @@ final class OtlpReplyTest {
   }
 
   @Test
-  void longLabelsAreToldInPart() throws Exception {
+  void longLabelsAreTruncatedInErrors() throws Exception {
     Refusals refusals = new Refusals();
     for (int i = 0; i < 20; i++) {
       refusals.add("{a=\"" + "x".repeat(70_000) + "\"}", 1, "too old sample");
@@ -45,7 +45,7 @@ final class OtlpReplyTest {
   }
 
   @Test
-  void whatMayBeSentAgainSaysWhen() throws Exception {
+  void aRetryableErrorSaysWhenToRetry() throws Exception {
     HttpReply reply =
         OtlpReply.of(WriteReply.unavailable("no leader is known"), OtlpReply.Format.PROTOBUF);
     assertThat(reply.status()).isEqualTo(503);
@@ -56,7 +56,7 @@ final class OtlpReplyTest {
   }
 
   @Test
-  void whatIsMalformedIsAnErrorAndNoPartialSuccess() throws Exception {
+  void aMalformedRequestIsAnErrorNotAPartialSuccess() throws Exception {
     HttpReply reply =
         OtlpReply.of(
             WriteReply.of(BadRequest.malformed("expected this")), OtlpReply.Format.PROTOBUF);
@@ -66,7 +66,7 @@ final class OtlpReplyTest {
   }
 
   @Test
-  void toJsonTheAnswerIsJson() throws Exception {
+  void aJsonRequestGetsAJsonResponse() throws Exception {
     Refusals refusals = new Refusals();
     refusals.addOne("too old sample: series={a=\"b\"} timestamp=1");
     assertThat(json(WriteReply.of(refusals)))

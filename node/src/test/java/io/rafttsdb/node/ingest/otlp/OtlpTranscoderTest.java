@@ -83,7 +83,7 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void withoutMoreThanWhoTheTargetIsOrWithoutKnowingItThereIsNoTargetInfo() throws Exception {
+  void targetInfoNeedsAnIdentityAndOtherAttributes() throws Exception {
     RawRequest metric = gauge("g", "", number(T, 1));
     assertThat(transcode(OtlpRequest.of(resource("service.name", "shop"), metric)))
         .contains("{__name__=\"g\", job=\"shop\"} 1.0 @" + T)
@@ -139,7 +139,7 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void whatIsInTheFutureMakesNoTargetInfo() throws Exception {
+  void futurePointsProduceNoTargetInfo() throws Exception {
     byte[] request =
         OtlpRequest.of(
             resource("service.name", "shop", "host.name", "h1"),
@@ -161,7 +161,7 @@ final class OtlpTranscoderTest {
 
   /** As people write it by hand. */
   @Test
-  void aTimeInAnotherUnitIsToldAsSuch() throws Exception {
+  void aTimeInAnotherUnitIsReportedAsSuch() throws Exception {
     RawRequest inMs = number(0, 1).fixed64(3, T);
     assertThat(transcode(OtlpRequest.of(resource(), gauge("g", "", inMs, number(T, 1)))))
         .containsExactly("{__name__=\"g\"} 1.0 @" + T, "# GAUGE g [Help.] []");
@@ -170,7 +170,7 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void aPointWithoutAValueIsRefusedAndNoZero() throws Exception {
+  void aPointWithoutAValueIsRejectedNotStoredAsZero() throws Exception {
     RawRequest none = new RawRequest().fixed64(3, T * OtlpRequest.MS);
     assertThat(transcode(OtlpRequest.of(resource(), gauge("g", "", none, number(T, 1)))))
         .containsExactly("{__name__=\"g\"} 1.0 @" + T, "# GAUGE g [Help.] []");
@@ -179,7 +179,7 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void sumsAreCountersWhereTheyOnlyGrowAndBearExemplars() throws Exception {
+  void monotonicSumsAreCountersWithExemplars() throws Exception {
     RawRequest point =
         number(T, 7, "path", "/")
             .field(5, exemplar(T - 10, 3, "0af7651916cd43dd8448eb211c80319c", "user", "u"));
@@ -200,7 +200,7 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void whatCountsSaysSinceWhen() throws Exception {
+  void cumulativeMetricsCarryTheirStartTime() throws Exception {
     long start = (T - 60_000) * OtlpRequest.MS;
     RawRequest quantile = new RawRequest().fixed64(1, Double.doubleToRawLongBits(0.5));
     byte[] request =
@@ -287,7 +287,7 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void withoutASumThereIsNone() throws Exception {
+  void aHistogramWithoutASumHasNoSumSeries() throws Exception {
     RawRequest point = new RawRequest().fixed64(3, T * OtlpRequest.MS).fixed64(4, 3);
     assertThat(transcode(OtlpRequest.of(resource(), histogram("took", "", 2, point))))
         .containsExactly(
@@ -442,14 +442,14 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void aLabelThatAHistogramHasItselfIsThereTwice() throws Exception {
+  void anAttributeNamedLikeAHistogramLabelIsADuplicate() throws Exception {
     RawRequest point = histogramPoint(T, new long[] {1}, new double[] {}, 1, "le", "x");
     assertThat(transcode(OtlpRequest.of(resource(), histogram("h", "", 2, point))))
-        .contains("a label name is there twice 1.0 @" + T);
+        .contains("duplicate label name 1.0 @" + T);
   }
 
   @Test
-  void muchIsMadeIntoSeveralMessages() throws Exception {
+  void aLargeRequestBecomesSeveralMessages() throws Exception {
     RawRequest[] points = new RawRequest[40_000];
     for (int i = 0; i < points.length; i++) {
       points[i] = number(T, i, "n", Integer.toString(i));
@@ -463,7 +463,7 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void noDamagedRequestIsAnythingButBadOrRead() throws Exception {
+  void aCorruptRequestIsEitherParsedOrRejected() throws Exception {
     byte[] good =
         OtlpRequest.of(
             resource("service.name", "shop", "host.name", "h1"),

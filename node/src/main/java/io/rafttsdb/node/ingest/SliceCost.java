@@ -6,7 +6,7 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import org.jspecify.annotations.Nullable;
 
 /** Estimates what the items of a request take in the log, on the heap, and in the Head. */
-final class PartCost {
+final class SliceCost {
 
   /**
    * Heap bytes per byte in the log: a batch's columns while they grow, their final copy, and the
@@ -26,7 +26,7 @@ final class PartCost {
   private static final int HEAD_HISTOGRAMS_BYTES = 480;
   private static final int HEAD_BUCKET_BYTES = 17;
 
-  private PartCost() {}
+  private SliceCost() {}
 
   /** A low estimate of a histogram's size in the log beyond that of a float. */
   static int logBytes(NativeHistogram histogram) {
