@@ -13,7 +13,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is down or unreachable"
           description: A cluster of three tolerates the loss of one node, not of two. Check its log and exit code, and restart it soon.
       # A cluster that refuses samples can't store the metrics that say why. A new one has none yet.
       - alert: RaftTsdbMetricsMissing
@@ -28,21 +28,21 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} can't serve"
+          summary: "{{ $labels.instance }} is not ready"
           description: Its /-/ready says what it waits for.
       - alert: RaftTsdbNoLeader
         expr: max by (job, shard) (raft_tsdb_raft_leader) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No node leads shard {{ $labels.shard }}"
+          summary: "Shard {{ $labels.shard }} has no leader"
           description: There are no writes and no linearizable reads. Start a majority of the nodes, and check the Raft port.
       # In a rolling restart, each voter may lose the leadership and get it back.
       - alert: RaftTsdbElections
         expr: max by (job, shard) (changes(raft_tsdb_raft_term[15m])) > 2 * max by (job, shard) (raft_tsdb_raft_voters)
         labels: { severity: warning }
         annotations:
-          summary: "The leader of shard {{ $labels.shard }} changes again and again"
+          summary: "The leader of shard {{ $labels.shard }} changes frequently"
           description: Check the network, the load, the disks and jvm_gc_collection_seconds.
       - alert: RaftTsdbFollowerLags
         expr: |-
@@ -60,8 +60,8 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} answers writes with 503"
-          description: The text of these answers, which Prometheus logs, says why.
+          summary: "{{ $labels.instance }} rejects writes with 503"
+          description: The response body, which Prometheus logs, gives the reason.
       - alert: RaftTsdbSamplesRefused
         expr: max by (job) (rate(raft_tsdb_samples_refused_total[5m])) > 0
         for: 15m
@@ -75,28 +75,28 @@ groups:
           unless on (job, instance) up{job="raft-tsdb"} == 0
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Nodes and clients will then reject it. docs/security.md says how to renew it."
       - alert: RaftTsdbHeadFillsUp
         expr: sum by (job, instance) (raft_tsdb_head_bytes) > on (job, instance) 0.7 * raft_tsdb_head_bytes_max
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The Head of {{ $labels.instance }} takes {{ $value | humanize1024 }}B"
+          summary: "The Head of {{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory"
           description: Less backlog is accepted now, and new series are refused from 85% of storage.head-bytes-max. raft-tsdb status says what fills it. Send fewer series, or give every node more heap.
       - alert: RaftTsdbConnectionsRefused
         expr: increase(raft_tsdb_http_connections_refused_total[2m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has no room for more connections"
-          description: Allow the process more open files (LimitNOFILE of systemd, ulimit -n), or have clients keep fewer.
+          summary: "{{ $labels.instance }} has reached its connection limit"
+          description: Allow the process more open files (LimitNOFILE of systemd, ulimit -n), or reduce the number of client connections.
       - alert: RaftTsdbDiskSlow
         expr: raft_tsdb_raft_fsync_p99_seconds > 0.1 unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "A forced write takes {{ $labels.instance }} {{ $value | humanizeDuration }}"
+          summary: "The p99 fsync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           description: Every write waits for an fsync on a majority of the nodes. Use a faster or dedicated disk.
       - alert: RaftTsdbDiskFillsUp
         expr: raft_tsdb_disk_free_bytes / raft_tsdb_disk_size_bytes < 0.15
@@ -111,14 +111,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has less disk space than its reserve"
-          description: It hands leadership over, and stops cleanly (exit code 6) at half of the reserve where the other nodes can do without it.
+          description: Add disk space. The node gives up leadership, and stops cleanly (exit code 6) at half of the reserve if the cluster can run without it.
       - alert: RaftTsdbDiskRefusesWrites
         expr: max by (job) (raft_tsdb_disk_writes_refused) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No samples are taken for want of disk space
-          description: Less than a majority of the nodes has its reserve free. Senders keep what they have until there is room.
+          summary: Writes are rejected because disk space is low
+          description: Too few nodes have their disk reserve free to form a majority. Add disk space; senders retry in the meantime.
       - alert: RaftTsdbRetentionWaits
         expr: max by (job) (raft_tsdb_retention_waits_for_split) == 1
         for: 2h
@@ -132,14 +132,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Threads of {{ $labels.instance }} wait for a processor {{ $value | humanizePercentage }} of the time"
-          description: Where it leads, every write waits for it. Give it more CPU, or have another node lead (raft-tsdb move-leader).
+          description: This slows every write to the shards that it leads. Give it more CPU, or have another node lead (raft-tsdb move-leader).
       - alert: RaftTsdbClockOff
         expr: raft_tsdb_clock_fit == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The clock of {{ $labels.instance }} is off those of the other nodes"
-          description: More than 60 s off the median a node does not lead, and takes no samples while nobody else can. Look at its time synchronization.
+          summary: "The clock of {{ $labels.instance }} is out of sync with the other nodes"
+          description: A node more than 60 s from the median gives up leadership, and rejects writes if no other node can lead. Check its time synchronization.
       - alert: RaftTsdbClockDrifts
         expr: |-
           abs(raft_tsdb_clock_offset_seconds) > 5
@@ -147,8 +147,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off those of the other nodes"
-          description: At 60 s it does not lead any more. Look at its time synchronization.
+          summary: "The clock of {{ $labels.instance }} differs from the other nodes by {{ $value | humanizeDuration }}"
+          description: Beyond 60 s the node gives up leadership. Check its time synchronization.
       - alert: RaftTsdbSnapshotsFail
         expr: increase(raft_tsdb_snapshots_failed_total[1h]) > 0
         labels: { severity: warning }
@@ -160,8 +160,8 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} lacks a block, and takes no snapshots"
-          description: It keeps its log, which grows, until it has the block again. Its log names the block.
+          summary: "{{ $labels.instance }} can't take snapshots because a block is missing"
+          description: Its Raft log grows until it has the block again. The node's log output names the block.
       - alert: RaftTsdbBackupOld
         expr: |-
           time() - raft_tsdb_backup_newest_timestamp_seconds > 2 * raft_tsdb_backup_interval_seconds
@@ -169,7 +169,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} sees no backup of the last two intervals"
+          summary: "{{ $labels.instance }} has found no new backup for two backup intervals"
           description: The volume of backup.directory is not mounted, full or broken. The nodes' logs say why.
       - alert: RaftTsdbAlertsUntold
         expr: |-
@@ -179,8 +179,8 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} can't tell {{ $labels.alertmanager }} of alerts"
-          description: The node's log says why. With another Alertmanager that answers, people still hear of them.
+          summary: "{{ $labels.instance }} fails to send alerts to {{ $labels.alertmanager }}"
+          description: The node's log says why. Alerts are still delivered if another Alertmanager is reachable.
       - alert: RaftTsdbRulesFail
         expr: |-
           sum by (job) (increase(prometheus_rule_evaluation_failures_total{job="raft-tsdb"}[5m])) > 0
@@ -188,13 +188,13 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Rules of the cluster fail
+          summary: Rule evaluations are failing
           description: They record nothing, and their alerts stay as they are. raft-tsdb rules list shows which, and why.
       - alert: RaftTsdbRulesLate
         expr: sum by (job) (increase(prometheus_rule_group_iterations_missed_total{job="raft-tsdb"}[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: Evaluations of rules were left out
+          summary: Rule evaluations were skipped
           description: A group takes longer than its interval, or the cluster was down for longer than rules_catch_up.
       - alert: RaftTsdbRuleGroupsLate
         expr: max by (job) (raft_tsdb_rule_groups{health="late"} unless on (job, instance) up{job="raft-tsdb"} == 0) > 0
@@ -208,14 +208,14 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: Evaluations of rules can't be committed
+          summary: Rule evaluations can't be committed
           description: Their samples and alerts are not stored. raft-tsdb rules list shows which, and why.
       - alert: RaftTsdbRuleResultsRefused
         expr: sum by (job) (increase(raft_tsdb_rule_results_refused_total[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: Results of rules were refused
-          description: Recorded series have holes. raft-tsdb rules list shows which rule, and why.
+          summary: Rule results were rejected
+          description: Recorded series have gaps. raft-tsdb rules list shows which rule, and why.
       - alert: RaftTsdbAlertsOmitted
         expr: max by (job) (raft_tsdb_rule_alerts_omitted unless on (job, instance) up{job="raft-tsdb"} == 0) > 0
         labels: { severity: warning }
@@ -227,7 +227,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} found that replicas have different states"
-          description: The log names the nodes. One that differs from a majority replaces its state by itself; distrust its memory and disk.
+          description: The log names the nodes. One that differs from a majority replaces its state by itself; check its memory and disk.
       - alert: RaftTsdbStateSplit
         expr: max by (job, shard) (raft_tsdb_state_split) == 1
         labels: { severity: critical }
@@ -238,7 +238,7 @@ groups:
         expr: raft_tsdb_state_replay_differs == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} got other results when it replayed its log"
+          summary: "{{ $labels.instance }} got different results when it replayed its log"
           description: It has no peer to repair itself from, and samples written shortly before its restart may be missing. Copy its data directory and report a bug.
       - alert: RaftTsdbStateUnchecked
         expr: |-
@@ -247,11 +247,11 @@ groups:
         labels: { severity: warning }
         for: 10m
         annotations:
-          summary: "{{ $labels.instance }} was not compared with the other replicas for hours"
+          summary: "{{ $labels.instance }} has not passed a consistency check for two hours"
           description: Too few nodes take part, or the node can't read its own state.
       - alert: RaftTsdbUndecodableEntry
         expr: increase(raft_tsdb_raft_entries_malformed_total[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} met an entry that it can't decode"
+          summary: "{{ $labels.instance }} failed to decode a Raft log entry"
           description: This is a bug; please report it.

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * {@code benchmarks/run ha-pair}: the cost of a second HA replica. Three nodes receive the same
+ * {@code benchmarks/run ha-pair}: the cost of a second HA sender. Three nodes receive the same
  * scrapes from one sender, then from two with offset timestamps. Each run starts with an empty
  * directory.
  */
@@ -36,7 +36,7 @@ final class HaPairBenchmark {
       Costs two = run(nodes, options.data(), workload, List.of("a", "b"));
       System.out.printf(
           Locale.ROOT,
-          "round %d, %s, %s: two replicas take %.3f x the log and %.2f x the CPU time of one"
+          "round %d, %s, %s: two senders take %.3f x the log and %.2f x the CPU time of one"
               + " (%.1f and %.1f s)%n",
           round,
           nodes.name(),
@@ -48,13 +48,13 @@ final class HaPairBenchmark {
     }
   }
 
-  private static Costs run(Contender nodes, Path data, Workload workload, List<String> replicas)
+  private static Costs run(Contender nodes, Path data, Workload workload, List<String> names)
       throws IOException, InterruptedException {
     try (RunningContender running = RunningContender.start(nodes, data);
         HttpConnection connection = new HttpConnection(running.url())) {
       List<List<SnappyTemplate>> senders = new ArrayList<>();
-      for (String replica : replicas) {
-        Map<String, String> external = Map.of("cluster", "c", "__replica__", replica);
+      for (String sender : names) {
+        Map<String, String> external = Map.of("cluster", "c", "__replica__", sender);
         List<SnappyTemplate> requests = new ArrayList<>();
         for (int first = 0; first < workload.series(); first += Workload.SAMPLES_PER_REQUEST) {
           requests.add(SnappyTemplate.of(first, Workload.SAMPLES_PER_REQUEST, external));

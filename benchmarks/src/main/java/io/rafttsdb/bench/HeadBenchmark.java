@@ -90,7 +90,7 @@ final class HeadBenchmark {
     }
     System.out.printf(
         Locale.ROOT,
-        "%,d full chunks brought to disk in %.1f s%n",
+        "%,d full chunks written to disk in %.1f s%n",
         flushed,
         flushNanos / NANOS_PER_SECOND);
     System.out.println(Memory.now().line(before, series));
@@ -185,7 +185,7 @@ final class HeadBenchmark {
           try (Shard loaded = BenchShard.open(directory);
               ShardSnapshot snapshot = loaded.snapshot()) {
             if (!Arrays.equals(snapshot.stateHash(), hash)) {
-              throw new IllegalStateException("another state hash than before");
+              throw new IllegalStateException("the state hash has changed");
             }
             return loaded;
           }
@@ -209,7 +209,7 @@ final class HeadBenchmark {
     ImmutableHeadRange late =
         new ImmutableHeadRange(
             new Ulid(2, 2), ImmutableHeadRange.Kind.OUT_OF_ORDER, START_MS, BORDER_MS);
-    timed("cut of what came out of order", () -> tsdb.cutOutOfOrder(List.of(late)));
+    timed("cut of out-of-order samples", () -> tsdb.cutOutOfOrder(List.of(late)));
     feed.publish();
   }
 }

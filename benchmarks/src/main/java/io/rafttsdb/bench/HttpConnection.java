@@ -134,7 +134,7 @@ final class HttpConnection implements AutoCloseable {
     StringBuilder line = new StringBuilder();
     for (int b = in.read(); b != '\n'; b = in.read()) {
       if (b < 0 || line.length() > LINE_MAX) {
-        throw new EOFException("expected a line of an answer, got " + line);
+        throw new EOFException("expected an HTTP response line, got " + line);
       }
       if (b != '\r') {
         line.append((char) b);

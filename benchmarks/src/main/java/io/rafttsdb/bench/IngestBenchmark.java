@@ -121,7 +121,7 @@ final class IngestBenchmark {
     double stored = end.since(start, "raft_tsdb_samples_stored_total");
     System.out.printf(
         Locale.ROOT,
-        "    leader: %.2f log bytes a sample, %,.0f entries/s, %,.0f forced writes/s, apply %,.0f"
+        "    leader: %.2f log bytes a sample, %,.0f entries/s, %,.0f fsyncs/s, apply %,.0f"
             + " ns a sample, %.0f snapshots, the last stopped apply for %.1f ms%n",
         end.since(start, "raft_tsdb_raft_bytes_submitted_total") / stored,
         end.since(start, "raft_tsdb_raft_entries_submitted_total") / seconds,

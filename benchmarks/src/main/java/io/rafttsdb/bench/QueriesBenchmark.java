@@ -104,7 +104,7 @@ final class QueriesBenchmark {
       }
       before = now;
     }
-    System.out.println(contender.name() + " is still at work after " + REST_SECONDS_MAX + " s");
+    System.out.println(contender.name() + " is still busy after " + REST_SECONDS_MAX + " s");
   }
 
   /** One query, and a connection to each system. They take turns request by request. */
@@ -148,7 +148,11 @@ final class QueriesBenchmark {
         bytes[t] = answer.length;
         if (!QueryAnswer.areSame(first, answer)) {
           System.out.println(
-              query.name() + ": " + names.get(t) + " answers otherwise than " + names.getFirst());
+              query.name()
+                  + ": "
+                  + names.get(t)
+                  + " returns a different result than "
+                  + names.getFirst());
         }
         cpuBefore[t] = systems.get(t).tree().cpuSeconds();
       }

@@ -71,7 +71,7 @@ final class RestBenchmark {
         System.out.println("waiting for minute " + minute + " ...");
         long waitNanos = startNanos + (minute - 1) * MINUTE.toNanos() - System.nanoTime();
         if (first.waitFor(waitNanos, TimeUnit.NANOSECONDS)) {
-          throw new IllegalStateException("the demo ended with code " + first.exitValue());
+          throw new IllegalStateException("the demo exited with code " + first.exitValue());
         }
         measure(demos, minute);
       }

@@ -117,7 +117,7 @@ final class RunningContender implements AutoCloseable {
       for (Process process : processes) {
         if (!process.isAlive()) {
           throw new IllegalStateException(
-              contender.name() + " ended with code " + process.exitValue() + "; see its log");
+              contender.name() + " exited with code " + process.exitValue() + "; see its log");
         }
       }
       urls = receivers().stream().map(server -> server.resolve("/api/v1/write")).toList();

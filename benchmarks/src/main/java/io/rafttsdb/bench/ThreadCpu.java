@@ -36,8 +36,8 @@ record ThreadCpu(ProcessTree tree, Map<String, Double> seconds) {
               "requests: HTTP, forwarding, decoding",
               "http-.*|HttpClient-.*|ForkJoinPool-.*|VirtualThread-.*"),
           new Kind("apply", ".*StateMachineUpdater.*"),
-          new Kind("log: write and force", ".*RaftLogWorker.*"),
-          new Kind("entries: join and submit", ".*-batcher"),
+          new Kind("log: write and fsync", ".*RaftLogWorker.*"),
+          new Kind("entries: batch and submit", ".*-batcher"),
           new Kind(
               "replication",
               "grpc-.*|.*LogAppender.*|.*LeaderStateImpl|.*-(server|client)-.*|timer[0-9]+"),

@@ -34,7 +34,7 @@ class SnappyTemplateTest {
   }
 
   @Test
-  void everySeriesIsAnother() throws Exception {
+  void allSeriesAreDistinct() throws Exception {
     Set<Map<String, String>> all = new HashSet<>();
     for (int i = 0; i < 10_000; i++) {
       assertThat(all.add(DevopsSeries.labels(i))).as("series %d", i).isTrue();

@@ -68,7 +68,7 @@ final class ArgumentTypes {
     static final String FORMS =
         "2026-01-31T12:00:00Z, '2026-01-31 12:00' (UTC), yesterday, '2h ago'";
 
-    private static final String EXPECTED = "a time as " + FORMS + " or seconds since 1970";
+    private static final String EXPECTED = "a time such as " + FORMS + " or seconds since 1970";
     private static final Pattern NUMBER = Pattern.compile("\\d{1,15}(\\.\\d+)?");
 
     private static final Pattern AGO =
@@ -139,7 +139,7 @@ final class ArgumentTypes {
   /** {@code http://HOST:PORT}, {@code HOST:PORT} or {@code HOST}; a path after it is ignored. */
   static final class UrlConverter implements ITypeConverter<URI> {
 
-    private static final String EXPECTED = "a node as http://HOST:PORT or HOST:PORT";
+    private static final String EXPECTED = "a node address such as http://HOST:PORT or HOST:PORT";
     private static final int PORT_DEFAULT = 9090;
     private static final int PORT_MAX = 65535;
 
@@ -169,8 +169,10 @@ final class ArgumentTypes {
       }
       if (host.indexOf('_') >= 0) {
         throw new TypeConversionException(
-            ("\"" + host + "\" is no host name, which has no underscore:")
-                + " give another or the address");
+            "\""
+                + host
+                + "\" is not a valid host name because it has an underscore: use another name"
+                + " or the IP address");
       }
       int number = port == null ? scheme == null ? PORT_DEFAULT : -1 : Integer.parseInt(port);
       String protocol = scheme == null ? "http" : scheme.toLowerCase(Locale.ROOT);

@@ -37,8 +37,10 @@ final class BackupCheck {
       for (BackupBlock block : all) {
         progress.step("verifying " + block.ulid());
         String range =
-            (", with samples from " + Instant.ofEpochMilli(block.minMs()))
-                + (" to " + Instant.ofEpochMilli(block.endMs()));
+            ", with samples from "
+                + Instant.ofEpochMilli(block.minMs())
+                + " to "
+                + Instant.ofEpochMilli(block.endMs());
         if (chosen.backup().missing().contains(block.ulid())) {
           progress.say("block " + block.ulid() + " is missing or truncated" + range);
         } else {

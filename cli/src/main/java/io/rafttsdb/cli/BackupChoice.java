@@ -25,7 +25,9 @@ record BackupChoice(ClusterOptions cluster, boolean takesLatest) {
       case Many(List<Entry> backups) -> {
         print(backups);
         yield notDone(
-            (directory + " contains " + Humanize.count(backups.size(), "backup"))
+            directory
+                + " contains "
+                + Humanize.count(backups.size(), "backup")
                 + ". Name one with --from, or add --latest");
       }
     };
@@ -41,7 +43,9 @@ record BackupChoice(ClusterOptions cluster, boolean takesLatest) {
           cluster.request("GET", RestoreCommand.RESTORE).with("dir", directory).data());
     } catch (IOException e) {
       throw new IOException(
-          ("was asked for " + directory + ", since this machine has no backup there, and ")
+          "failed to list "
+              + directory
+              + " (this machine has no backup there): "
               + CommandErrors.text(e),
           e);
     }

@@ -79,7 +79,7 @@ final class BackupCommand implements Callable<Integer> {
     }
     if (!Files.isDirectory(to)) {
       throw cluster.usage(
-          "--to: expected a directory that is there, got " + to + ". Is its volume mounted?");
+          "--to: expected an existing directory, got " + to + ". Is its volume mounted?");
     }
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, 0)) {
       new BackupPull(progress).run();
@@ -122,15 +122,14 @@ final class BackupCommand implements Callable<Integer> {
       MembersReport members = cluster.members();
       URI node = choose(members);
       try (Turn turn = claim(members.clusterId())) {
-        progress.step("a node makes it");
+        progress.step("creating the backup on a node");
         String name = snapshot(cluster, node, false, true);
         // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
             HttpClient client = cluster.client()) {
           Path made = copy(turn, new Remote(client, node, name));
           progress.say(made.toString());
-          progress.note(
-              Humanize.bytes(turn.copiedBytes()) + " were not there yet, and were copied");
+          progress.note(Humanize.bytes(turn.copiedBytes()) + " of new data copied");
         } finally {
           delete(node, name);
         }
@@ -164,7 +163,7 @@ final class BackupCommand implements Callable<Integer> {
               }
             }
           } catch (IOException e) {
-            progress.note(line.member().name() + " is passed over: " + CommandErrors.text(e));
+            progress.note(line.member().name() + " is skipped: " + CommandErrors.text(e));
           }
         }
       }
@@ -181,10 +180,11 @@ final class BackupCommand implements Callable<Integer> {
         }
         if (!isReported) {
           progress.note(
-              ("another backup is being copied to "
-                      + to
-                      + ": waiting until it is done, or has shown")
-                  + (" no sign of life for " + SILENCE_MAX.toMinutes() + " minutes"));
+              "another backup is being copied to "
+                  + to
+                  + ": waiting until it is done, or has been inactive for "
+                  + SILENCE_MAX.toMinutes()
+                  + " minutes");
           isReported = true;
         }
         Pause.of(PAUSE);
@@ -195,7 +195,8 @@ final class BackupCommand implements Callable<Integer> {
       try {
         turn.close();
       } catch (IOException e) {
-        progress.note("what was copied to " + to + " can't be given up: " + CommandErrors.text(e));
+        progress.note(
+            "failed to clean up the incomplete backup in " + to + ": " + CommandErrors.text(e));
       }
       try {
         delete(node, name);
@@ -209,7 +210,11 @@ final class BackupCommand implements Callable<Integer> {
         var _ = cluster.request("DELETE", SNAPSHOT).to(node).with("name", name).data();
       } catch (IOException e) {
         progress.note(
-            ("failed to delete the temporary backup " + name + " on " + node + ": ")
+            "failed to delete the temporary backup "
+                + name
+                + " on "
+                + node
+                + ": "
                 + CommandErrors.text(e));
       }
     }
@@ -312,13 +317,21 @@ final class BackupCommand implements Callable<Integer> {
             piece = ByteBuffer.wrap(piece(file, offset));
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("while " + file + " was fetched");
+            throw new InterruptedIOException("interrupted while downloading " + file);
           }
           int length = piece.remaining();
           if (length == 0 || length > size - offset) {
             throw new IOException(
-                (node + " gave " + length + " bytes of " + file + " from " + offset + " on, ")
-                    + ("expected 1 to " + (size - offset)));
+                node
+                    + " gave "
+                    + length
+                    + " bytes of "
+                    + file
+                    + " from "
+                    + offset
+                    + " on, "
+                    + "expected 1 to "
+                    + (size - offset));
           }
           offset += length;
           progress.add(length);

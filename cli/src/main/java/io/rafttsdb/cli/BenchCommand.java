@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
       "  raft-tsdb bench --interval 0s                   as fast as possible",
       "  raft-tsdb bench --writers 0 --readers 8 --query 'sum(up)'"
     },
-    exitCodeList = {"0:every request succeeded", "2:wrong options", "5:some requests failed"})
+    exitCodeList = {"0:every request succeeded", "2:invalid options", "5:some requests failed"})
 final class BenchCommand implements Callable<Integer> {
 
   private static final Duration PRINTING_LIMIT = Duration.ofSeconds(5);
@@ -122,7 +122,7 @@ final class BenchCommand implements Callable<Integer> {
           "expected --series and --batch of at least 1, and --writers or --readers");
     }
     if (!writePath.matches("/[!-~]*")) {
-      throw cluster.usage("--write-path: expected one as /api/v1/write, got " + writePath);
+      throw cluster.usage("--write-path: expected a path such as /api/v1/write, got " + writePath);
     }
     CountDownLatch printed = new CountDownLatch(1);
     try (HttpClient client = cluster.client();
@@ -195,8 +195,14 @@ final class BenchCommand implements Callable<Integer> {
     for (int i = 0; stop.getCount() > 0; i++) {
       long now = clock.instant().getEpochSecond();
       String path =
-          ("/api/v1/query_range?query=" + URLEncoder.encode(queries.get(i % queries.size()), UTF_8))
-              + ("&start=" + (now - RANGE_S) + "&end=" + now + "&step=" + STEP_S);
+          "/api/v1/query_range?query="
+              + URLEncoder.encode(queries.get(i % queries.size()), UTF_8)
+              + "&start="
+              + (now - RANGE_S)
+              + "&end="
+              + now
+              + "&step="
+              + STEP_S;
       load.send(HttpRequest.newBuilder(cluster.url().resolve(path)).timeout(QUERY_LIMIT), 1);
     }
   }
@@ -238,7 +244,10 @@ final class BenchCommand implements Callable<Integer> {
     double seconds = Math.max(1e-3, (now - shownNanos) / 1e9);
     shownNanos = now;
     long failed = writes.failed() + reads.failed();
-    return ("bench: " + writes.progress(seconds) + "; " + reads.progress(seconds))
+    return "bench: "
+        + writes.progress(seconds)
+        + "; "
+        + reads.progress(seconds)
         + (failed == 0 ? "" : "; " + failed + " failed");
   }
 }

@@ -108,8 +108,9 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
     JsonObject there = upload.addTo(cluster.request("GET", UPLOAD)).data();
     if (!labels.isEmpty() && !there.has("takesLabels")) {
       throw new IOException(
-          ("is of an older release, which would leave out the labels " + labels)
-              + " and so merge what they tell apart: upgrade the cluster first");
+          "runs an older release, which would drop the labels "
+              + labels
+              + " and so merge distinct series: upgrade the cluster first");
     }
     progress.step("sending " + name);
     JsonObject sizes = resumable(there, block);
@@ -119,7 +120,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       progress.add(from);
       send(upload, path, file, from);
     }
-    progress.step("the cluster takes " + name);
+    progress.step("importing " + name);
     labels.extra().forEach((label, value) -> request.with("extra_label", label + "=" + value));
     return outcome(upload.addTo(request));
   }
@@ -137,7 +138,8 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       Path file = block.resolve(path);
       if (!Files.exists(file) || Files.size(file) < sizes.number(path)) {
         throw new IOException(
-            ("holds an unfinished upload of another version of block " + block.getFileName())
+            "holds an unfinished upload of another version of block "
+                + block.getFileName()
                 + ", which its release can't discard: restart it, or use another node's --url");
       }
     }

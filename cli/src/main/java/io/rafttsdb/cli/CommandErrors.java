@@ -95,7 +95,7 @@ final class CommandErrors
           return "expected " + argument.paramLabel() + ", got " + first;
         }
       }
-      return first + " is one argument too many; one with blanks in it needs quotes";
+      return first + " is an unexpected argument; quote an argument that contains spaces";
     }
     Matcher java = JAVA_ERROR.matcher(mistake.getMessage() + "");
     return java.replaceFirst(found ->
@@ -146,7 +146,7 @@ final class CommandErrors
               command,
               name.isEmpty()
                   ? "expected " + argument.paramLabel() + ", got " + value
-                  : name + " is there twice, the second time in " + value);
+                  : name + " is given twice, the second time in " + value);
         }
       }
     }
@@ -196,15 +196,18 @@ final class CommandErrors
   /** Advice for stderr, kept apart from the output that scripts parse; empty if there is none. */
   private static String hint(Exception failure, CommandLine command, ClusterOptions cluster) {
     if (failure instanceof ConnectException) {
-      return ("Expected a running node at " + cluster.url() + ": start one (" + RaftTsdb.calledAs())
+      return "Expected a running node at "
+          + cluster.url()
+          + ": start one ("
+          + RaftTsdb.calledAs()
           + " server), or name another with --url or RAFT_TSDB_URL";
     }
     if (failure instanceof SSLException tls && certificateProblem(tls).isPresent()) {
       return "The file admin.env from init sets RAFT_TSDB_AUTHORITIES to the cluster's CA.";
     }
     if (failure instanceof SSLException && "https".equals(cluster.url().getScheme())) {
-      return "Expected a node with TLS: one without has a URL with http://, and one with"
-          + " authorities of its own needs --authorities or RAFT_TSDB_AUTHORITIES";
+      return "The TLS connection failed. Use an http:// URL if the node has no TLS. If it"
+          + " has a private CA, set --authorities or RAFT_TSDB_AUTHORITIES";
     }
     return command.getCommand() instanceof QueryCommand query
         ? query.mistake(failure.getMessage() + "")
@@ -215,8 +218,8 @@ final class CommandErrors
   static String text(IOException e) {
     return switch (e) {
       case NoSuchFileException file -> file.getFile() + ": no such file or directory";
-      case AccessDeniedException file -> file.getFile() + ": this user may not read or write it";
-      case FileAlreadyExistsException file -> file.getFile() + ": is there already";
+      case AccessDeniedException file -> file.getFile() + ": permission denied";
+      case FileAlreadyExistsException file -> file.getFile() + ": already exists";
       case ConnectException _ -> "can't be reached";
       case SSLException tls -> certificateProblem(tls).orElse(tls.getMessage() + "");
       default -> e.getMessage() + "";

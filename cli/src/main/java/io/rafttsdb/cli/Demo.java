@@ -94,7 +94,7 @@ final class Demo {
       show();
       ended.await();
       if (!isStopping()) {
-        screen.say("All nodes have ended.");
+        screen.say("All nodes have exited.");
       }
       return ExitCode.FAILED;
     } finally {
@@ -119,9 +119,15 @@ final class Demo {
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     } catch (IOException e) {
       throw new ConfigError(
-          ("port " + port + " (" + use + " of " + member.name() + ") can't be used: ")
-              + (e.getMessage()
-                  + ". Is a demo running already? Otherwise choose others with --port"));
+          "port "
+              + port
+              + " ("
+              + use
+              + " of "
+              + member.name()
+              + ") can't be used: "
+              + e.getMessage()
+              + ". Is a demo running already? Otherwise choose other ports with --port");
     }
   }
 
@@ -221,7 +227,7 @@ final class Demo {
     try {
       return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
     } catch (IOException e) {
-      log.debug("{} has just ended", member.name(), e);
+      log.debug("request to {} failed; it may have exited", member.name(), e);
       return "";
     }
   }
@@ -233,7 +239,7 @@ final class Demo {
       try {
         status = client.admin().status(DemoLayout.url(node.member()), ANSWER_LIMIT);
       } catch (IOException e) {
-        log.debug("{} is not up yet, or no more", node.member().name(), e);
+        log.debug("{} is not reachable", node.member().name(), e);
       }
       rows.add(
           new DemoTable.Row(node.member(), node.process.pid(), node.process.isAlive(), status));

@@ -106,8 +106,14 @@ final class DemoCommand implements Callable<Integer> {
         || (shards != null && shards != existing.shards())
         || (port != null && port != hasPort)) {
       throw new ConfigError(
-          (directory + " holds a cluster of --nodes " + hasNodes + " --shards " + existing.shards())
-              + (" --port " + hasPort + ", which stay: leave them out, or give another --data"));
+          directory
+              + " holds a cluster of --nodes "
+              + hasNodes
+              + " --shards "
+              + existing.shards()
+              + " --port "
+              + hasPort
+              + ", which can't be changed: omit these options, or use another --data");
     }
     return existing;
   }

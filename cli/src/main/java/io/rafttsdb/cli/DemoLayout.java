@@ -45,8 +45,11 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
     }
     if (port < 1 || port + RAFT_PORT_OFFSET + nodes - 1 > PORT_MAX) {
       throw new ConfigError(
-          ("--port " + port + ", expected 1 to " + (PORT_MAX - RAFT_PORT_OFFSET - nodes + 1))
-              + ": the nodes take it and the next ones, and those 1000 higher");
+          "--port "
+              + port
+              + ", expected 1 to "
+              + (PORT_MAX - RAFT_PORT_OFFSET - nodes + 1)
+              + ": the nodes use consecutive ports for HTTP, and each port + 1000 for Raft");
     }
     List<MemberAddress> members = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
@@ -127,7 +130,7 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
 
   private String text(MemberAddress self, boolean selfMonitoring) {
     StringBuilder text = new StringBuilder();
-    text.append("# Written by `raft-tsdb demo` at each of its starts. This node alone:\n");
+    text.append("# Written by `raft-tsdb demo` at every start. To run only this node:\n");
     text.append("#   raft-tsdb server --config ").append(configuration(self)).append('\n');
     text.append("raft-tsdb {\n");
     text.append("  name = ").append(self.name()).append('\n');

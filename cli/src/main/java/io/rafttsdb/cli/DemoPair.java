@@ -40,7 +40,7 @@ final class DemoPair {
 
   private static final Logger log = LoggerFactory.getLogger(DemoPair.class);
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
-  private static final List<String> REPLICAS = List.of("a", "b");
+  private static final List<String> SENDERS = List.of("a", "b");
 
   /** Both senders run for the first half of a turn, and only one for the second. */
   private static final int TURN_SCRAPES = 12;
@@ -58,7 +58,7 @@ final class DemoPair {
   private final Consumer<String> events;
   private final InstantSource clock;
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private volatile String state = "a and b begin.";
+  private volatile String state = "a and b are starting.";
 
   /** {@code events} receives a sentence for each change of state, on the pair's own thread. */
   DemoPair(List<URI> nodes, InstantSource clock, Consumer<String> events) {
@@ -94,16 +94,20 @@ final class DemoPair {
   void scrape(RaftTsdbClient client, long startMs, int scrape) throws InterruptedException {
     int turn = scrape / TURN_SCRAPES;
     boolean isPause = scrape % TURN_SCRAPES >= TURN_SCRAPES / 2;
-    String first = REPLICAS.get(turn % 2);
-    String second = REPLICAS.get(1 - turn % 2);
+    String first = SENDERS.get(turn % 2);
+    String second = SENDERS.get(1 - turn % 2);
     become(
         isPause
             ? first + " pauses for half a minute, and " + second + " writes alone."
-            : "a and b run: " + first + " writes, and what " + second + " sends is left out.");
-    for (String replica : REPLICAS) {
-      if (!isPause || !replica.equals(first)) {
-        long timeMs = startMs + scrape * SCRAPE.toMillis() + REPLICAS.indexOf(replica) * APART_MS;
-        write(client, request(replica, timeMs, scrape));
+            : "a and b are running: "
+                + first
+                + " writes, and the duplicates from "
+                + second
+                + " are dropped.");
+    for (String sender : SENDERS) {
+      if (!isPause || !sender.equals(first)) {
+        long timeMs = startMs + scrape * SCRAPE.toMillis() + SENDERS.indexOf(sender) * APART_MS;
+        write(client, request(sender, timeMs, scrape));
       }
     }
   }
@@ -115,7 +119,7 @@ final class DemoPair {
     }
   }
 
-  private static RemoteWriteRequest request(String replica, long timeMs, int scrape) {
+  private static RemoteWriteRequest request(String sender, long timeMs, int scrape) {
     List<TimeSeries> series = new ArrayList<>();
     for (int target = 1; target <= TARGETS; target++) {
       Map<String, String> labels =
@@ -127,7 +131,7 @@ final class DemoPair {
               "cluster",
               "demo",
               "__replica__",
-              replica);
+              sender);
       series.add(TimeSeries.of(labels, timeMs, (double) scrape * target));
     }
     return RemoteWriteRequest.of(series);

@@ -97,8 +97,10 @@ final class DemoScreen {
 
   void opening(boolean keepsData) {
     say(
-        ("Starting " + layout.members().size())
-            + ((layout.members().size() == 1 ? " node" : " nodes") + "; data in ")
+        "Starting "
+            + layout.members().size()
+            + (layout.members().size() == 1 ? " node" : " nodes")
+            + "; data in "
             + layout.directory()
             + (keepsData ? "" : ", removed at the end (keep it with --data DIR)"));
   }
@@ -133,18 +135,17 @@ final class DemoScreen {
     styled(
         "@|bold Look|@: " + first + " in a browser has queries, alerts, the nodes and the blocks");
     say("");
-    styled("@|bold Write|@: a section for prometheus.yml; any node takes it");
+    styled("@|bold Write|@: a section for prometheus.yml; any node accepts writes");
     say("", "  remote_write:", "    - url: " + first + "/api/v1/write", "");
     styled(
         "@|bold Query|@: any node answers"
-            + (selfMonitoring ? "; the nodes' and the host's own metrics are in already" : ""));
+            + (selfMonitoring ? "; the nodes' and the host's own metrics are already stored" : ""));
     say("", "  curl -s " + last + "/api/v1/query --data-urlencode 'query=" + query + "'", "");
     if (isLive) { // the table says what to try
       say("Logs are in " + node.resolve("node.log"), "");
       return;
     }
-    styled(
-        "@|bold Try|@: end the leader (kill -9 PID), query again, and start it again alone with");
+    styled("@|bold Try|@: kill the leader (kill -9 PID), query again, and restart it with");
     say(
         "",
         startCommand(node.resolve("node.conf")),
@@ -158,13 +159,12 @@ final class DemoScreen {
     styled(
         "@|bold HA pair|@: a and b scrape the same targets every "
             + DemoPair.SCRAPE.toSeconds()
-            + " s. In turns one of them pauses. Who writes:");
+            + " s. They take turns pausing. To see which one writes:");
     say("", "  " + RaftTsdb.calledAs() + " ha --url " + node, "");
     say(
-        ("Each whole minute has its "
-                + DemoPair.SCRAPES_A_MINUTE
-                + " scrapes all the same (one less")
-            + " if the leader ends just when a sender pauses):",
+        "Every full minute still has "
+            + DemoPair.SCRAPES_A_MINUTE
+            + " scrapes (one fewer if the leader dies just when a sender pauses):",
         "");
     say("  " + node + DemoPair.GRAPH, "");
   }
@@ -181,7 +181,10 @@ final class DemoScreen {
     int exitCode = node.process().exitValue();
     boolean isSignaled = isLive && ENDED_BY_SIGNAL.contains(exitCode); // nothing in its log
     styled(
-        ("@|bold,red " + node.member().name() + " has ended|@ with exit code " + exitCode)
+        "@|bold,red "
+            + node.member().name()
+            + " has ended|@ with exit code "
+            + exitCode
             + (isSignaled ? ", by a signal" : "; the last lines of " + node.log() + ":"));
     if (!isSignaled) {
       node.lastLines().forEach(line -> say("  | " + line));
@@ -189,7 +192,7 @@ final class DemoScreen {
     if (isLive) {
       draw();
     } else {
-      say("Start it again alone with");
+      say("Restart it with");
       say(startCommand(layout.configuration(node.member())));
     }
   }
@@ -391,7 +394,7 @@ final class DemoScreen {
       String state =
           leader
               .map(node -> node.member.name() + " leads; " + rate)
-              .orElse("No node leads, so nothing is written.");
+              .orElse("There is no leader, so nothing is written.");
       lines.add(Line.of(""));
       lines.add(Line.of("  " + state + " Ctrl-C stops all nodes."));
       Optional<Row> down = nodes.stream().filter(Row::isDown).findFirst();
@@ -400,15 +403,15 @@ final class DemoScreen {
         boolean isMajority = nodes.stream().filter(Row::isReady).count() > nodes.size() / 2;
         String others =
             !isMajority
-                ? ", and the others are no majority"
-                : leader.isPresent() ? ", the others go on" : ", the others elect a leader";
+                ? ", and the others are not a majority"
+                : leader.isPresent() ? ", the others keep running" : ", the others elect a leader";
         lines.add(Line.of("  " + member.name() + " is down" + others + "."));
         lines.add(Line.of("  Start it again, in another terminal:"));
         lines.add(new Line(startCommand(layout.configuration(member)), "", true));
       } else if (leader.isPresent() && leader.get().isAlive && nodes.size() > 2) {
         lines.add(
             Line.of(
-                "  Try next, in another terminal: end the leader, and see another one take over:"));
+                "  Try next, in another terminal: kill the leader, and watch another node take over:"));
         lines.add(new Line("  kill -9 " + leader.get().pid, "", true));
       }
       return lines;

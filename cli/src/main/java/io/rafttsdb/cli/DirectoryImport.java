@@ -143,8 +143,14 @@ record DirectoryImport(
       }
       for (Path block : incomplete) {
         progress.say(
-            ("block " + block.getFileName() + ": skipped: it has no " + META + ". Copy it again,")
-                + (" or pass " + ImportLosses.ACCEPT_LOSS + " to do without it"));
+            "block "
+                + block.getFileName()
+                + ": skipped: it has no "
+                + META
+                + ". Copy it again,"
+                + " or pass "
+                + ImportLosses.ACCEPT_LOSS
+                + " to import without it");
         totals.add(SKIPPED);
       }
       if (backup == null) {
@@ -162,9 +168,11 @@ record DirectoryImport(
       reportOmissions(progress, directory, all, kept.size());
       if (totals.count(HELD_BACK) > 0) {
         progress.say(
-            "An import never overwrites, so a held back block would keep out the values that the"
-                + " backup's cluster served. Import the whole backup or, if that fails, another"
-                + (" one. To import such blocks anyway, pass " + ImportLosses.ACCEPT_LOSS));
+            "An import never overwrites, so importing a held back block now would hide"
+                + " the values that the backup's cluster served. Import the whole backup or,"
+                + " if that fails, another"
+                + " one. To import such blocks anyway, pass "
+                + ImportLosses.ACCEPT_LOSS);
       }
       return losses.conclude(progress)
           && totals.count(REFUSED) + totals.count(HELD_BACK) == 0
@@ -177,7 +185,9 @@ record DirectoryImport(
       return ImportedBackup.of(directory, isBlock(directory), losses.keptFrom()).orElse(null);
     } catch (IOException e) {
       losses.unverified(
-          ("the blocks can't be compared with " + BackupDirectory.DESCRIPTION + ": ")
+          "the blocks can't be compared with "
+              + BackupDirectory.DESCRIPTION
+              + ": "
               + CommandErrors.text(e));
       return null;
     }
@@ -189,13 +199,22 @@ record DirectoryImport(
   }
 
   static String skipped(Path stray) {
-    return ("block " + stray.getFileName() + ": skipped: " + BackupDirectory.DESCRIPTION)
+    return "block "
+        + stray.getFileName()
+        + ": skipped: "
+        + BackupDirectory.DESCRIPTION
         + " does not name it, so it is not part of the backup. If you want it, import it by itself";
   }
 
   private static String missing(BackupBlock block) {
-    return ("block " + block.ulid() + ", " + Instant.ofEpochMilli(block.minMs()) + " to ")
-        + (Instant.ofEpochMilli(block.endMs()) + ": refused: its directory or its " + META)
+    return "block "
+        + block.ulid()
+        + ", "
+        + Instant.ofEpochMilli(block.minMs())
+        + " to "
+        + Instant.ofEpochMilli(block.endMs())
+        + ": refused: its directory or its "
+        + META
         + " is missing. Import these samples from another backup";
   }
 
@@ -207,7 +226,9 @@ record DirectoryImport(
         all.add(Found.of(block, labels));
       } catch (IOException e) {
         String why =
-            e instanceof FileSystemException ? CommandErrors.text(e) : "describes no block";
+            e instanceof FileSystemException
+                ? CommandErrors.text(e)
+                : "is not valid block metadata";
         unreadable.add("block " + block.getFileName() + ": refused: its " + META + " " + why);
       }
     }
@@ -240,7 +261,7 @@ record DirectoryImport(
         why =
             ": block "
                 + awaited.get()
-                + " wins where they overlap, and is not known to be imported";
+                + " takes precedence where they overlap, and is not known to be imported";
       } else {
         result = send(sender, found, backup);
       }
@@ -249,8 +270,17 @@ record DirectoryImport(
       why = ": " + e.getMessage();
     }
     progress.say(
-        (place + ": " + found.name() + (found.labels().isEmpty() ? "" : " of " + found.labels()))
-            + (", " + found.start() + " to " + found.end() + ": " + result + why));
+        place
+            + ": "
+            + found.name()
+            + (found.labels().isEmpty() ? "" : " of " + found.labels())
+            + ", "
+            + found.start()
+            + " to "
+            + found.end()
+            + ": "
+            + result
+            + why);
     return result;
   }
 
@@ -277,8 +307,10 @@ record DirectoryImport(
       return losses.sendCounting(sender, found.path(), found.span(), found.labels());
     } catch (NoSuchFileException e) {
       throw new IOException(
-          ("found block " + found.path() + " at first, and then no more: a Prometheus runs on this")
-              + " directory and has merged it. Run the command again, or import a snapshot",
+          "found block "
+              + found.path()
+              + ", but it has disappeared: a running Prometheus has probably compacted it."
+              + " Run the command again, or import a snapshot",
           e);
     }
   }
@@ -294,9 +326,13 @@ record DirectoryImport(
       }
       if (longest != null && longest.overlaps(found)) {
         progress.say(
-            ("warning: blocks " + longest.name() + " and " + found.name() + " are of the same time")
-                + " and have no external labels. If they are of two servers, series of the same"
-                + " labels become one: import each server's blocks by themselves, with --label"
+            "warning: blocks "
+                + longest.name()
+                + " and "
+                + found.name()
+                + " overlap in time and have no external labels. If they come from two"
+                + " servers, series with the same labels are merged: import each server's"
+                + " blocks separately, with --label"
                 + " NAME=VALUE");
         return;
       }
@@ -316,10 +352,10 @@ record DirectoryImport(
               .map(Object::toString)
               .orElse("the first block");
       progress.say(
-          ("What came after "
-                  + newest
-                  + " is not in blocks yet, but in a write-ahead log, which is")
-              + " not read. To have it too, let the running Prometheus make a snapshot, and import"
+          "Samples after "
+              + newest
+              + " are still in the write-ahead log, which is not imported. To get them, take"
+              + " a snapshot of the running Prometheus, and import"
               + " that as well:");
       progress.say("  curl -XPOST http://PROMETHEUS/api/v1/admin/tsdb/snapshot");
       progress.say(

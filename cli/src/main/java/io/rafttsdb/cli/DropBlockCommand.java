@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     },
     exitCodeList = {
       "0:the block was dropped, or no block is lost",
-      "2:wrong options",
+      "2:invalid options",
       "5:nothing was dropped; the output says why"
     })
 final class DropBlockCommand implements Callable<Integer> {
@@ -66,9 +66,19 @@ final class DropBlockCommand implements Callable<Integer> {
 
     @Override
     public String toString() {
-      return ("block " + ulid + " (shard " + shard + "): ")
-          + (Humanize.samples(samples) + " of " + Humanize.count(series) + " series")
-          + (" from " + Instant.ofEpochMilli(minMs) + " to " + Instant.ofEpochMilli(endMs));
+      return "block "
+          + ulid
+          + " (shard "
+          + shard
+          + "): "
+          + Humanize.samples(samples)
+          + " of "
+          + Humanize.count(series)
+          + " series"
+          + " from "
+          + Instant.ofEpochMilli(minMs)
+          + " to "
+          + Instant.ofEpochMilli(endMs);
     }
   }
 
@@ -86,7 +96,9 @@ final class DropBlockCommand implements Callable<Integer> {
     LostBlock lost = ask(block, "false");
     cluster.say("No node has an intact copy of " + lost);
     if (!acceptLoss) {
-      cluster.say("Nothing was dropped. If you have a backup, import it. To give the block up:");
+      cluster.say(
+          "Nothing was dropped. If you have a backup, import it. To drop the block and"
+              + " lose its data:");
       cluster.say("  " + RaftTsdb.calledAs() + " drop-block " + block + " --accept-loss");
       return ExitCode.NOT_DONE;
     }
@@ -98,7 +110,7 @@ final class DropBlockCommand implements Callable<Integer> {
 
   private LostBlock ask(String ulid, String acceptsLoss) throws IOException, InterruptedException {
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-      progress.step("the nodes search their disks");
+      progress.step("searching the nodes' disks");
       return LostBlock.of(
           cluster
               .request("POST", DROP_BLOCK)
@@ -112,7 +124,8 @@ final class DropBlockCommand implements Callable<Integer> {
   private int list() throws IOException, InterruptedException {
     List<JsonObject> blocks = cluster.request("GET", LOST_BLOCKS).data().list("blocks", b -> b);
     if (blocks.isEmpty()) {
-      cluster.say("No block is known to be lost. " + RaftTsdb.calledAs() + " verify reads all.");
+      cluster.say(
+          "No block is known to be lost. " + RaftTsdb.calledAs() + " verify checks every block.");
       return ExitCode.OK;
     }
     for (JsonObject each : blocks) {

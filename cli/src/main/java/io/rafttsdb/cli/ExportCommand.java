@@ -119,7 +119,7 @@ final class ExportCommand implements Callable<Integer> {
     PrintWriter err = cluster.command().commandLine().getErr();
     ReadQuery query = query();
     if (exact && format != Format.CSV) {
-      throw cluster.usage("--exact goes with --format csv: the others are exact");
+      throw cluster.usage("--exact requires --format csv: the other formats are always exact");
     }
     if (format == Format.BLOCKS && path == null) {
       throw cluster.usage("--format blocks needs --out DIR");
@@ -136,7 +136,7 @@ final class ExportCommand implements Callable<Integer> {
 
   private ReadQuery query() {
     if (last != null && (start != null || end != null)) {
-      throw cluster.usage("--last ends now; with --start or --end leave it out");
+      throw cluster.usage("--last can't be combined with --start or --end");
     }
     Instant now = clock.instant();
     Instant from = last != null ? now.minus(last) : start != null ? start : Instant.EPOCH;
@@ -156,8 +156,7 @@ final class ExportCommand implements Callable<Integer> {
                 new Matcher(Matcher.Type.valueOf(each.type().name()), each.name(), each.value()))
             .toList();
       }
-      throw cluster.usage(
-          "expected a selector of series such as up{job=\"node\"}, got " + selector);
+      throw cluster.usage("expected a series selector such as up{job=\"node\"}, got " + selector);
     } catch (ParseError e) {
       throw cluster.usage(e.getMessage() + "");
     }
@@ -277,7 +276,8 @@ final class ExportCommand implements Callable<Integer> {
     progress.note(Humanize.samples(samples - leftOut) + " of " + series + " series");
     if (leftOut > 0) {
       progress.note(
-          Humanize.count(leftOut) + " native histograms were left out: --format blocks has them");
+          Humanize.count(leftOut)
+              + " native histograms were left out: use --format blocks to export them");
     }
   }
 
@@ -300,7 +300,7 @@ final class ExportCommand implements Callable<Integer> {
     public void flush() throws IOException {
       if (out.checkError()) {
         throw new IOException(
-            "the output takes no more: who reads it has ended, or a disk is full");
+            "failed to write the output: the pipe was closed, or the disk is full");
       }
     }
 

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "ha",
     description = {
-      "Lists the replicas of HA pairs (Prometheus servers that scrape the same targets"
+      "Lists the senders of HA pairs (Prometheus servers that scrape the same targets"
           + " and write here), and how many series each one writes."
     },
     footer = {
@@ -123,7 +123,7 @@ final class HaCommand implements Callable<Integer> {
     boolean isOff = label.isEmpty();
     if (isOff) {
       label = IngestSettings.REPLICA_LABEL_DEFAULT;
-      out.println("Servers that scrape the same targets are not told apart here. To have them so:");
+      out.println("Deduplication of HA pairs is turned off. To turn it on:");
       out.println();
       out.println(
           RaftTsdb.example("  raft-tsdb settings " + IngestSettings.REPLICA_LABEL + "=" + label)
@@ -139,8 +139,11 @@ final class HaCommand implements Callable<Integer> {
     out.println();
     out.println("  global:");
     out.println(
-        ("    external_labels: {" + settings.getOrDefault(IngestSettings.CLUSTER_LABEL, "cluster"))
-            + (": eu, " + label + ": a}"));
+        "    external_labels: {"
+            + settings.getOrDefault(IngestSettings.CLUSTER_LABEL, "cluster")
+            + ": eu, "
+            + label
+            + ": a}");
     out.println();
     out.println("and the other one with b in place of a.");
   }
@@ -148,8 +151,8 @@ final class HaCommand implements Callable<Integer> {
   @Command(
       name = "prefer",
       description = {
-        "Makes one replica the writer of all series that it sends, even if the others are"
-            + " on time. Use it while another replica can't reach some targets, or before"
+        "Makes one sender the writer of all series that it sends, even if the others are"
+            + " on time. Use it while another sender can't reach some targets, or before"
             + " stopping one."
       },
       footer = {
@@ -160,13 +163,13 @@ final class HaCommand implements Callable<Integer> {
 
     @Parameters(
         paramLabel = "REPLICA",
-        description = "The replica's name, as `raft-tsdb ha` shows it.")
+        description = "The value of the sender's replica label, as `raft-tsdb ha` shows it.")
     private String replica;
 
     @Option(
         names = "--cluster",
         paramLabel = "C",
-        description = "The replica's cluster; omit it if `raft-tsdb ha` shows none.",
+        description = "The sender's cluster; omit it if `raft-tsdb ha` shows none.",
         defaultValue = "")
     private String group;
 
@@ -191,7 +194,7 @@ final class HaCommand implements Callable<Integer> {
             lines(cluster.get(HaEndpoint.PATH)).stream().map(Line::replica).toList();
         if (!known.contains(preferred)) {
           throw new ClusterOptions.Refused(
-              "knows no replica " + text(preferred) + ", expected one of " + texts(known));
+              "has no HA sender " + text(preferred) + ", expected one of " + texts(known));
         }
       }
       String time = PrometheusDuration.format(length);
@@ -204,7 +207,7 @@ final class HaCommand implements Callable<Integer> {
               .text();
       cluster.say(
           length.isZero()
-              ? "no replica" + of(group) + " is preferred any more"
+              ? "no sender" + of(group) + " is preferred any more"
               : text(preferred) + " writes all series that it sends, for " + time);
       return ExitCode.OK;
     }

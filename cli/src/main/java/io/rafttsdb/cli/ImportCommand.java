@@ -47,7 +47,7 @@ import picocli.CommandLine.Parameters;
     },
     exitCodeList = {
       "0:everything was imported",
-      "2:wrong options",
+      "2:invalid options",
       "5:not everything was imported; the output says why"
     })
 final class ImportCommand implements Callable<Integer> {
@@ -143,7 +143,8 @@ final class ImportCommand implements Callable<Integer> {
       names = ImportLosses.ACCEPT_LOSS,
       description = {
         "Import even if the retention by size would then drop blocks, or a backup's block"
-            + " would come without one that wins over it. Exit with 0 even if samples are too old,"
+            + " would be imported without one that takes precedence over it. Exit with 0"
+            + " even if samples are too old,"
             + " the cluster or the text has other values for them, or blocks are skipped."
       })
   private boolean acceptLoss;
@@ -178,13 +179,13 @@ final class ImportCommand implements Callable<Integer> {
       if (DirectoryImport.blocks(file).isEmpty()) {
         throw cluster.usage(
             file
-                + " has no blocks: expected a Prometheus's data directory, a snapshot of one,"
+                + " has no blocks: expected a Prometheus data directory, a snapshot of one,"
                 + " or a block");
       }
       return new DirectoryImport(cluster, losses(), labels, isDryRun).run(file);
     }
     if (!Files.exists(file)) {
-      throw cluster.usage(file + " is not there");
+      throw cluster.usage(file + " does not exist");
     }
     try (InputStream in = Files.newInputStream(file)) {
       return importText(in, Files.size(file));

@@ -81,8 +81,13 @@ final class ImportLosses {
   void leftOut(String what, Progress progress) {
     isAnyTooOld = true;
     progress.say(
-        (what + " left out, from before " + keptFrom() + ": the cluster keeps nothing that old.")
-            + (" See " + RaftTsdb.calledAs() + " settings retention_time=..."));
+        what
+            + " left out, from before "
+            + keptFrom()
+            + ": that is older than the cluster's retention."
+            + " See "
+            + RaftTsdb.calledAs()
+            + " settings retention_time=...");
   }
 
   /** Reports samples that were not sent because their text has several values for one time. */
@@ -90,7 +95,7 @@ final class ImportLosses {
     isAnyRepeated = true;
     progress.say(
         Humanize.samples(samples)
-            + " left out: the text has another value of the same series and time before");
+            + " left out: the text has an earlier value for the same series and time");
   }
 
   /** Reports that the description of a backup can't be read. */
@@ -121,7 +126,10 @@ final class ImportLosses {
     }
     progress.say(loss.toString());
     if (!acceptsLoss) {
-      String choice = isBackfill ? "Make room: " : "Pass " + ACCEPT_LOSS + ", or make room: ";
+      String choice =
+          isBackfill
+              ? "Raise the retention: "
+              : "Pass " + ACCEPT_LOSS + ", or raise the retention: ";
       progress.say("Nothing was imported. " + choice + command(loss));
     }
     return acceptsLoss;
@@ -164,25 +172,32 @@ final class ImportLosses {
   boolean conclude(Progress progress) throws IOException, InterruptedException {
     if (conflicts > 0) {
       progress.say(
-          (Humanize.samples(conflicts) + " left out: the cluster has other values at the same")
+          Humanize.samples(conflicts)
+              + " left out: the cluster has other values at the same"
               + " times. To replace those, delete them and import again");
     }
     if (outranked > 0) {
       progress.say(
-          (Humanize.samples(outranked) + " left out where blocks of the backup overlap: its")
+          Humanize.samples(outranked)
+              + " left out where blocks of the backup overlap: its"
               + " cluster did not serve them either");
     }
     if (isUnverified && !acceptsLoss) {
       progress.say(
-          "Blocks of this backup may be missing or damaged, and where they overlap, other values"
-              + (" may have won. Import another backup, or pass " + ACCEPT_LOSS));
+          "Blocks of this backup may be missing or damaged, and where they overlap,"
+              + " the wrong values may have been kept. Import another backup, or pass "
+              + ACCEPT_LOSS);
     }
     List<LostBlock> lost = lostBlocks();
     for (LostBlock block : lost) {
       progress.say("Queries still fail, because no node has " + block);
       progress.say(
-          ("To keep what was imported of that range and give up the rest: " + RaftTsdb.calledAs())
-              + (" drop-block " + block.ulid() + " " + ACCEPT_LOSS));
+          "To keep what was imported of that range and give up the rest: "
+              + RaftTsdb.calledAs()
+              + " drop-block "
+              + block.ulid()
+              + " "
+              + ACCEPT_LOSS);
     }
     boolean hasOtherValues = conflicts > 0 || isAnyRepeated;
     boolean isComplete = (!hasOtherValues || isBackfill) && !isAnyTooOld && !isUnverified;

@@ -44,7 +44,7 @@ public final class LogLines extends PatternLayoutEncoder {
             || chosen.equalsIgnoreCase(TEXT)
             || chosen.equalsIgnoreCase(JSON)
         ? null
-        : FORMAT + " is \"" + chosen + "\", expected json or text: these lines are text";
+        : FORMAT + " is \"" + chosen + "\", expected json or text; logging as text";
   }
 
   static @Nullable String mistake() {

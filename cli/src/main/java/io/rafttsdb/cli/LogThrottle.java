@@ -60,7 +60,7 @@ public final class LogThrottle extends TurboFilter {
     long lost = window.take(nanoTime.getAsLong());
     if (lost > 0) {
       LoggerFactory.getLogger(LogThrottle.class)
-          .warn("{} more lines of {} were not printed", lost, logger.getName());
+          .warn("suppressed {} more log lines from {} (rate limit)", lost, logger.getName());
     }
     return lost < 0 ? FilterReply.DENY : FilterReply.NEUTRAL;
   }

@@ -68,7 +68,7 @@ final class MembersCommand implements Callable<Integer> {
     if (!report.change().isEmpty()) {
       out.println(report.change());
     } else if (!report.settled()) {
-      out.println("the members are being changed");
+      out.println("a membership change is in progress");
     }
   }
 
@@ -226,7 +226,8 @@ final class MembersCommand implements Callable<Integer> {
             .commandLine()
             .getErr()
             .println(
-                ("Set join = true on each node whose configured members lack " + name)
+                "Set join = true on each node whose configured members lack "
+                    + name
                     + " (no restart is needed). Otherwise, if all the members it lists lose their data,"
                     + " they create a second, empty cluster.");
       }

@@ -83,7 +83,8 @@ final class QueryCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "DURATION",
       description =
-          "How long to wait for the result (default: 2m). The node's --query.timeout holds too.")
+          "How long to wait for the result (default: 2m). The node's --query.timeout"
+              + " also applies.")
   private Duration timeout = Duration.ofMinutes(2);
 
   @ArgGroup private Form form = new Form();
@@ -114,7 +115,7 @@ final class QueryCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = cluster.out();
     if (exact && !form.csv) {
-      throw cluster.usage("--exact goes with --csv");
+      throw cluster.usage("--exact requires --csv");
     }
     if (!timeout.isPositive()) {
       throw cluster.usage("--timeout must be more than 0");
@@ -152,15 +153,15 @@ final class QueryCommand implements Callable<Integer> {
   private @Nullable Range range(Instant now) {
     if (last == null && start == null && end == null) {
       if (step != null) {
-        throw cluster.usage("--step is of a range: give --last, or --start and --end");
+        throw cluster.usage("--step requires a range: pass --last, or --start and --end");
       }
       return null;
     }
     if (time != null) {
-      throw cluster.usage("--time is one time; a range is --last, or --start and --end");
+      throw cluster.usage("--time can't be combined with a range (--last, --start or --end)");
     }
     if (start != null && end != null && last != null) {
-      throw cluster.usage("--start, --end and --last: two of them say all");
+      throw cluster.usage("pass at most two of --start, --end and --last");
     }
     Instant to = end != null ? end : start != null && last != null ? start.plus(last) : now;
     Instant from = start != null ? start : last == null ? null : to.minus(last);

@@ -105,7 +105,7 @@ final class RecoveryCommands {
       exitCodeList = {
         "0:nothing is damaged, or it was repaired",
         "1:a bug",
-        "2:wrong options or configuration",
+        "2:invalid options or configuration",
         "3:something is damaged and --accept-loss was not given, or it can't be repaired"
       })
   static final class Repair implements Callable<Integer> {
@@ -138,13 +138,13 @@ final class RecoveryCommands {
       List<ShardRepair> damaged =
           shards.stream().filter(shard -> !shard.report().isIntact()).toList();
       if (damaged.isEmpty()) {
-        out.println("The log is sound: nothing to do.");
+        out.println("The log is intact: nothing to do.");
         return ExitCode.OK;
       }
       for (int shard = 0; shard < shards.size(); shard++) {
         DamageReport report = shards.get(shard).report();
         if (shards.size() > 1) {
-          out.println("Shard " + shard + (report.isIntact() ? ": The log is sound." : ":"));
+          out.println("Shard " + shard + (report.isIntact() ? ": The log is intact." : ":"));
         }
         if (!report.isIntact()) {
           report.lines().forEach(out::println);
@@ -158,9 +158,10 @@ final class RecoveryCommands {
         return ExitCode.START_REFUSED;
       }
       for (ShardRepair shard : damaged) {
-        out.println("Repaired; what was cut off is in " + shard.carryOut());
+        out.println("Repaired; the removed data is in " + shard.carryOut());
       }
-      out.println("Start the node. Once you have checked its data, delete what was cut off.");
+      out.println(
+          "Start the node. Once you have checked its data, you can delete the removed data.");
       return ExitCode.OK;
     }
   }
@@ -176,7 +177,7 @@ final class RecoveryCommands {
       exitCodeList = {
         "0:recovered; the output says what may be missing",
         "1:a bug",
-        "2:wrong options or configuration",
+        "2:invalid options or configuration",
         "3:a directory is in use or not empty, or data is missing and --accept-loss was"
             + " not given"
       })
@@ -234,8 +235,8 @@ final class RecoveryCommands {
       }
       out.println();
       out.println(
-          "What only the lost members had is missing: samples that were acknowledged after the last"
-              + " entry.");
+          "Samples acknowledged after the last entry are missing: only the lost"
+              + " members had them.");
       printSettings(out, shards.getFirst().settings(), config.settings());
       out.println();
       out.println(
@@ -252,13 +253,18 @@ final class RecoveryCommands {
     private static void printSettings(PrintWriter out, Settings kept, SettingsChange configured) {
       Map<String, String> texts = SettingsText.of(kept);
       out.println(
-          ("The settings are retention_time=" + texts.get("retention_time"))
-              + (" and retention_size=" + texts.get("retention_size") + "."));
+          "The settings are retention_time="
+              + texts.get("retention_time")
+              + " and retention_size="
+              + texts.get("retention_size")
+              + ".");
       SettingsChange differing = configured.differingFrom(kept);
       if (!differing.equals(SettingsChange.NONE)) {
         out.println(
-            "The configuration has other values, which are not applied; `raft-tsdb settings "
-                + (differing + "` would."));
+            "The configuration has other values, which are not applied. To apply them,"
+                + " run `raft-tsdb settings "
+                + differing
+                + "`.");
       }
     }
 
@@ -267,14 +273,14 @@ final class RecoveryCommands {
       out.println("last entry            " + report.lastIndex());
       out.println(
           "known committed up to " + (report.markIndex() < 0 ? "(unknown)" : report.markIndex()));
-      out.println("entries beyond that   " + report.uncertainEntries() + " (taken over)");
+      out.println("entries beyond that   " + report.uncertainEntries() + " (kept)");
       out.println(
           "newest sample         "
               + (report.newestSampleMs() == Long.MIN_VALUE
                   ? "none in the Head"
                   : Instant.ofEpochMilli(report.newestSampleMs())));
       if (!report.damage().lost().isEmpty()) {
-        out.println("Missing of what this member should have had:");
+        out.println("Missing from this member's data:");
       }
       if (!report.damage().isIntact()) {
         report.damage().lines().forEach(line -> out.println("  " + line));

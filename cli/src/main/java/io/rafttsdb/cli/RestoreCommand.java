@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
     },
     exitCodeList = {
       "0:the backup was restored",
-      "2:wrong options",
+      "2:invalid options",
       "5:nothing or not everything was restored; the output says why"
     })
 final class RestoreCommand implements Callable<Integer> {
@@ -168,8 +168,11 @@ final class RestoreCommand implements Callable<Integer> {
           .findFirst()
           .ifPresent(lost ->
               cluster.say(
-                  ("warning: block " + block.ulid() + " overlaps block " + lost.ulid())
-                      + ", which wins over it. Without that one it may bring back values that the"
+                  "warning: block "
+                      + block.ulid()
+                      + " overlaps block "
+                      + lost.ulid()
+                      + ", which takes precedence. Without that block it may bring back values that the"
                       + " old cluster did not serve, and a later import does not replace them"));
     }
   }
@@ -231,7 +234,11 @@ final class RestoreCommand implements Callable<Integer> {
         if (unexplained > 0) {
           unexplainedConflicts += unexplained;
           progress.say(
-              ("block " + name + ": " + Humanize.samples(unexplained) + " left out, since")
+              "block "
+                  + name
+                  + ": "
+                  + Humanize.samples(unexplained)
+                  + " left out, since"
                   + " the cluster has other values at the same times");
         }
         totals.add(result);

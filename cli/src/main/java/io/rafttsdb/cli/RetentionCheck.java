@@ -41,8 +41,13 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
   record Loss(String limit, List<Span> blocks, Instant from, Instant to, String sufficient) {
     @Override
     public String toString() {
-      return (limit + " would drop samples of " + Humanize.count(blocks.size(), "block"))
-          + (", from " + from + " to " + to);
+      return limit
+          + " would drop samples of "
+          + Humanize.count(blocks.size(), "block")
+          + ", from "
+          + from
+          + " to "
+          + to;
     }
   }
 

@@ -91,7 +91,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
             : groups.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
     if (group == null) {
       throw new ClusterOptions.Refused(
-          "knows no group " + name + " of " + namespace + ": see raft-tsdb rules list");
+          "has no group " + name + " in namespace " + namespace + ": see raft-tsdb rules list");
     }
     boolean isAll = true;
     Slots slots = slots(group);

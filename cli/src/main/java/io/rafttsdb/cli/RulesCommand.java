@@ -378,7 +378,7 @@ final class RulesCommand implements Runnable {
 
     private static ClusterOptions.Refused unknown(String what, Set<String> known) {
       return new ClusterOptions.Refused(
-          "knows no "
+          "has no "
               + what
               + (known.isEmpty()
                   ? ": it has no rules"
@@ -443,7 +443,7 @@ final class RulesCommand implements Runnable {
       } catch (RuleError e) {
         e.faults().forEach(fault -> out.println(Terminal.escaped(file + ":" + fault)));
       } catch (CharacterCodingException e) {
-        out.println(Terminal.escaped(file + ": expected a text in UTF-8"));
+        out.println(Terminal.escaped(file + ": the file is not valid UTF-8"));
       } catch (IOException e) {
         out.println(Terminal.escaped(CommandErrors.text(e)));
       }

@@ -54,7 +54,8 @@ final class RulesExportCommand implements Callable<Integer> {
     RuleFiles.write(directory, files).forEach(file -> cluster.say(file.toString()));
     for (String namespace : unreadable) {
       cluster.say(
-          ("not done: the cluster can't read its stored rules of namespace " + namespace)
+          "not done: the cluster can't read its stored rules of namespace "
+              + namespace
               + ". To see their text, make a backup and export --from it");
     }
     if (files.isEmpty() && unreadable.isEmpty()) {

@@ -90,13 +90,17 @@ final class SecurityCommands {
         List<String> hosts = List.of(node.getValue().split(",", -1));
         Instant until = authority.certify(node.getKey(), hosts);
         out.println(
-            (authority.certificate(node.getKey()) + " and ")
-                + (authority.privateKey(node.getKey()).getFileName() + ": ")
-                + (String.join(", ", hosts) + ", until ")
+            authority.certificate(node.getKey())
+                + " and "
+                + authority.privateKey(node.getKey()).getFileName()
+                + ": "
+                + String.join(", ", hosts)
+                + ", until "
                 + until.atZone(ZoneOffset.UTC).toLocalDate());
       }
       out.println("Each node needs its two files and " + authority.certificate() + ",");
-      out.println("clients need the latter. Keep " + authority.store() + " to yourself: it signs.");
+      out.println(
+          "clients need the latter. Keep " + authority.store() + " secret: it has the CA's key.");
     }
   }
 
@@ -154,7 +158,7 @@ final class SecurityCommands {
     private void run(PrintWriter out) throws IOException {
       if (Files.exists(file) && Users.read(file).has(name)) {
         throw new IOException(
-            file + " has a user " + name + " already; delete the line to give a new secret");
+            file + " already has a user " + name + "; delete that line to create a new secret");
       }
       String secret = User.newSecret(ServerCommand.secureRandom());
       User user =

@@ -55,7 +55,7 @@ import picocli.CommandLine.Option;
     exitCodeList = {
       "0:stopped on request",
       "1:a bug, or out of memory",
-      "2:wrong options or configuration",
+      "2:invalid options or configuration",
       "3:the data directory or an address can't be used",
       "4:stopped by a failure while running",
       "6:stopped before the disk was full"
@@ -211,7 +211,7 @@ final class ServerCommand implements Callable<Integer> {
     try {
       return call();
     } catch (InterruptedException | RuntimeException e) {
-      log.error("a defect (exit code {})", ExitCode.DEFECT, e);
+      log.error("internal error, please report it as a bug (exit code {})", ExitCode.DEFECT, e);
       return ExitCode.DEFECT;
     }
   }
@@ -296,7 +296,7 @@ final class ServerCommand implements Callable<Integer> {
           case DISK_FULL -> ExitCode.DISK_FULL;
         };
     log.atLevel(code == ExitCode.OK ? Level.INFO : Level.ERROR)
-        .log("ending: {} (exit code {})", ending.reason(), code);
+        .log("exiting: {} (exit code {})", ending.reason(), code);
     return code;
   }
 
@@ -324,8 +324,8 @@ final class ServerCommand implements Callable<Integer> {
     Path directory = settings.storagePath();
     if (owner.isServedByRoot()) {
       log.warn(
-          "runs as root on the directory of another user, {}: what is made there is given to that"
-              + " user when this node stops",
+          "running as root in a data directory owned by another user, {}: new files"
+              + " are chowned to that user when this node stops",
           directory.toAbsolutePath());
     }
     try {
@@ -397,7 +397,7 @@ final class ServerCommand implements Callable<Integer> {
           Runtime.getRuntime().halt(ExitCode.OK); // instead of 128 + signal number
         }
       } else {
-        log.warn("not stopped within {}; ended as it is", STOP_LIMIT);
+        log.warn("graceful shutdown timed out after {}; exiting anyway", STOP_LIMIT);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -453,8 +453,12 @@ final class ServerCommand implements Callable<Integer> {
         socket.bind(address.resolve());
         return "";
       } catch (IOException e) {
-        return ("can't listen on " + address + ": " + e.getMessage())
-            + ". Expected a free address of this machine: stop what uses it, or choose another by "
+        return "can't listen on "
+            + address
+            + ": "
+            + e.getMessage()
+            + ". The address must be free and belong to this machine: stop the process"
+            + " that uses it, or choose another with "
             + setting;
       }
     }

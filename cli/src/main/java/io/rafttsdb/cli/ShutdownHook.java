@@ -23,7 +23,7 @@ final class ShutdownHook implements AutoCloseable {
     try {
       boolean _ = Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      LOG.debug("{} runs: the program ends", hook.getName(), e);
+      LOG.debug("can't remove shutdown hook {}: the JVM is already exiting", hook.getName(), e);
     }
   }
 }

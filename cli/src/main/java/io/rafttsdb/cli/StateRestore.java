@@ -121,8 +121,12 @@ final class StateRestore {
 
   private void sayKept(String name) {
     cluster.say(
-        ("setting " + name + ": kept this cluster's " + shown(present.get(name)))
-            + ("; the backup has " + shown(wanted.get(name))));
+        "setting "
+            + name
+            + ": kept this cluster's "
+            + shown(present.get(name))
+            + "; the backup has "
+            + shown(wanted.get(name)));
   }
 
   private void set(Map<String, String> changes) throws IOException, InterruptedException {
@@ -169,8 +173,11 @@ final class StateRestore {
         Pause.of(PAUSE);
       } else {
         throw new IOException(
-            ("timed out waiting for shard " + shard + " to adopt the settings. Check `")
-                + (RaftTsdb.calledAs() + " status`, then run the restore again"));
+            "timed out waiting for shard "
+                + shard
+                + " to adopt the settings. Check `"
+                + RaftTsdb.calledAs()
+                + " status`, then run the restore again");
       }
     }
   }

@@ -33,7 +33,7 @@ final class TemporaryDirectory implements AutoCloseable {
     try {
       DurableFiles.delete(directory);
     } catch (IOException e) {
-      throw new UncheckedIOException("delete " + directory + " by hand", e);
+      throw new UncheckedIOException("failed to delete " + directory + "; delete it manually", e);
     }
   }
 

@@ -83,7 +83,7 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
             Humanize.samples(wrong)
                 + " left out: "
                 + wrongTime(report)
-                + ". --time-format says the unit");
+                + ". Set the unit with --time-format");
       }
       return wrong;
     }
@@ -95,7 +95,7 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
     }
     return Optional.ofNullable(report.assumedUnit())
         .flatMap(unit -> unit.doubt(report.firstFutureMs(), newest.toEpochMilli()))
-        .orElse("they are from after " + newest);
+        .orElse("their timestamps are later than " + newest);
   }
 
   private static void printReport(Progress progress, ReadingReport report) {
@@ -103,9 +103,9 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
     report.wrong().forEach(progress::say);
     if (report.wrongCount() > 0) {
       progress.say(
-          "wrong lines: "
+          "invalid lines: "
               + Humanize.count(report.wrongCount())
-              + "; all others are imported. Corrected, the text may be imported again");
+              + "; all others are imported. You can correct them and import the text again");
     }
   }
 
@@ -205,10 +205,10 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
         report.doubt().ifPresent(reading::say);
         reading.say(
             Humanize.samples(count.sum())
-                + ", none is sent"
-                + (report.wrongCount() > 0 ? "; wrong lines: " + report.wrongCount() : "")
+                + ", nothing was sent"
+                + (report.wrongCount() > 0 ? "; invalid lines: " + report.wrongCount() : "")
                 + (report.futureCount() > 0
-                    ? "; from after " + newest + ": " + report.futureCount()
+                    ? "; later than " + newest + ": " + report.futureCount()
                     : ""));
       }
       return report.wrongCount() + report.futureCount() == 0 && report.doubt().isEmpty();
@@ -252,7 +252,7 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
             .send();
     if (answer.statusCode() != FAMILIES_TAKEN) {
       throw new IOException(
-          "has all samples, but refuses types and help of metrics: " + answer.body().strip());
+          "stored all samples, but rejected the metric metadata: " + answer.body().strip());
     }
   }
 

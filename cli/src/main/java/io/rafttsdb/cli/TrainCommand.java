@@ -186,7 +186,7 @@ final class TrainCommand implements Callable<Integer> {
           }
           WriteOutcome outcome = client.write(RemoteWriteRequest.of(series), LIMIT);
           if (!(outcome instanceof WriteOutcome.Acknowledged)) {
-            throw new IOException("expected the samples to be taken, got " + outcome);
+            throw new IOException("a training write failed: " + outcome);
           }
         }
       }

@@ -80,7 +80,7 @@ record TrainingAgents(List<URI> nodes, long firstMs) {
     if (status == HttpURLConnection.HTTP_UNAVAILABLE) {
       connection.disconnect(); // a busy machine may change the leader
     } else if (status != HttpURLConnection.HTTP_NO_CONTENT) {
-      throw new IOException("expected the samples to be taken, got status " + status);
+      throw new IOException("a training write failed with status " + status);
     }
   }
 }

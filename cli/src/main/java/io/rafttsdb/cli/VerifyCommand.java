@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
     },
     exitCodeList = {
       "0:all nodes have the same state, and all blocks are intact",
-      "2:wrong options",
+      "2:invalid options",
       "5:states differ, a block is damaged, or a node did not answer"
     })
 final class VerifyCommand implements Callable<Integer> {
@@ -69,7 +69,7 @@ final class VerifyCommand implements Callable<Integer> {
     out.println(
         isAllWell
             ? "all nodes have the same state"
-            : "not all is well: docs/operations.md says what to do about a node that differs");
+            : "verification failed: docs/operations.md says what to do about a node that differs");
     return isAllWell ? ExitCode.OK : ExitCode.NOT_DONE;
   }
 
@@ -86,7 +86,7 @@ final class VerifyCommand implements Callable<Integer> {
         checks.add(check);
       }
       if (!isMarked) {
-        throw new IOException("knows no leader of shard " + shard + "; run the command again");
+        throw new IOException("has no leader for shard " + shard + "; run the command again");
       }
     }
     return checks;
@@ -96,7 +96,7 @@ final class VerifyCommand implements Callable<Integer> {
     try (RaftTsdbClient client = cluster.connect()) {
       int shards = client.admin().status(cluster.url(), STATUS_LIMIT).shards().size();
       if (shards == 0) {
-        throw new IOException("runs no shard yet; run the command again");
+        throw new IOException("has not started its shards yet; run the command again");
       }
       return shards;
     }
@@ -235,10 +235,10 @@ final class VerifyCommand implements Callable<Integer> {
         return failure;
       }
       if (hash.isEmpty() || !isScrubbed()) {
-        return "not ready in time";
+        return "timed out";
       }
       if (damaged() > 0) {
-        return "damaged blocks, which it gets again from the others";
+        return "damaged blocks, which it fetches again from other nodes";
       }
       if (hashes.stream().allMatch(other -> other.isEmpty() || other.equals(hash))) {
         return SAME;

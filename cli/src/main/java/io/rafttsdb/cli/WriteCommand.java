@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
     },
     exitCodeList = {
       "0:a majority of the nodes has all samples on disk",
-      "2:wrong options, or the input can't be read to its end",
+      "2:invalid options, or the input can't be read to its end",
       "5:some were not written or their outcome is unknown; the output says which"
     })
 final class WriteCommand implements Callable<Integer> {
@@ -102,8 +102,8 @@ final class WriteCommand implements Callable<Integer> {
       report.wrong().forEach(line -> out.println(Terminal.escaped("not written: " + line)));
       problems.forEach(problem -> out.println(Terminal.escaped(problem)));
       out.println(
-          ("acknowledged, and so on the disks of a majority: "
-                  + Humanize.samples(writer.acknowledged()))
+          "acknowledged (on disk on a majority of nodes): "
+              + Humanize.samples(writer.acknowledged())
               + (writer.refused() > 0 ? "; refused: " + Humanize.samples(writer.refused()) : "")
               + (writer.unknown() > 0 ? "; unknown: " + Humanize.samples(writer.unknown()) : ""));
       if (report.wrongCount() + writer.refused() + writer.unknown() > 0) {
@@ -142,11 +142,12 @@ final class WriteCommand implements Callable<Integer> {
                                   .map(doubt -> ": " + doubt)
                                   .orElse(""));
                   case SampleOutcome.Unknown(String lastError) ->
-                      problems.offer("unknown, may be written again: " + series + ": " + lastError);
+                      problems.offer(
+                          "outcome unknown, safe to retry: " + series + ": " + lastError);
                 }
               });
     } catch (InterruptedException e) {
-      throw new InterruptedIOException("while samples were written");
+      throw new InterruptedIOException("interrupted while writing samples");
     }
   }
 }

@@ -119,7 +119,7 @@ final class AskingCommandsTest {
   }
 
   @Test
-  void aNodeThatIsNotThereIsTold() {
+  void anUnreachableNodeIsReported() {
     Program.Run run = Program.run("status", "--url", "http://127.0.0.1:1");
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     assertThat(run.out()).isEqualTo("not done: http://127.0.0.1:1 can't be reached\n");
@@ -138,7 +138,7 @@ final class AskingCommandsTest {
 
   /** As from outside of a network of containers, which has names of its own. */
   @Test
-  void aMemberWhoseNameMeansNothingHereIsAskedByTheOthers() throws Exception {
+  void anUnresolvableMemberIsReachedThroughAnotherNode() throws Exception {
     Map<String, String> answers =
         Map.of(
             "/api/v1/cluster/members",
@@ -180,7 +180,7 @@ final class AskingCommandsTest {
   }
 
   @Test
-  void whereNothingCanBeCheckedNothingIsSaidToBeTheSame() throws Exception {
+  void verifyClaimsNoAgreementWhenNothingWasChecked() throws Exception {
     HttpServer starting =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     starting.createContext(
@@ -201,7 +201,7 @@ final class AskingCommandsTest {
     try {
       Program.Run run =
           Program.run("verify", "--url", "http://127.0.0.1:" + starting.getAddress().getPort());
-      assertThat(run.out()).contains("not done: ", "runs no shard yet");
+      assertThat(run.out()).contains("not done: ", "has not started its shards yet");
       assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     } finally {
       starting.stop(0);
@@ -230,7 +230,7 @@ final class AskingCommandsTest {
   }
 
   @Test
-  void aQueryOfOneTimeIsATable() {
+  void anInstantQueryPrintsATable() {
     Program.Run run = query("--time", Long.toString(T0_S + 60), "temp");
     assertThat(run.out())
         .isEqualTo(
@@ -270,7 +270,7 @@ final class AskingCommandsTest {
   }
 
   @Test
-  void jsonIsTheAnswerItself() {
+  void jsonPrintsTheRawResponse() {
     Program.Run run = query("--json", "--stale", "--last", "1h", "vector(1)");
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     assertThat(run.out()).startsWith("{\"status\":\"success\",\"data\":{\"resultType\":\"matrix\"");
@@ -298,7 +298,7 @@ final class AskingCommandsTest {
   }
 
   @Test
-  void sparklinesShowTheCourse() {
+  void sparklinesShowTheTrend() {
     assertThat(Sparkline.of(new double[] {0, 1, Double.NaN, 7, 8}, "_.-~=+*#")).isEqualTo("_. ##");
     assertThat(Sparkline.of(new double[] {5, 5}, "_.-~=+*#")).isEqualTo("==");
     assertThat(Sparkline.of(new double[0], "_.-~=+*#")).isEmpty();

@@ -103,7 +103,7 @@ final class BackupCommandsTest {
   }
 
   @Test
-  void anEmptyNodeMakesAnEmptyBackupAndRefusesWhatIsNone() throws Exception {
+  void anEmptyNodeMakesAnEmptyBackupAndRejectsAnInvalidOne() throws Exception {
     try (Node node = start(true)) {
       Program.Run made = Program.run("snapshot", "--url", uri(node, "/").toString());
       assertThat(made.exitCode()).as(made.out()).isZero();

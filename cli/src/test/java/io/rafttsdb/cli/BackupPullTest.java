@@ -33,7 +33,7 @@ final class BackupPullTest {
   }
 
   @Test
-  void aBackupIsFetchedAndLeavesTheNode() throws Exception {
+  void aBackupIsDownloadedAndDeletedFromTheNode() throws Exception {
     Path to = Files.createDirectory(directory.resolve("to"));
     try (NodesInProcess node =
         new NodesInProcess(

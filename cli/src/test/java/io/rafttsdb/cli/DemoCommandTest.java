@@ -30,7 +30,7 @@ final class DemoCommandTest {
     "--port, 0, 'expected 1 to 64533'",
     "--port, 64534, 'expected 1 to 64533'"
   })
-  void aNumberThatCannotBeIsRefused(String option, String value, String reason) {
+  void anOutOfRangeNumberIsRejected(String option, String value, String reason) {
     Path data = directory.resolve("demo");
     Program.Run run = Program.run("demo", option, value, "--data", data.toString());
 
@@ -65,7 +65,7 @@ final class DemoCommandTest {
 
   @ParameterizedTest
   @CsvSource({"--nodes, 5", "--shards, 2", "--port, 19191"})
-  void aClusterThatIsThereKeepsItsShape(String option, String value) throws Exception {
+  void anExistingClusterKeepsItsLayout(String option, String value) throws Exception {
     DemoLayout.of(directory, 3, 1, 19_090).writeConfigurations(true);
 
     Program.Run run = Program.run("demo", option, value, "--data", directory.toString());
@@ -75,7 +75,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void whatIsWrittenIsWhatNodesReadAndTheNextStartFinds() throws Exception {
+  void generatedConfigurationIsReadByNodesAndTheNextStart() throws Exception {
     Path odd = directory.resolve("with \"quotes\", blanks and \\");
     DemoLayout layout = DemoLayout.of(odd, 5, 2, 19_090);
 

@@ -55,11 +55,11 @@ final class DemoPairTest {
       }
       assertThat(events)
           .containsExactly(
-              "a and b run: a writes, and what b sends is left out.",
+              "a and b are running: a writes, and the duplicates from b are dropped.",
               "a pauses for half a minute, and b writes alone.",
-              "a and b run: b writes, and what a sends is left out.",
+              "a and b are running: b writes, and the duplicates from a are dropped.",
               "b pauses for half a minute, and a writes alone.",
-              "a and b run: a writes, and what b sends is left out.");
+              "a and b are running: a writes, and the duplicates from b are dropped.");
       assertThat(Program.run("ha", "--url", node.toString()).out())
           .containsPattern("demo +a .* 3 .* 3 late\n")
           .containsPattern("demo +b .* 0 .* 3 late\n");

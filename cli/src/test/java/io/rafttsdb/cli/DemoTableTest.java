@@ -36,7 +36,7 @@ final class DemoTableTest {
   }
 
   @Test
-  void theLeaderIsToBeEnded() throws Exception {
+  void suggestsKillingTheLeader() throws Exception {
     assertThat(table("follower", "leader", "follower"))
         .contains("node2 leads; 1,234 samples/s")
         .endsWith("\n  kill -9 4001");
@@ -44,13 +44,14 @@ final class DemoTableTest {
   }
 
   @Test
-  void aNodeThatIsDownIsToBeStarted() throws Exception {
+  void suggestsRestartingANodeThatIsDown() throws Exception {
     assertThat(table("leader", "down", "follower"))
         .containsPattern("node2 +http://127.0.0.1:19091 +down")
-        .contains("node2 is down, the others go on.")
+        .contains("node2 is down, the others keep running.")
         .endsWith("\n  raft-tsdb server --config /demo/node2/node.conf");
-    assertThat(table("follower", "down", "follower")).contains("No node leads", "elect a leader");
-    assertThat(table("follower", "down", "down")).contains("the others are no majority");
+    assertThat(table("follower", "down", "follower"))
+        .contains("There is no leader", "elect a leader");
+    assertThat(table("follower", "down", "down")).contains("the others are not a majority");
     assertThat(table("leader", "silent", "follower")).contains("no answer").contains("kill");
   }
 

@@ -45,7 +45,7 @@ final class HaCommandTest {
   }
 
   @Test
-  void replicasAreListedAndOneIsPreferred(@TempDir Path directory) throws Exception {
+  void sendersAreListedAndOneIsPreferred(@TempDir Path directory) throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
       nodes.startAll();
       assertThat(asked(nodes).out())
@@ -53,11 +53,11 @@ final class HaCommandTest {
       String url = nodes.uri(0, "").toString();
       assertThat(Program.run("settings", "ha_replica_label=", "--url", url).exitCode()).isZero();
       String turnOn = "raft-tsdb settings ha_replica_label=__replica__ --url " + url;
-      assertThat(asked(nodes).out()).contains("not told apart here", turnOn);
+      assertThat(asked(nodes).out()).contains("HA pairs is turned off", turnOn);
       assertThat(Program.run(turnOn.substring("raft-tsdb ".length()).split(" ")).exitCode())
           .isZero();
       Program.Run nobody = asked(nodes, "prefer", "b", "--for", "1h");
-      assertThat(nobody.out()).contains("not done: ", "knows no replica b", "there are none");
+      assertThat(nobody.out()).contains("not done: ", "has no HA sender b", "there are none");
       assertThat(nobody.exitCode()).isEqualTo(ExitCode.NOT_DONE);
 
       long startMs = System.currentTimeMillis() - 20 * SCRAPE_MS;
@@ -74,7 +74,7 @@ final class HaCommandTest {
       assertThat(asked(nodes, "--json").out()).contains("\"takeovers\" : {", "\"late\" : 1");
 
       Program.Run mistyped = asked(nodes, "prefer", "aa", "--cluster", "eu", "--for", "1h");
-      assertThat(mistyped.out()).contains("knows no replica aa of eu, expected one of a of eu, b");
+      assertThat(mistyped.out()).contains("has no HA sender aa of eu, expected one of a of eu, b");
       assertThat(mistyped.exitCode()).isEqualTo(ExitCode.NOT_DONE);
       Program.Run tooLong = asked(nodes, "prefer", "a", "--cluster", "eu", "--for", "8d");
       assertThat(tooLong.out()).contains("not done: ", "expected at most 7d");
@@ -92,7 +92,7 @@ final class HaCommandTest {
   }
 
   @Test
-  void mistakesAreToldBeforeAnythingIsAsked() {
+  void usageErrorsAreReportedBeforeAnyRequest() {
     assertMistake("--for", "ha", "prefer", "b");
     assertMistake("soon", "ha", "prefer", "b", "--for", "soon");
     assertMistake("There is no command 'prefr'", "ha", "prefr", "b");

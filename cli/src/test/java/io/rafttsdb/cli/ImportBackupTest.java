@@ -287,7 +287,8 @@ final class ImportBackupTest {
     cluster.ran("import", cluster.file(List.of("same 1" + time, "same 1" + time)));
 
     String text = cluster.file(List.of("twice 1" + time, "twice 2" + time));
-    assertThat(cluster.failed("import", text)).contains("1 sample left out: the text has another");
+    assertThat(cluster.failed("import", text))
+        .contains("1 sample left out: the text has an earlier");
     cluster.ran("import", text, "--accept-loss");
     assertThat(cluster.values("twice")).containsExactly("1");
   }

@@ -15,7 +15,7 @@ final class JulBridgeTest {
   private static final String NAME = "org.apache.ratis.thirdparty.io.grpc.netty.Test";
 
   @Test
-  void aLineOfTheJdksLoggingBecomesOneOfOurs() {
+  void jdkLogRecordsAreBridged() {
     Logger logger = (Logger) LoggerFactory.getLogger(NAME);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();

@@ -50,7 +50,7 @@ final class LogLinesTest {
   }
 
   @Test
-  void halfACharacterSpoilsNoLine() throws Exception {
+  void anUnpairedSurrogateDoesNotCorruptTheLine() throws Exception {
     String line = line("json", "a\ud83db", null);
 
     assertThat(JsonObject.parse(line.getBytes(UTF_8)).texts()).containsEntry("message", "a?b");
@@ -69,7 +69,7 @@ final class LogLinesTest {
   }
 
   @Test
-  void anUnknownFormatIsToldAndLogsPlainLines() {
+  void anUnknownFormatIsReportedAndFallsBackToText() {
     assertThat(line("yaml", "a text", null)).isEqualTo("WARN a text\n");
     assertThat(LogLines.mistake("yaml"))
         .contains("RAFT_TSDB_LOG_FORMAT", "\"yaml\"", "expected json or text");

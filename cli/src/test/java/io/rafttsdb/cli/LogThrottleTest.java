@@ -23,7 +23,7 @@ final class LogThrottleTest {
   }
 
   @Test
-  void aLoggerPrintsSoManyLinesInAStretch() {
+  void aLoggerIsRateLimited() {
     assertThat(warn("org.example.Log")).isEqualTo(FilterReply.NEUTRAL);
     assertThat(warn("org.example.Log")).isEqualTo(FilterReply.NEUTRAL);
     assertThat(warn("org.example.Log")).isEqualTo(FilterReply.DENY);

@@ -156,7 +156,7 @@ final class MembersCommandTest {
 
   /** The new one has not answered yet, so that only the lost one is a member. */
   @Test
-  void aChangeThatIsEndedRemovesNobody() throws Exception {
+  void anAbortedChangeRemovesNoMember() throws Exception {
     Ports first = Ports.take();
     start("node1", first, false);
     await().atMost(START_MAX).until(() -> asked(first, "members").out().contains("leads"));
@@ -186,7 +186,7 @@ final class MembersCommandTest {
   }
 
   @Test
-  void aNodeThatIsNotThereIsSaidSo() throws Exception {
+  void anUnreachableNodeIsReported() throws Exception {
     Ports nobody = Ports.take();
     notDone(asked(nobody, "members"), "can't be reached");
     notDone(asked(nobody, "move-leader"), "can't be reached");

@@ -27,7 +27,7 @@ final class PreviousProcessTest {
   @TempDir Path directory;
 
   @Test
-  void anAddressThatGetsFreeIsTaken() throws Exception {
+  void waitsForAnAddressToBeReleased() throws Exception {
     ServerSocket before = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     Address address = new Address("127.0.0.1", before.getLocalPort());
     FutureTask<String> waiting =
@@ -35,7 +35,7 @@ final class PreviousProcessTest {
     Thread.ofVirtual().start(waiting);
     await().until(() -> lines.all().toString().contains("can't listen on " + address));
     assertThat(waiting).isNotDone();
-    assertThat(lines.all().getFirst()).contains("choose another by http-address");
+    assertThat(lines.all().getFirst()).contains("choose another with http-address");
 
     before.close();
 
@@ -43,7 +43,7 @@ final class PreviousProcessTest {
   }
 
   @Test
-  void aDirectoryThatGetsFreeIsTaken() throws Exception {
+  void waitsForADirectoryToBeReleased() throws Exception {
     DataDirectory before = DataDirectory.open(directory, "node1");
     FutureTask<Boolean> waiting =
         new FutureTask<>(() -> {
@@ -61,7 +61,7 @@ final class PreviousProcessTest {
   }
 
   @Test
-  void whatIsFreeIsNotWaitedFor() throws Exception {
+  void doesNotWaitForFreeResources() throws Exception {
     new PreviousProcess(LONG).awaitDirectory(directory.resolve("new"));
 
     assertThat(lines.all()).isEmpty();

@@ -27,7 +27,7 @@ final class ProgressTest {
   }
 
   @Test
-  void aTerminalShowsOneLineThatIsWrittenAnewAndGoneAtTheEnd() {
+  void aTerminalRedrawsOneLineAndClearsItAtTheEnd() {
     try (Progress progress = progress(true, Unit.BYTES, 4 << 20)) {
       progress.add(1 << 20);
       progress.step("sending");
@@ -42,7 +42,7 @@ final class ProgressTest {
   }
 
   @Test
-  void elsewhereNothingOverwritesALine() {
+  void withoutATerminalNoLineIsOverwritten() {
     try (Progress progress = progress(false, Unit.SAMPLES, 0)) {
       progress.add(1234567);
       assertThat(progress.text()).startsWith("import: 1,234,567 samples, ").endsWith(" s");

@@ -56,7 +56,7 @@ final class RaftTsdbTest {
   }
 
   @Test
-  void serverHelpTellsEveryExitCode() {
+  void serverHelpListsEveryExitCode() {
     assertThat(Program.parse(List.of("server")).commandSpec())
         .satisfies(spec ->
             assertThat(spec.usageMessage().exitCodeList().keySet())
@@ -98,7 +98,7 @@ final class RaftTsdbTest {
 
   /** Nobody finds an error above the help of all options; and a mistake is no defect. */
   @Test
-  void everyCommandTellsAMistakeInItsFirstLineAndHowToGetHelp() {
+  void everyCommandReportsAUsageErrorFirstAndPointsToHelp() {
     for (String command : RaftTsdb.commandLine().getSubcommands().keySet()) {
       Program.Run run = Program.run(command, "--no-such-option");
       assertThat(run.exitCode()).as(command).isEqualTo(ExitCode.USAGE);
@@ -114,16 +114,18 @@ final class RaftTsdbTest {
     return Stream.of(
         Arguments.of("Missing required parameter: 'EXPRESSION'", List.of("query")),
         Arguments.of("the argument EXPRESSION is empty", List.of("query", "")),
-        Arguments.of("'b' is one argument too many", List.of("query", "a", "b")),
-        Arguments.of("expected a node as http://HOST", List.of("query", "up", "--url", "9090")),
+        Arguments.of("'b' is an unexpected argument", List.of("query", "a", "b")),
+        Arguments.of(
+            "expected a node address such as http://HOST", List.of("query", "up", "--url", "9090")),
         Arguments.of("only once", List.of("query", "up", "--url", "a", "--url", "b")),
         Arguments.of("\"soon\" is not a duration", List.of("query", "up", "--last", "soon")),
-        Arguments.of("--exact goes with --csv", List.of("query", "up", "--exact")),
+        Arguments.of("--exact requires --csv", List.of("query", "up", "--exact")),
         Arguments.of("the option --from is empty", List.of("restore", "--from", "")),
         Arguments.of("expected NAME=VALUE, got 'a'", List.of("settings", "a")),
         Arguments.of("expected NAME=VALUE, got =5", List.of("settings", "=5")),
-        Arguments.of("a is there twice, the second", List.of("settings", "a=1", "a=2")),
-        Arguments.of("--write-path: expected one as", List.of("bench", "--write-path", "a b")),
+        Arguments.of("a is given twice, the second", List.of("settings", "a=1", "a=2")),
+        Arguments.of(
+            "--write-path: expected a path such as", List.of("bench", "--write-path", "a b")),
         Arguments.of(
             "'--time-zone': 'Mars/Base': Unknown time-zone ID: Mars/Base",
             List.of("import", "a", "--time-zone", "Mars/Base")),
@@ -138,7 +140,7 @@ final class RaftTsdbTest {
 
   @ParameterizedTest
   @MethodSource("mistakes")
-  void aMistakeIsToldByItsCause(String cause, List<String> words) {
+  void aUsageErrorNamesItsCause(String cause, List<String> words) {
     Program.Run run = Program.run(words.toArray(String[]::new));
     assertThat(run.err().lines().findFirst().orElse("")).contains(cause);
     assertThat(run.err()).containsPattern("\nHelp: raft-tsdb .*--help\n$");

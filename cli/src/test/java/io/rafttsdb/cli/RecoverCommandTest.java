@@ -69,7 +69,7 @@ final class RecoverCommandTest {
           .contains("newest sample         " + java.time.Instant.ofEpochMilli(lastMs))
           .containsPattern("entries beyond that   \\d+ \\(taken over\\)")
           .contains("Next: start it", "--url http://" + nodes.httpOf(2))
-          .doesNotContain("Missing of what this member");
+          .doesNotContain("Missing from this member");
       assertThat(files(survivor)).isEqualTo(before);
       assertThat(run("recover", "--from", survivor.toString(), "--config", conf.toString()))
           .satisfies(again -> {
@@ -118,7 +118,7 @@ final class RecoverCommandTest {
   }
 
   @Test
-  void aMissingBlockIsGoneWithoutOnlyWhereThatIsAccepted() throws Exception {
+  void aMissingBlockRequiresAcceptLoss() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 1, SHORT_BLOCKS)) {
       nodes.startAll();
       long _ = write(nodes);
@@ -149,7 +149,7 @@ final class RecoverCommandTest {
       Ended accepted =
           run("recover", "--from", survivor.toString(), "--config", conf, "--accept-loss");
       assertThat(accepted.code).as(accepted.err).isZero();
-      assertThat(accepted.out).contains("Missing of what this member", "samples from");
+      assertThat(accepted.out).contains("Missing from this member", "samples from");
       nodes.start(0, recovered, nodes.alone(0));
       await().atMost(NodesInProcess.LIMIT).until(() -> nodes.leader() == 0);
       String answer = nodes.get(0, "/api/v1/query?query=count_over_time(w[1h])").body();
@@ -190,13 +190,13 @@ final class RecoverCommandTest {
       assertThat(shown.code).isEqualTo(3);
       assertThat(shown.out)
           .contains(
-              "Shard 0: The log is sound.",
+              "Shard 0: The log is intact.",
               "damaged log: " + survivor.resolve("shard-1"),
-              "Shard 2: The log is sound.",
+              "Shard 2: The log is intact.",
               "Nothing was changed");
       Ended cut = run("repair", "--config", conf, "--accept-loss");
       assertThat(cut.code).as(cut.err).isZero();
-      assertThat(cut.out).contains("what was cut off is in " + survivor.resolve("shard-1"));
+      assertThat(cut.out).contains("the removed data is in " + survivor.resolve("shard-1"));
       assertThat(run("repair", "--config", conf).out).contains("nothing to do");
 
       conf = nodes.configuration(0, recovered, nodes.alone(0)).toString();
@@ -235,7 +235,7 @@ final class RecoverCommandTest {
       assertThat(shown.out).contains("damaged log", "samples from", "Nothing was changed");
       Ended cut = run("repair", "--config", conf, "--accept-loss");
       assertThat(cut.code).as(cut.err).isZero();
-      assertThat(cut.out).contains("what was cut off is in");
+      assertThat(cut.out).contains("the removed data is in");
       nodes.start(0);
       await().atMost(NodesInProcess.LIMIT).until(() -> nodes.leader() == 0);
       assertThat(nodes.get(0, "/api/v1/query?query=count_over_time(w[1h])&time=1700000010").body())

@@ -69,7 +69,7 @@ final class RedrawnLinesTest {
   }
 
   @Test
-  void linesTakeThePlaceOfThoseBefore() {
+  void newLinesReplaceThePreviousOnes() {
     Size size = new Size(24, 80);
     print("above\n", 80);
     draw(size, "a long line", "second", "third");

@@ -50,7 +50,7 @@ final class RulesCommandTest {
   }
 
   @Test
-  void eachFaultIsALineAndTheOtherFilesAreReadToo() throws Exception {
+  void eachErrorGetsALineAndOtherFilesAreStillChecked() throws Exception {
     String wrong =
         file(
             "wrong.yaml",
@@ -85,7 +85,7 @@ final class RulesCommandTest {
     assertThat(Program.run("rules", "check", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
     Files.write(file, "groups: [] # \u00e9".getBytes(StandardCharsets.ISO_8859_1));
     assertThat(Program.run("rules", "check", file.toString()).out())
-        .isEqualToNormalizingNewlines(file + ": expected a text in UTF-8\n");
+        .isEqualToNormalizingNewlines(file + ": the file is not valid UTF-8\n");
   }
 
   @Test
@@ -127,7 +127,7 @@ final class RulesCommandTest {
   }
 
   @Test
-  void newRulesGetAPast() throws Exception {
+  void newRulesAreBackfilled() throws Exception {
     Path rules =
         Files.writeString(
             directory.resolve("old.yml"),
@@ -171,7 +171,7 @@ final class RulesCommandTest {
         assertThat(Math.round(times.get(i) - times.get(i - 1))).isEqualTo(600);
       }
       assertThat(Program.run("rules", "backfill", "old", "x", "--start", "1h", "--url", url).out())
-          .contains("knows no group x of old");
+          .contains("has no group x in namespace old");
     }
   }
 
@@ -186,7 +186,7 @@ final class RulesCommandTest {
   }
 
   @Test
-  void theRulesOfAClusterAreMadeLikeFiles() throws Exception {
+  void syncMakesTheClustersRulesMatchTheFiles() throws Exception {
     Path rules = Files.createDirectory(directory.resolve("rules"));
     Files.writeString(rules.resolve("a.yml"), GOOD);
     Files.writeString(rules.resolve("b.yaml"), "groups: [{name: g, rules: []}]\n");
@@ -215,7 +215,7 @@ final class RulesCommandTest {
 
       Run wrong = Program.run("rules", "delete", "a", "x", "--url", url);
       assertThat(wrong.exitCode()).isEqualTo(ExitCode.NOT_DONE);
-      assertThat(wrong.out()).contains("knows no group x of a, expected one of a");
+      assertThat(wrong.out()).contains("has no group x of a, expected one of a");
       assertThat(Program.run("rules", "delete", "a", "--url", url).exitCode()).isZero();
       assertThat(Program.run("rules", "diff", rules.toString(), "--url", url).out())
           .contains("add", "b, C");

@@ -27,7 +27,7 @@ final class SecurityCommandsTest {
   }
 
   @Test
-  void whatTheyMakeIsAllThatANodeAndItsUsersNeed() throws Exception {
+  void generatedFilesSufficeForANodeAndItsUsers() throws Exception {
     Program.Run made = Program.run("certificates", "--out", path("c"), "node1=127.0.0.1,b1.local");
     assertThat(made.exitCode()).as(made.out()).isZero();
     assertThat(made.out()).contains("node1.crt", "127.0.0.1, b1.local, until 20");
@@ -119,7 +119,7 @@ final class SecurityCommandsTest {
 
   /** Its nodes would not be believed by those that are there. */
   @Test
-  void noOtherAuthorityTakesThePlaceOfOneWhoseKeyIsElsewhere() throws Exception {
+  void aCaWhoseKeyIsMissingIsNotReplaced() throws Exception {
     Files.createDirectory(file("c"));
     Files.writeString(file("c/authority.crt"), "the old one");
 
@@ -131,7 +131,7 @@ final class SecurityCommandsTest {
   }
 
   @Test
-  void whatCannotBeMadeIsNamed() {
+  void invalidArgumentsAreReported() {
     assertThat(Program.run("certificates", "--out", path("c"), "node1=a b").err())
         .contains("\"a b\" is not a host name or IP address");
     assertThat(Program.run("certificates", "--out", path("c"), "authority=a").err())

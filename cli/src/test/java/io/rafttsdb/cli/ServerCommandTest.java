@@ -72,7 +72,7 @@ final class ServerCommandTest {
     "server none.conf, false",
     "status, false"
   })
-  void picocliReadsWhatIsNotPlain(String line, boolean isPlain) {
+  void unusualArgumentsFallBackToPicocli(String line, boolean isPlain) {
     ServerCommand server = ServerCommand.plain(line.split(" "));
 
     assertThat(server != null).isEqualTo(isPlain);
@@ -103,7 +103,7 @@ final class ServerCommandTest {
   }
 
   @Test
-  void aDirectoryThatIsNobodysIsRefused() throws IOException {
+  void anUnrecognizedDirectoryIsRefused() throws IOException {
     Path data = Files.createDirectory(directory.resolve("data"));
     Files.writeString(data.resolve("letters.txt"), "not ours");
 
@@ -130,7 +130,7 @@ final class ServerCommandTest {
           .isEqualTo(ExitCode.START_REFUSED);
 
       assertThat(log())
-          .contains("can't listen on " + address, "choose another by --web.listen-address")
+          .contains("can't listen on " + address, "choose another with --web.listen-address")
           .doesNotContain("Exception");
     }
   }

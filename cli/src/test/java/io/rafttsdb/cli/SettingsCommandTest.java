@@ -117,7 +117,7 @@ final class SettingsCommandTest {
   }
 
   @Test
-  void theyAreShownAndChangedByAnyNode() throws Exception {
+  void anyNodeShowsAndChangesSettings() throws Exception {
     assertThat(asked(1).out().lines())
         .containsExactly(
             "block_range                  2h",
@@ -171,7 +171,7 @@ final class SettingsCommandTest {
   }
 
   @Test
-  void whatCannotBeIsRefusedWithWhatWasExpected() throws Exception {
+  void anInvalidSettingIsRejectedWithTheExpectedForm() throws Exception {
     assertThat(post(0, "retention=1d").body())
         .contains("expected one or more of [out_of_order_window, retention_time")
         .contains("got [retention]");

@@ -105,7 +105,7 @@ final class TransferCommandsTest {
   }
 
   @Test
-  void eachFormatComesBackAsItWent() throws Exception {
+  void eachFormatRoundTrips() throws Exception {
     StringBuilder text = new StringBuilder("__name__,room,time,value\n");
     for (int i = 0; i < 300; i++) {
       text.append("temp,\"a, \"\"b\"\"\",").append(T0_S + i * 600L).append(',').append(i + 0.25);
@@ -137,7 +137,7 @@ final class TransferCommandsTest {
 
   /** A spreadsheet would compute what begins as a formula; the own import has it as it was. */
   @Test
-  void aLabelThatLooksLikeAFormulaComesBackAsItWent() throws Exception {
+  void aLabelThatLooksLikeAFormulaRoundTrips() throws Exception {
     ran(0, "write", "odd{a=\"=1+1\",b=\"'=1\",le=\"+Inf\"} 1 " + System.currentTimeMillis());
     String exported = ran(0, "export", "--format", "csv", "odd");
     assertThat(exported).contains("odd,'=1+1,''=1,+Inf,");
@@ -148,7 +148,7 @@ final class TransferCommandsTest {
   }
 
   @Test
-  void whatIsWrongOrTooOldIsToldAndTheRestImported() throws Exception {
+  void invalidOrExpiredSamplesAreReportedAndTheRestImported() throws Exception {
     Path text =
         file(
             "some.prom",
@@ -157,10 +157,10 @@ final class TransferCommandsTest {
     Program.Run run = run(0, "import", "--label", "from=test", text.toString());
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     assertThat(run.out())
-        .contains("line 2: ", "wrong lines: 1", "1 sample in 1 block: 1 imported")
+        .contains("line 2: ", "invalid lines: 1", "1 sample in 1 block: 1 imported")
         .contains("1 sample left out, from before", "retention_time")
         .contains("1 sample left out: expected a time in milliseconds")
-        .contains("another value of the same series and time");
+        .contains("an earlier value for the same series and time");
     assertThat(ran(0, "export", "fine")).startsWith("fine{from=\"test\"} 1 " + T0_S);
 
     assertThat(run(0, "import", directory.resolve("nothing").toString()).exitCode())
@@ -170,14 +170,14 @@ final class TransferCommandsTest {
     Files.createFile(
         Files.createDirectory(empty.resolve(new Ulid(1, 1) + "")).resolve("meta.json"));
     Program.Run damaged = run(0, "import", empty.toString());
-    assertThat(damaged.out()).contains("refused: its meta.json describes no block");
+    assertThat(damaged.out()).contains("refused: its meta.json is not valid block metadata");
     assertThat(damaged.exitCode()).isEqualTo(ExitCode.NOT_DONE);
-    assertThat(run(0, "export", "rate(x[1m])").err()).contains("expected a selector");
+    assertThat(run(0, "export", "rate(x[1m])").err()).contains("expected a series selector");
     assertThat(run(0, "export", "--format", "blocks").err()).contains("needs --out DIR");
   }
 
   @Test
-  void whatIsKnownOfMetricsComesWithTheirSamples() throws Exception {
+  void metadataIsImportedWithTheSamples() throws Exception {
     Path text =
         file(
             "known.om",
@@ -214,12 +214,12 @@ final class TransferCommandsTest {
                 csv.toString()))
         .contains("{__name__=\"shown\", room=\"B\u00fcro\"} 19.5 2026-12-10T08:00:00Z")
         .contains("time in \"Zeit\", value in \"Wert\", labels room", "decimal commas")
-        .contains("--time-zone says another", "none is sent");
+        .contains("use --time-zone to change that", "nothing was sent");
     assertThat(ran(0, "export", "shown")).isEqualTo("# EOF\n");
   }
 
   @Test
-  void secondsInATextOfMillisecondsAreToldAsSuch() throws Exception {
+  void secondsInPlaceOfMillisecondsAreReported() throws Exception {
     Path text = file("seconds.prom", "seconds 1 " + T0_S + "\n");
     Program.Run run = run(0, "import", text.toString());
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
@@ -240,10 +240,12 @@ final class TransferCommandsTest {
     Program.Run dry = run(0, "import", "--dry-run", file);
     Program.Run real = run(0, "import", file);
 
-    assertThat(dry.out()).containsPattern("4 samples, none is sent; from after \\S+: 2\n");
+    assertThat(dry.out()).containsPattern("4 samples, nothing was sent; from after \\S+: 2\n");
     assertThat(real.out())
-        .contains("2 samples left out: they are from after ", "1 sample in 1 block: 1 imported")
-        .contains("1 sample left out: the text has another value");
+        .contains(
+            "2 samples left out: their timestamps are later than ",
+            "1 sample in 1 block: 1 imported")
+        .contains("1 sample left out: the text has an earlier value");
     assertThat(List.of(dry.exitCode(), real.exitCode())).containsOnly(ExitCode.NOT_DONE);
   }
 
@@ -316,7 +318,7 @@ final class TransferCommandsTest {
     try {
       String url = "127.0.0.1:" + older.getAddress().getPort();
       Program.Run run = Program.run("import", directory.toString(), "--label", "a=b", "--url", url);
-      assertThat(run.out()).contains("would leave out the labels {a=\"b\"}");
+      assertThat(run.out()).contains("would drop the labels {a=\"b\"}");
       assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
       assertThat(asked).containsOnly("GET");
     } finally {
@@ -339,7 +341,10 @@ final class TransferCommandsTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     assertThat(run.out())
         .containsPattern(downsampled.getFileName() + ", .*: refused: it was downsampled by Thanos")
-        .contains("block " + damaged.getFileName() + ": refused: its meta.json describes no block")
+        .contains(
+            "block "
+                + damaged.getFileName()
+                + ": refused: its meta.json is not valid block metadata")
         .contains("warning: blocks " + same.getFileName() + " and " + block.getFileName() + " are")
         .contains("4 blocks: 1 imported, 1 present, 2 refused");
   }
@@ -385,9 +390,9 @@ final class TransferCommandsTest {
   }
 
   @Test
-  void aWriteSaysWhatBecameOfEachSample() {
+  void aWriteReportsEachSamplesOutcome() {
     assertThat(ran(0, "write", "typed{a=\"b\"} 21.5", "typed 2"))
-        .contains("on the disks of a majority: 2 samples");
+        .contains("on a majority of nodes): 2 samples");
     Program.Run run = run(0, "write", "typed 3 1000", "typed{ 1", "typed{a=\"c\"} 4");
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     assertThat(run.out())
@@ -396,7 +401,7 @@ final class TransferCommandsTest {
   }
 
   @Test
-  void anExportWhoseOutputTakesNoMoreIsNotDone() {
+  void anExportFailsIfItsOutputIsNotWritable() {
     ran(0, "write", "cut{a=\"b\"} 1", "cut{a=\"c\"} 1");
     Writer full =
         new Writer() {
@@ -424,7 +429,7 @@ final class TransferCommandsTest {
             .execute("export", "cut", "--url", url(0));
     assertThat(code).isEqualTo(ExitCode.NOT_DONE);
     assertThat(err.toString())
-        .contains("not done: the output takes no more")
+        .contains("not done: failed to write the output")
         .doesNotContain("samples of");
   }
 

@@ -53,10 +53,11 @@ final class TypedTextTest {
         "::1",
         "http://user:secret@a:9090"
       })
-  void whatIsNoNodeIsToldAndNobodyIsAsked(String written) {
+  void anInvalidUrlIsRejectedWithoutARequest(String written) {
     assertThatThrownBy(() -> new ArgumentTypes.UrlConverter().convert(written))
         .isInstanceOf(TypeConversionException.class)
-        .hasMessageContaining("expected a node as http://HOST:PORT or HOST:PORT, got \"");
+        .hasMessageContaining(
+            "expected a node address such as http://HOST:PORT or HOST:PORT, got \"");
   }
 
   @ParameterizedTest
@@ -77,7 +78,7 @@ final class TypedTextTest {
     "-90m, 2026-12-21T19:00:00Z",
     "now-1d, 2026-12-20T20:30:00Z",
   })
-  void aTimeIsTakenAsPeopleWriteIt(String written, Instant time) {
+  void commonTimeFormatsAreAccepted(String written, Instant time) {
     assertThat(new ArgumentTypes.TimeConverter(() -> NOW).convert(written)).isEqualTo(time);
   }
 
@@ -92,10 +93,10 @@ final class TypedTextTest {
         "5 ago",
         "99999999999999999999"
       })
-  void whatIsNoTimeIsTold(String written) {
+  void anInvalidTimeIsRejected(String written) {
     assertThatThrownBy(() -> new ArgumentTypes.TimeConverter(() -> NOW).convert(written))
         .isInstanceOf(TypeConversionException.class)
-        .hasMessageContaining("expected a time as 2026-01-31T12:00:00Z, ");
+        .hasMessageContaining("expected a time such as 2026-01-31T12:00:00Z, ");
   }
 
   @ParameterizedTest
@@ -109,13 +110,13 @@ final class TypedTextTest {
     "500ms, 500ms",
     "2H, 2h",
   })
-  void aDurationIsTakenAsPeopleWriteIt(String written, String duration) {
+  void commonDurationFormatsAreAccepted(String written, String duration) {
     assertThat(PrometheusDuration.format(PrometheusDuration.parse(written))).isEqualTo(duration);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", " ", "5", "5M", "1 month", "-5m", "5m2h", "5m5m", "5 m x", "h"})
-  void whatIsNoDurationIsTold(String written) {
+  void anInvalidDurationIsRejected(String written) {
     assertThatThrownBy(() -> PrometheusDuration.parse(written))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("is not a duration, expected a value such as");
@@ -133,14 +134,14 @@ final class TypedTextTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "5", "GB", "-5GB", "8EB", "5XB", "5 GB or so"})
-  void whatIsNoSizeIsTold(String written) {
+  void anInvalidSizeIsRejected(String written) {
     assertThatThrownBy(() -> PrometheusSize.parse(written))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("size");
   }
 
   @Test
-  void aTerminalGetsNoCommandsOfALabel() {
+  void controlCharactersInLabelsAreEscaped() {
     assertThat(Terminal.escaped("a\u001b[31mred\u009b\r\u0007\u202e"))
         .isEqualTo("a\\x1b[31mred\\u009b\\x0d\\x07\\u202e");
     assertThat(Terminal.escaped("Köln \ud83d\ude00\t1\n2")).isEqualTo("Köln \ud83d\ude00\t1\n2");
@@ -149,7 +150,7 @@ final class TypedTextTest {
   }
 
   @Test
-  void oneLongLabelMakesNoLineWide() {
+  void oneLongLabelDoesNotWidenTheTable() {
     assertThat(SeriesText.of(Map.of("__name__", "a", "b", "x".repeat(20_000))))
         .isEqualTo("a{b=\"" + "x".repeat(97) + "...\"}");
     assertThat(SeriesText.of(Map.of("b", "x".repeat(96) + "\ud83d\ude00".repeat(9))))
@@ -162,7 +163,7 @@ final class TypedTextTest {
         "=1+1", "@SUM(1)", "+49 30", "-a", "\t=1", "'=1+1", "''=1", "'a'", "a=1", "-5", "+Inf", "-",
         ""
       })
-  void aSpreadsheetComputesNoLabelAndAnImportHasItAsItWas(String value) {
+  void formulasInLabelsAreEscapedAndRestoredOnImport(String value) {
     String cell = CsvLine.spreadsheetCell(value);
     assertThat(CsvLine.cellValue(cell)).isEqualTo(value);
     boolean isPlain = List.of("'a'", "a=1", "-5", "+Inf", "-", "").contains(value);

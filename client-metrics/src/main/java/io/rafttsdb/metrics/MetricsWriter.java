@@ -83,7 +83,7 @@ final class MetricsWriter implements AutoCloseable {
       // Looked up lazily: slf4j warns at the first lookup if the application has no binding.
       LoggerFactory.getLogger(MetricsWriter.class)
           .warn(
-              "{} samples of metrics were not stored in raft-tsdb; the last reason: {}",
+              "{} metric samples were not stored in raft-tsdb; the last reason: {}",
               lost - lostBefore,
               trouble);
       lostBefore = lost;
@@ -98,7 +98,8 @@ final class MetricsWriter implements AutoCloseable {
       } catch (InterruptedException e) {
         LoggerFactory.getLogger(MetricsWriter.class)
             .warn(
-                "{} samples of metrics still wait for raft-tsdb; they are lost if the application"
+                "{} metric samples are not yet acknowledged by raft-tsdb; they are lost if"
+                    + " the application"
                     + " exits now",
                 writer.pending());
         Thread.currentThread().interrupt();

@@ -103,7 +103,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
     }
     for (MetricsWriter.End end : MetricsWriter.End.values()) {
       FunctionCounter.builder(OUTCOMES, writer, each -> each.count(end))
-          .description("Samples of this application's metrics, by what became of them.")
+          .description("Samples of this application's metrics, by outcome.")
           .tag("outcome", end.name().toLowerCase(Locale.ROOT))
           .register(this);
     }

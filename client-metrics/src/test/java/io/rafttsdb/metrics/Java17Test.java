@@ -79,7 +79,7 @@ class Java17Test {
   }
 
   @Test
-  void everyClassIsOfThatVersionOrAnOlderOne() throws Exception {
+  void everyClassTargetsJava17OrOlder() throws Exception {
     for (Path place : classPath()) {
       if (Files.isDirectory(place)) {
         check(place);
@@ -109,7 +109,7 @@ class Java17Test {
   }
 
   @Test
-  void anApplicationRunsThere(@TempDir Path directory) throws Exception {
+  void anApplicationRunsOnJava17(@TempDir Path directory) throws Exception {
     Path java = java17().orElseGet(() -> abort("no JDK 17 in " + JAVAS));
     Path source = Files.writeString(directory.resolve("Application.java"), APPLICATION);
     String path =

@@ -49,7 +49,7 @@ class PrometheusTextTest {
   }
 
   @Test
-  void aLabelHasOnlyLettersDigitsAndLines() {
+  void labelNamesHaveOnlyLettersDigitsAndUnderscores() {
     assertThat(new RaftTsdbMeterRegistry.PrometheusNaming().tagKey("http.status-code"))
         .isEqualTo("http_status_code");
   }

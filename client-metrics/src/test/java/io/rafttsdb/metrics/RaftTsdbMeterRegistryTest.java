@@ -148,7 +148,7 @@ class RaftTsdbMeterRegistryTest {
   }
 
   @Test
-  void whileTheClusterIsAwayLittleIsKeptAndTheRestIsCounted() {
+  void anOutageBuffersFewSamplesAndCountsTheDroppedOnes() {
     URI nobody = URI.create("http://127.0.0.1:1");
     RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(List.of(nobody)));
     RaftTsdbMeterRegistry registry = new RaftTsdbMeterRegistry(client, STEP, clock, 10);

@@ -64,7 +64,7 @@ final class AttemptMeters {
         meters.add(
             new Meter(
                 "raft_tsdb_client_attempts_total",
-                "Attempts to get an answer from a node, by how they ended.",
+                "Request attempts to a node, by outcome.",
                 Kind.COUNTER,
                 Map.of("call", call, "result", result.name().toLowerCase(Locale.ROOT)),
                 counted::sum)));
@@ -86,7 +86,7 @@ final class AttemptMeters {
   private static Meter duration(String suffix, Map<String, String> labels, DoubleSupplier value) {
     return new Meter(
         "raft_tsdb_client_attempt_seconds" + suffix,
-        "Time from an attempt's beginning until its answer, or until it was given up.",
+        "Duration of request attempts, including failed ones.",
         Kind.COUNTER,
         labels,
         value);

@@ -35,7 +35,7 @@ public record BucketLayout(
   public record Span(int offset, int length) {
     public Span {
       if (length < 0) {
-        throw new IllegalArgumentException("a run of " + length + " buckets");
+        throw new IllegalArgumentException("invalid histogram span of " + length + " buckets");
       }
     }
   }

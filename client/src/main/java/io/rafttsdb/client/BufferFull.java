@@ -6,6 +6,9 @@ public final class BufferFull extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   BufferFull(int pendingMax) {
-    super(pendingMax + " samples are not settled yet, which is the most: write slower, or wait");
+    super(
+        pendingMax
+            + " samples are pending, so the writer's buffer is full: write more slowly, or"
+            + " retry later");
   }
 }

@@ -73,7 +73,10 @@ final class Call<B> {
         }
       }
       List.copyOf(open).forEach(this::timedOut);
-      return new Ended<>(null, doubt, lastError.isEmpty() ? "no time for an attempt" : lastError);
+      return new Ended<>(
+          null,
+          doubt,
+          lastError.isEmpty() ? "the deadline expired before the request was sent" : lastError);
     } finally {
       open.forEach(attempt -> NodeTransport.abandon(attempt.answer()));
     }
@@ -161,7 +164,8 @@ final class Call<B> {
       return;
     }
     rotation.timedOut(attempt.node());
-    String error = "no answer within " + Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(took));
+    String error =
+        "timed out: no answer within " + Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(took));
     failed(attempt, Result.UNANSWERED, error, Duration.ZERO);
   }
 

@@ -24,7 +24,8 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
           throw new IOException(
               String.format(
                   Locale.ROOT,
-                  "a chunk of encoding %s, expected 1 (floats), 2 or 3 (histograms): use a newer"
+                  "unsupported chunk encoding %s, expected 1 (floats), 2 or 3 (histograms):"
+                      + " use a newer"
                       + " client",
                   encoding));
     };
@@ -130,7 +131,7 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
     void skip(int count) throws IOException {
       if (count > endBit - bit) {
         throw new IOException(
-            "a damaged chunk: expected " + count + " more bits, found " + (endBit - bit));
+            "corrupt chunk: expected " + count + " more bits, found " + (endBit - bit));
       }
       bit += count;
     }
@@ -162,7 +163,7 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
           return value;
         }
       }
-      throw new IOException("a damaged chunk: a number of more than 10 bytes");
+      throw new IOException("corrupt chunk: a varint is longer than 10 bytes");
     }
 
     long takeVarbitInt() throws IOException {
@@ -220,7 +221,8 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
         if (ahead << 1 >= 0) { // 10: in the window
           in.skip(2);
           if (width == 0) {
-            throw new IOException("a damaged chunk: a value refers to a window of bits before any");
+            throw new IOException(
+                "corrupt chunk: a value reuses a bit window before one is defined");
           }
         } else { // 11: a new window, 5 bits of leading zeros and 6 of width
           in.skip(13);
@@ -230,7 +232,11 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
           trailing = Long.SIZE - leading - width;
           if (trailing < 0) {
             throw new IOException(
-                "a damaged chunk: " + width + " bits of a value behind " + leading + " zeros");
+                "corrupt chunk: "
+                    + width
+                    + " significant bits after "
+                    + leading
+                    + " leading zeros");
           }
         }
         bits ^= in.take(width) << trailing;

@@ -54,7 +54,9 @@ public record ClientOptions(
     for (URI node : nodes) {
       if (node.getUserInfo() != null) {
         throw new IllegalArgumentException(
-            "address of " + node.getHost() + " with a user: expected it in the credentials");
+            "address of "
+                + node.getHost()
+                + " contains a user name or password: pass them as credentials instead");
       }
       if (node.getHost() == null || !SCHEMES.contains(node.getScheme())) {
         throw new IllegalArgumentException(

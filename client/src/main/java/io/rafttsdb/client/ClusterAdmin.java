@@ -209,7 +209,7 @@ public final class ClusterAdmin {
       return good(transport.send(request, OpenedBody.Whole.handler(ANSWER_BYTES_MAX), deadline))
           .body();
     } catch (IOException e) {
-      throw new ClusterUnavailable(node + " gave no answer: " + e);
+      throw new ClusterUnavailable(node + " did not respond: " + e);
     }
   }
 

@@ -30,7 +30,8 @@ public final class Credentials {
    */
   public static Credentials basic(String user, String password) {
     if (user.indexOf(':') >= 0) {
-      throw new IllegalArgumentException("the user " + user + " has a colon, expected none");
+      throw new IllegalArgumentException(
+          "the user " + user + " is invalid: a user name must not contain a colon");
     }
     String pair = Base64.getEncoder().encodeToString((user + ":" + password).getBytes(UTF_8));
     return new Credentials("basic, user " + user, () -> Optional.of("Basic " + pair));

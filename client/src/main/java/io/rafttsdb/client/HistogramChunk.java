@@ -95,7 +95,7 @@ final class HistogramChunk implements ChunkSamples {
     try {
       return new BucketLayout(schema, threshold, positive, negative, bounds);
     } catch (IllegalArgumentException e) {
-      throw new IOException("a damaged chunk: " + e.getMessage(), e);
+      throw new IOException("corrupt chunk: " + e.getMessage(), e);
     }
   }
 
@@ -114,8 +114,11 @@ final class HistogramChunk implements ChunkSamples {
   private long length(long stated) throws IOException {
     if (stated < 0 || stated > in.remaining()) {
       throw new IOException(
-          "a damaged chunk: "
-              + (Long.toUnsignedString(stated) + " buckets in " + in.remaining() + " bits"));
+          "corrupt chunk: "
+              + Long.toUnsignedString(stated)
+              + " buckets in "
+              + in.remaining()
+              + " bits");
     }
     return stated;
   }

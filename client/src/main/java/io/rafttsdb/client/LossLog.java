@@ -69,8 +69,12 @@ final class LossLog {
   synchronized void report() {
     if (refused + unknown > 0) {
       log.accept(
-          ("failed to write samples to raft-tsdb: " + refused + " refused, ")
-              + (unknown + " with an unknown outcome; the first was " + example));
+          "failed to write samples to raft-tsdb: "
+              + refused
+              + " refused, "
+              + unknown
+              + " with an unknown outcome; the first was "
+              + example);
       refused = 0;
       unknown = 0;
     }

@@ -78,10 +78,19 @@ public sealed interface NativeHistogram {
 
     @Override
     public String toString() {
-      return (reset + " histogram of " + Long.toUnsignedString(count) + ", sum " + sum())
-          + (", zero " + Long.toUnsignedString(zeroCount) + ", " + layout)
-          + (", positive " + Arrays.toString(positive))
-          + (", negative " + Arrays.toString(negative));
+      return reset
+          + " histogram of "
+          + Long.toUnsignedString(count)
+          + ", sum "
+          + sum()
+          + ", zero "
+          + Long.toUnsignedString(zeroCount)
+          + ", "
+          + layout
+          + ", positive "
+          + Arrays.toString(positive)
+          + ", negative "
+          + Arrays.toString(negative);
     }
   }
 
@@ -135,10 +144,19 @@ public sealed interface NativeHistogram {
 
     @Override
     public String toString() {
-      return (reset + " histogram of " + count + ", sum " + sum())
-          + (", zero " + zeroCount + ", " + layout)
-          + (", positive " + Arrays.toString(positive))
-          + (", negative " + Arrays.toString(negative));
+      return reset
+          + " histogram of "
+          + count
+          + ", sum "
+          + sum()
+          + ", zero "
+          + zeroCount
+          + ", "
+          + layout
+          + ", positive "
+          + Arrays.toString(positive)
+          + ", negative "
+          + Arrays.toString(negative);
     }
   }
 

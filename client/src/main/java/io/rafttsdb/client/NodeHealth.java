@@ -37,7 +37,7 @@ final class NodeHealth {
   void answered(int node) {
     timedOutAtNanos.remove(node);
     if (failing.remove(node)) {
-      log().info("{} answers again", nodes.get(node));
+      log().info("{} is reachable again", nodes.get(node));
     }
   }
 

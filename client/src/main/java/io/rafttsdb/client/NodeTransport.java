@@ -102,7 +102,7 @@ final class NodeTransport implements AutoCloseable {
     } catch (CancellationException | ExecutionException e) {
       return result(answer);
     } catch (TimeoutException e) {
-      throw new HttpTimeoutException("no answer within " + timeout);
+      throw new HttpTimeoutException("timed out: no answer within " + timeout);
     } finally {
       if (!answer.isDone()) {
         abandon(answer);
@@ -132,7 +132,7 @@ final class NodeTransport implements AutoCloseable {
     } catch (NoSuchMethodException e) {
       return;
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("the HTTP client can't be closed", e);
+      throw new IllegalStateException("failed to close the HTTP client", e);
     }
   }
 }

@@ -79,7 +79,7 @@ sealed interface OpenedBody {
       } else if (subscription != null) {
         subscription.cancel();
         subscription = null; // ignore further data
-        whole.onError(new IOException("an answer of more than " + bytesMax + " bytes"));
+        whole.onError(new IOException("the response exceeds the limit of " + bytesMax + " bytes"));
       }
     }
 
@@ -190,11 +190,11 @@ sealed interface OpenedBody {
     private void take() throws IOException, InterruptedException {
       Part part = parts.poll(Durations.nanos(idleMax), TimeUnit.NANOSECONDS);
       if (part == null) {
-        throw new IOException("the answer stood still for " + idleMax);
+        throw new IOException("timed out reading the response: no data for " + idleMax);
       }
       if (part.failure() != null) {
         throw new IOException(
-            "the answer broke off: " + part.failure().getMessage(), part.failure());
+            "the response was cut off: " + part.failure().getMessage(), part.failure());
       }
       isAtEnd = part.isLast();
       if (isAtEnd) {

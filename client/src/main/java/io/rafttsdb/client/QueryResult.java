@@ -151,7 +151,9 @@ public record QueryResult(
     for (Json bucket : histogram.get("buckets").items()) {
       List<Json> parts = bucket.items();
       if (parts.size() != 4) {
-        throw new IOException("expected ends, two bounds and a count, got " + bucket.value());
+        throw new IOException(
+            "expected a histogram bucket (boundary rule, two bounds and a count), got "
+                + bucket.value());
       }
       int ends = parts.get(0).number().intValue();
       buckets.add(

@@ -81,7 +81,7 @@ public final class RaftTsdbClient implements AutoCloseable {
     }
     String text = new String(response.body(), UTF_8).strip();
     if (ended.doubt() && (status != 400 || RefusalText.mayBeRepeat(text))) {
-      String error = ended.lastError().isEmpty() ? "it was not answered" : ended.lastError();
+      String error = ended.lastError().isEmpty() ? "no response was received" : ended.lastError();
       String reason = status == 400 ? text : "HTTP status " + status + ": " + text;
       return new WriteOutcome.Unknown(reason + " (after an attempt that failed: " + error + ")");
     }

@@ -33,7 +33,11 @@ public record RawSamples(List<TimeSeries> series, List<Long> indexes) {
     int length = Snappy.length(compressed);
     if (length > bytesMax) {
       throw new IOException(
-          "answer of " + length + " bytes, expected at most " + bytesMax + ": ask for less");
+          "answer of "
+              + length
+              + " bytes, expected at most "
+              + bytesMax
+              + ": select fewer series or a shorter range");
     }
     ProtoReader in = new ProtoReader(Snappy.decompress(compressed), 0, length);
     List<TimeSeries> series = new ArrayList<>();

@@ -123,7 +123,9 @@ public final class SampleStream implements AutoCloseable {
       try {
         isAtEnd = !frames.next();
       } catch (IOException e) {
-        throw new IOException("in or behind series " + seriesCount + ": " + e.getMessage(), e);
+        throw new IOException(
+            "failed to read the stream at or after series " + seriesCount + ": " + e.getMessage(),
+            e);
       }
     }
     return !isAtEnd;
@@ -180,7 +182,8 @@ public final class SampleStream implements AutoCloseable {
   private ChunkSamples present() {
     ChunkSamples present = chunk;
     if (present == null || sampleWaits) {
-      throw new IllegalStateException("on no sample: next has to return true before");
+      throw new IllegalStateException(
+          "no current sample: call next() first, and check that it returns true");
     }
     return present;
   }
@@ -236,7 +239,7 @@ public final class SampleStream implements AutoCloseable {
       crc.reset();
       crc.update(bytes, 0, length);
       if (ByteBuffer.wrap(checksum).getInt() != (int) crc.getValue()) {
-        throw new IOException("a frame of " + length + " bytes is damaged: its checksum is wrong");
+        throw new IOException("a frame of " + length + " bytes is corrupt: checksum mismatch");
       }
       parse(new ProtoReader(bytes, 0, length));
       return true;

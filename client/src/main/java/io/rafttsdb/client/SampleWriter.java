@@ -172,13 +172,13 @@ public final class SampleWriter implements AutoCloseable {
         exemplars("stored", exemplarsStored::sum),
         new Meter(
             "raft_tsdb_client_samples_pending",
-            "Samples that are not settled yet.",
+            "Pending samples: buffered or in flight.",
             Kind.GAUGE,
             Map.of(),
             this::pending),
         new Meter(
             "raft_tsdb_client_samples_pending_max",
-            "Samples that may be unsettled at a time.",
+            "Maximum number of pending samples.",
             Kind.GAUGE,
             Map.of(),
             options::pendingMax));
@@ -187,7 +187,7 @@ public final class SampleWriter implements AutoCloseable {
   private static Meter samples(String outcome, DoubleSupplier count) {
     return new Meter(
         "raft_tsdb_client_samples_total",
-        "Samples by what became of them.",
+        "Samples by outcome.",
         Kind.COUNTER,
         Map.of("outcome", outcome),
         count);

@@ -53,7 +53,7 @@ public final class Series {
     labels.put(TimeSeries.METRIC_NAME, metricName);
     for (int i = 0; i < namesAndValues.length; i += 2) {
       if (labels.put(namesAndValues[i], namesAndValues[i + 1]) != null) {
-        throw new IllegalArgumentException("the label " + namesAndValues[i] + " is there twice");
+        throw new IllegalArgumentException("the label " + namesAndValues[i] + " is given twice");
       }
     }
     return of(labels);

@@ -41,7 +41,8 @@ public record WriterOptions(
       throw new IllegalArgumentException(
           String.format(
               Locale.ROOT,
-              "%s lanes, %s samples a request, %s pending ones, expected at least 1 of each",
+              "invalid writer options: %s lanes, %s samples per request, %s pending"
+                  + " samples, expected at least 1 of each",
               lanes,
               batchSamplesMax,
               pendingMax));

@@ -36,7 +36,7 @@ class ClusterAdminTest {
   }
 
   @Test
-  void aChangeIsAskedForUntilItIsDone() throws Exception {
+  void aChangeIsPolledUntilItCompletes() throws Exception {
     node.then(202, "n4 receives the log: 10 of 90").then(503, "no leader").then(200, "n4 votes\n");
     assertThat(client.admin().addNode("n4", "10.0.0.4:9090", "10.0.0.4:9091", LONG))
         .isEqualTo(new Change(true, "n4 votes"));
@@ -46,7 +46,7 @@ class ClusterAdminTest {
   }
 
   @Test
-  void aChangeThatTakesLongerSaysHowFarItIs() throws Exception {
+  void aSlowChangeReportsItsProgress() throws Exception {
     for (int i = 0; i < 100; i++) { // more often than is asked in that time
       node.then(202, "10 of 90");
     }

@@ -97,7 +97,7 @@ class FailoverTest {
 
   /** As after a firewall has forgotten all pooled connections. */
   @Test
-  void aQueryGoesOnAskingWhenAllItsConnectionsAreDead() throws Exception {
+  void aQueryRetriesWhenAllItsConnectionsAreDead() throws Exception {
     one.thenHang().then(200, SEVEN);
     two.thenHang().then(200, SEVEN);
     try (RaftTsdbClient client = client(Duration.ofMillis(250))) {

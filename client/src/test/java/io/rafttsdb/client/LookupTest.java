@@ -60,7 +60,7 @@ class LookupTest {
   }
 
   @Test
-  void aReadAfterAWriteBearsWhatThatHasShown() throws Exception {
+  void aReadAfterAWriteCarriesItsToken() throws Exception {
     assertThat(client.token()).isEqualTo(ReadToken.NONE);
     node.then(204, "", ReadToken.HEADER, CLUSTER + ";0:7,1:3")
         .then(204, "", ReadToken.HEADER, CLUSTER + ";1:9")
@@ -80,7 +80,7 @@ class LookupTest {
   }
 
   @Test
-  void aTokenGoesAsTextAndIsOfOneCluster() {
+  void aTokenRoundTripsAsTextAndBelongsToOneCluster() {
     ReadToken token = ReadToken.parse(CLUSTER + ";0:7");
     assertThat(ReadToken.parse(token.toString())).isEqualTo(token);
     assertThat(ReadToken.parse(ReadToken.NONE.toString())).isEqualTo(ReadToken.NONE);

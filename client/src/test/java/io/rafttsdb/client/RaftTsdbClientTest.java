@@ -59,7 +59,7 @@ class RaftTsdbClientTest {
   }
 
   @Test
-  void anotherNodeIsAskedWhereOneIsUnavailableHangsUpOrIsGone() throws Exception {
+  void failsOverWhenANodeIsUnavailableDisconnectsOrIsDown() throws Exception {
     one.then(503, "no leader").then(StubNode::hangUp).then(429, "slow down").then(204, "");
     try (RaftTsdbClient client = client(one.address(), goneNode())) {
       assertThat(client.write(ONE_SAMPLE, LONG)).isEqualTo(new WriteOutcome.Acknowledged());
@@ -82,7 +82,7 @@ class RaftTsdbClientTest {
   }
 
   @Test
-  void aNodeThatAskedForTimeIsLeftAloneUntilThen() throws Exception {
+  void retryAfterIsHonored() throws Exception {
     one.then(exchange -> {
       exchange.getResponseHeaders().set("Retry-After", "30");
       StubNode.send(exchange, 503, "overload");
@@ -96,7 +96,7 @@ class RaftTsdbClientTest {
   }
 
   @Test
-  void aRefusalIsFinalAndTellsItsText() throws Exception {
+  void aRefusalIsNotRetriedAndKeepsItsMessage() throws Exception {
     one.then(400, "1 of 1 samples refused: out of order sample\n");
     try (RaftTsdbClient client = client(one.address(), two.address())) {
       assertThat(client.write(ONE_SAMPLE, LONG))
@@ -238,7 +238,7 @@ class RaftTsdbClientTest {
   }
 
   @Test
-  void anAnswerThatIsOneNumberIsTakenAsThat() {
+  void aSingleValueResultIsReadAsANumber() {
     TimeSeries series = TimeSeries.of(Map.of("room", "b"), 50, 21.5);
     assertThat(result(new QueryResult.Scalar(Sample.of(50, 7))).onlyValue()).isEqualTo(7);
     assertThat(result(new QueryResult.Vector(List.of(series))).onlyValue()).isEqualTo(21.5);
@@ -330,7 +330,7 @@ class RaftTsdbClientTest {
   }
 
   @Test
-  void anAnswerThatIsNoSnappyBlockIsAnError() throws Exception {
+  void invalidSnappyInAResponseIsAnError() throws Exception {
     one.then(200, "this is no snappy block");
     try (RaftTsdbClient client = client(one.address())) {
       assertThatThrownBy(() -> client.remoteRead(new ReadQuery(0, 1, List.of()), STALE))

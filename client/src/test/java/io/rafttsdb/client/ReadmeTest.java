@@ -50,7 +50,7 @@ class ReadmeTest {
   }
 
   @Test
-  void theStartIsTheExample() throws IOException {
+  void theQuickStartMatchesTheExample() throws IOException {
     assertThat(start()).isEqualTo(Files.readString(EXAMPLE));
   }
 

@@ -126,7 +126,7 @@ class SampleStreamTest {
   }
 
   @Test
-  void aSeriesOfSeveralFramesIsOneAndWhatIsOutOfRangeIsLeftOut() throws Exception {
+  void framesOfASeriesAreMergedAndTrimmedToTheRange() throws Exception {
     answer(frame("a", 1, FLOATS), frame("a", 1, FLOATS, FLOATS), frame("b", 1, FLOATS));
     try (SampleStream stream = client.stream(QUERY, STALE)) {
       assertThat(stream.indexes()).containsExactly(42L);
@@ -179,7 +179,7 @@ class SampleStreamTest {
   }
 
   @Test
-  void damageIsToldAndNotRead() throws Exception {
+  void corruptionIsReported() throws Exception {
     byte[] damaged = frame("b", 1, FLOATS);
     damaged[damaged.length - 3] ^= 1;
     answer(frame("a", 1, FLOATS), damaged);
@@ -187,13 +187,13 @@ class SampleStreamTest {
       assertThat(stream.nextSeries()).isTrue();
       assertThatThrownBy(() -> rest(stream))
           .isInstanceOf(IOException.class)
-          .hasMessageStartingWith("in or behind series 1: ")
+          .hasMessageStartingWith("failed to read the stream at or after series 1: ")
           .hasMessageContaining("checksum");
     }
     answer(frame("a", 1, Arrays.copyOf(FLOATS, 20)));
     try (SampleStream stream = client.stream(QUERY, STALE)) {
       assertThat(stream.nextSeries()).isTrue();
-      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("a damaged chunk");
+      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("corrupt chunk");
     }
     answer(frame("a", 9, FLOATS));
     try (SampleStream stream = client.stream(QUERY, STALE)) {
@@ -223,7 +223,7 @@ class SampleStreamTest {
     try (SampleStream stream = client.stream(QUERY, STALE)) {
       assertThat(stream.nextSeries()).isTrue();
       over.countDown();
-      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("the answer broke off");
+      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("the response was cut off");
     }
   }
 
@@ -244,14 +244,14 @@ class SampleStreamTest {
   }
 
   @Test
-  void aNodeThatStandsStillIsNotWaitedForForEver() throws Exception {
+  void aStalledNodeTimesOut() throws Exception {
     for (int i = 0; i < 50; i++) { // on a slow machine even the beginning may come too late
       node.then(this::standStill);
     }
     try (RaftTsdbClient impatient = client(Duration.ofMillis(300));
         SampleStream stream = impatient.stream(QUERY, STALE)) {
       assertThat(stream.nextSeries()).isTrue();
-      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("stood still for PT0.3S");
+      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("no data for PT0.3S");
       ReadOptions shortly = new ReadOptions(Consistency.STALE, Duration.ofMillis(200));
       assertThatThrownBy(() -> impatient.remoteRead(QUERY, shortly))
           .as("an answer that is taken as a whole")
@@ -261,7 +261,7 @@ class SampleStreamTest {
   }
 
   @Test
-  void anotherAttemptIsMadeForTheBeginningAndARefusalIsTold() throws Exception {
+  void openingIsRetriedAndARefusalIsReported() throws Exception {
     node.then(503, "not ready").then(400, "too many series\n");
     assertThatThrownBy(() -> client.stream(QUERY, STALE))
         .isInstanceOf(RequestRefused.class)

@@ -88,7 +88,7 @@ class SampleWriterTest {
   }
 
   @Test
-  void thoseThatAreToldAreRefusedAndTheOthersStored() throws Exception {
+  void onlySamplesNamedInTheResponseAreRefused() throws Exception {
     node.then(400, line("out of order sample", 2) + "\n" + line("out of bounds", 3) + END);
     try (SampleWriter writer = writer(4, 10, WhenFull.BLOCK, LONG)) {
       List<CompletableFuture<SampleOutcome>> outcomes = write(writer, 1, 2, 3, 4);
@@ -235,7 +235,7 @@ class SampleWriterTest {
       List<CompletableFuture<SampleOutcome>> first = write(writer, 1);
       assertThatThrownBy(() -> write(writer, 2))
           .isInstanceOf(BufferFull.class)
-          .hasMessageContaining("1 samples are not settled");
+          .hasMessageContaining("1 samples are pending");
       answer.countDown();
       assertThat(first.getFirst().get()).isEqualTo(new Acknowledged());
     }
@@ -248,7 +248,7 @@ class SampleWriterTest {
   }
 
   @Test
-  void closingSettlesAllAndThenNoneIsTaken() throws Exception {
+  void closeCompletesPendingSamplesAndRejectsNewOnes() throws Exception {
     node.then(204, "");
     SampleWriter writer = writer(100, 200, WhenFull.BLOCK, LONG);
     List<CompletableFuture<SampleOutcome>> outcomes = write(writer, 1, 2, 3);
@@ -269,7 +269,7 @@ class SampleWriterTest {
   }
 
   @Test
-  void aRequestOfWhichAllIsRefusedIsSentOnce() throws Exception {
+  void aFullyRefusedRequestIsSentOnce() throws Exception {
     String more = "\nand 2 more";
     node.then(400, line("out of bounds", 1) + "\n" + line("out of bounds", 2) + more + END);
     try (SampleWriter writer = writer(4, 10, WhenFull.BLOCK, LONG)) {
@@ -283,7 +283,7 @@ class SampleWriterTest {
   }
 
   @Test
-  void aCallerThatGivesAnOutcomeUpTakesNoRoom() throws Exception {
+  void anAbandonedOutcomeLeaksNoBufferSpace() throws Exception {
     node.then(204, "").then(204, "");
     try (SampleWriter writer = writer(1, 1, WhenFull.BLOCK, LONG)) {
       write(writer, 1).getFirst().cancel(true);
@@ -295,7 +295,7 @@ class SampleWriterTest {
   }
 
   @Test
-  void whoWaitsForRoomCanBeInterrupted() throws Exception {
+  void waitingForBufferSpaceIsInterruptible() throws Exception {
     CountDownLatch over = new CountDownLatch(1);
     node.then(exchange -> hold(exchange, over)).then(204, "");
     try (SampleWriter writer = writer(1, 1, WhenFull.BLOCK, LONG)) {
@@ -367,7 +367,7 @@ class SampleWriterTest {
   }
 
   @Test
-  void metersTellWhatBecameOfSamples() throws Exception {
+  void metersCountSamplesByOutcome() throws Exception {
     node.then(204, "", "X-Raft-Tsdb-Exemplars-Written", "1")
         .then(400, line("out of bounds", 2) + END);
     try (SampleWriter writer = writer(1, 10, WhenFull.BLOCK, LONG)) {
@@ -401,7 +401,7 @@ class SampleWriterTest {
   }
 
   @Test
-  void seriesGoByTheirLanesInOrder() throws Exception {
+  void eachSeriesIsSentInOrderOnItsLane() throws Exception {
     for (int i = 0; i < 100; i++) {
       node.then(204, "");
     }

@@ -39,7 +39,7 @@ public final class RaftLogFile {
     this.path = path;
     this.bytes = bytes;
     if (!Arrays.equals(bytes, 0, HEADER.length, HEADER, 0, HEADER.length)) {
-      throw new IOException(path + " does not begin as a Raft log");
+      throw new IOException(path + " has no Raft log header");
     }
     int offset = HEADER.length;
     while (offset < bytes.length && bytes[offset] != 0) {

@@ -42,7 +42,7 @@ public record RaftLogFiles(Path data, int shard) {
     }
     Matcher name = SEGMENT.matcher(open.path().getFileName().toString());
     if (!name.matches()) {
-      throw new IOException(open.path() + " is not named as a segment");
+      throw new IOException(open.path() + " is not a valid segment name");
     }
     return Long.parseLong(name.group(1)) - 1;
   }

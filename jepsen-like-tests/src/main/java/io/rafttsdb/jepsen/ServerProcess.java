@@ -126,7 +126,7 @@ public class ServerProcess implements AutoCloseable {
           .until(() -> condition.call() || !current.isAlive());
       if (!current.isAlive()) {
         throw new AssertionError(
-            "ended with code " + current.exitValue() + " before: " + what + "\n" + describe());
+            "exited with code " + current.exitValue() + " before: " + what + "\n" + describe());
       }
     } catch (ConditionTimeoutException e) {
       throw new AssertionError("not within " + atMost + ": " + what + "\n" + describe(), e);

@@ -105,7 +105,7 @@ class CommandLineTest {
 
   /** A signal is obeyed at once, whatever the start waits for, and is no failure of it. */
   @Test
-  void aNodeThatIsStoppedWhileItStartsEndsAsAsked() {
+  void aNodeStoppedDuringStartupExitsCleanly() {
     ServerProcess server = server("stopped", List.of());
     server.start();
     server.awaitOutput("node1 listens on", START_MAX);
@@ -115,7 +115,7 @@ class CommandLineTest {
 
   /** What was learnt fits the program: with these options a node would not start otherwise. */
   @Test
-  void aNodeStartsWithWhatATrainingHasTaught() {
+  void aNodeStartsWithTheTrainedAotCache() {
     LongerSuite.assumeWanted();
     ServerProcess training = workshop.process("train", List.of(launcher(), "train"));
     training.start();

@@ -46,7 +46,7 @@ class DiskTroublesTest {
   }
 
   @Test
-  void aLeaderWhoseDiskHangsIsRelieved() throws Exception {
+  void aLeaderWhoseDiskHangsIsReplaced() throws Exception {
     Disks disks = disks();
     Cluster cluster = start(disks);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 3, 20, SEED));

@@ -96,7 +96,7 @@ class EveryCommandTest {
   private Path aBackupIsMade(NodeProcess node, String url) throws Exception {
     Path here = Files.createDirectory(workshop.directory().resolve("fetched"));
     String fetched = launcher.run(0, "backup", "--to", here.toString(), "--url", url);
-    assertThat(fetched).contains(here + "/", " were not there yet");
+    assertThat(fetched).contains(here + "/", " of new data copied");
     String name = launcher.run(0, "snapshot", "--url", url).strip();
     Path backup = node.data().resolve("backups").resolve(name);
     assertThat(backup.resolve("raft-tsdb.json")).exists();

@@ -74,7 +74,7 @@ class HaPairTest {
   }
 
   @Test
-  void theClusterHasTheHistoryOfOneServerWhateverBecomesOfOneOfThem() throws Exception {
+  void anHaPairYieldsOneHistoryWhenEitherSenderFails() throws Exception {
     LongerSuite.assumeWanted();
     Path newer = Prometheus.programOrSkip();
     Path older = Prometheus.installedProgramOrSkip();

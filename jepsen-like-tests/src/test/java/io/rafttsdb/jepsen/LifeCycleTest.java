@@ -27,7 +27,7 @@ class LifeCycleTest {
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
-  void oneClusterGoesThroughAllOfIt() throws Exception {
+  void oneClusterSurvivesItsWholeLifeCycle() throws Exception {
     LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3);
     noWriteIsTakenBeforeEveryMemberHasAnsweredOnce(cluster);

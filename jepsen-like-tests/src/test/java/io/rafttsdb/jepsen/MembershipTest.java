@@ -23,7 +23,7 @@ class MembershipTest {
   }
 
   @Test
-  void ofSeveralShardsToo() throws Exception {
+  void membershipChangesLoseNothingWithSeveralShards() throws Exception {
     LongerSuite.assumeWanted();
     comeAndGo("storage.snapshot-log-bytes = 768KiB\nshards = 3");
   }

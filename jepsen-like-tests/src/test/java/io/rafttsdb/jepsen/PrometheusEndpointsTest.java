@@ -41,7 +41,7 @@ class PrometheusEndpointsTest {
   private final long endMs = System.currentTimeMillis() / 1000 * 1000 - 20_000;
 
   @Test
-  void bothTellTheSame() throws Exception {
+  void endpointsRespondLikePrometheus() throws Exception {
     LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     URI theirs =

@@ -20,7 +20,7 @@ class RolledBackTest {
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
-  void itMakesNoMajorityWithANodeThatNeverHadTheseSamples() throws Exception {
+  void aRolledBackNodeFormsNoMajorityWithANodeThatLacksTheSamples() throws Exception {
     LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess witness = cluster.node(1);

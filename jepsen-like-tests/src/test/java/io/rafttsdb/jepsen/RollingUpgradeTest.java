@@ -70,7 +70,7 @@ class RollingUpgradeTest {
   private int fillers;
 
   @Test
-  void nothingIsLostNorDifferentAndWhatIsNewBeginsWithTheLastNode() throws Exception {
+  void anUpgradePreservesDataAndEnablesFeaturesAfterTheLastNode() throws Exception {
     LongerSuite.assumeWanted();
     Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
     Path present = Path.of(CommandLineTest.launcher());

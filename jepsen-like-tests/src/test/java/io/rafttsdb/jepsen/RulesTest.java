@@ -113,7 +113,7 @@ class RulesTest {
   }
 
   @Test
-  void noSlotIsMissingAndAnAlertIsToldOnceWhateverNodeDies() throws Exception {
+  void noSlotIsMissingAndAnAlertIsSentOnceWhicheverNodeDies() throws Exception {
     LongerSuite.assumeWanted();
     Path program = alertmanagerOrSkip();
     String webhook = webhook();
@@ -183,7 +183,7 @@ class RulesTest {
   }
 
   @Test
-  void whatIsRecordedIsWhatAPrometheusAnswers() throws Exception {
+  void recordedSamplesMatchPrometheus() throws Exception {
     LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     Cluster cluster = workshop.cluster(3).start();

@@ -30,7 +30,7 @@ class StarvedLeaderTest {
   private final Launcher launcher = new Launcher(workshop);
 
   @Test
-  void aStarvedLeaderTellsItAndWritesGoOnWithAnother() throws Exception {
+  void aStarvedLeaderReportsItAndWritesContinueOnAnother() throws Exception {
     LongerSuite.assumeWanted();
     if (!CpuLimit.isPossible()) {
       System.out.println("skipped: " + CpuLimit.NEEDS);

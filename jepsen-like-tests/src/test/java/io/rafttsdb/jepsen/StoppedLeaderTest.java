@@ -21,7 +21,7 @@ class StoppedLeaderTest {
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
-  void whatTheOthersHavePassedOnIsStoredByTheNextLeader() throws Exception {
+  void forwardedWritesAreStoredByTheNextLeader() throws Exception {
     LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3, "").start();
     NodeProcess stopped = cluster.awaitLeader();

@@ -47,7 +47,7 @@ class TelemetrySdkTest {
   private final HttpClient client = HttpClient.newHttpClient();
 
   @Test
-  void javasIsUnderstood() throws Exception {
+  void acceptsTheJavaSdk() throws Exception {
     LongerSuite.assumeWanted();
     URI node = workshop.cluster(1).start().node(1).http();
     OtlpHttpMetricExporter exporter =
@@ -98,7 +98,7 @@ class TelemetrySdkTest {
   }
 
   @Test
-  void javaScriptsIsUnderstoodInBothFormats() throws Exception {
+  void acceptsTheJavaScriptSdkInBothFormats() throws Exception {
     LongerSuite.assumeWanted();
     Path senders = installed();
     URI node = workshop.cluster(1).start().node(1).http();

@@ -75,7 +75,8 @@ final class OneNodeCluster implements AutoCloseable, CloseableResource {
       } catch (IOException | StartRefused | ConfigError e) {
         if (start == STARTS_MAX) {
           throw new IllegalStateException(
-              "no cluster for the tests after " + start + " starts: " + e.getMessage(), e);
+              "failed to start the test cluster after " + start + " attempts: " + e.getMessage(),
+              e);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -133,11 +134,11 @@ final class OneNodeCluster implements AutoCloseable, CloseableResource {
       }
       try {
         String reason = failure.get(READY_POLL.toMillis(), TimeUnit.MILLISECONDS);
-        throw new IOException("the node has ended: " + reason);
+        throw new IOException("the node has stopped: " + reason);
       } catch (TimeoutException e) {
         // still running; poll again
       } catch (ExecutionException e) {
-        throw new IllegalStateException("never completed with an exception", e);
+        throw new IllegalStateException("unexpected failure while waiting for the node", e);
       }
     }
   }
@@ -176,7 +177,7 @@ final class OneNodeCluster implements AutoCloseable, CloseableResource {
       throw new UncheckedIOException("removing " + directory, e);
     }
     if (failed) {
-      throw new IllegalStateException("the node ended during the tests: " + failure.join());
+      throw new IllegalStateException("the node stopped during the tests: " + failure.join());
     }
   }
 

@@ -59,7 +59,8 @@ public final class RaftTsdbExtension implements BeforeAllCallback, BeforeEachCal
     OneNodeCluster running = cluster;
     if (running == null) {
       throw new IllegalStateException(
-          "no cluster yet, expected a field with @RegisterExtension and a call from a test or its"
+          "the cluster has not started: annotate the field with @RegisterExtension,"
+              + " and use it from a test or its"
               + " @BeforeAll or @BeforeEach method");
     }
     return running;

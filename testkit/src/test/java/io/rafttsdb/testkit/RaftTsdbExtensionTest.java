@@ -23,14 +23,14 @@ class RaftTsdbExtensionTest {
   @RegisterExtension final RaftTsdbExtension own = new RaftTsdbExtension();
 
   @Test
-  void aClusterOfATestIsNotTheClassesOne() throws Exception {
+  void aPerTestClusterIsSeparateFromThePerClassOne() throws Exception {
     assertThat(own.address()).isNotEqualTo(shared.address());
     assertThat(own.client().write(anything(), Duration.ofSeconds(10)))
         .isEqualTo(new WriteOutcome.Acknowledged());
   }
 
   @Test
-  void whoSpeaksHttpFindsItReady() throws Exception {
+  void theClusterIsReadyForHttpClients() throws Exception {
     try (HttpClient http = HttpClient.newHttpClient()) {
       HttpRequest ready = HttpRequest.newBuilder(shared.address().resolve("/-/ready")).build();
       assertThat(http.send(ready, BodyHandlers.ofString()).statusCode()).isEqualTo(200);

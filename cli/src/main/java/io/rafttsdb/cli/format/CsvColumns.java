@@ -127,12 +127,12 @@ record CsvColumns(
       throw new IllegalArgumentException(
           "expected one column with times and one with values, got "
               + CsvLine.of(titles)
-              + ". Say what the columns are, as in --columns room,time,value; one without a name"
-              + " is left out");
+              + ". Name the columns, as in --columns room,time,value; a column with an empty"
+              + " name is skipped");
     }
     if (named.isEmpty() && titles.contains(String.valueOf(options.seriesLabel()))) {
       throw new IllegalArgumentException(
-          "expected another name than a column's for --series-label, got " + options.seriesLabel());
+          "--series-label must differ from the column names, got " + options.seriesLabel());
     }
     Map<Integer, Labels> values =
         named.isEmpty()
@@ -199,7 +199,7 @@ record CsvColumns(
       boolean isName = title.equalsIgnoreCase(Labels.METRIC_NAME);
       if (!title.isEmpty() && !seen.add(isName ? Labels.METRIC_NAME : title)) {
         throw new IllegalArgumentException(
-            "expected another name for each column, got two named \"" + title + "\"");
+            "expected unique column names, got two named \"" + title + "\"");
       }
     }
   }
@@ -211,7 +211,7 @@ record CsvColumns(
       throw new IllegalArgumentException(
           "expected a time in one column, or in two named date and time, found times of day in \""
               + title
-              + "\". Say what the columns are, as in --columns room,date,time,value");
+              + "\". Name the columns, as in --columns room,date,time,value");
     }
   }
 
@@ -243,9 +243,9 @@ record CsvColumns(
         throw new IllegalArgumentException(
             "expected a column \"value\", got "
                 + CsvLine.of(titles)
-                + ". Where each column is a series, --series-label NAME makes their titles a"
-                + " label's values (--series-label __name__: the metrics' names). Else say what"
-                + " the columns are, as in --columns time,value");
+                + ". If each column is a series, --series-label NAME stores its title in that"
+                + " label (--series-label __name__ for the metric name). Otherwise name the"
+                + " columns, as in --columns time,value");
       }
     }
     if (values.isEmpty()) {

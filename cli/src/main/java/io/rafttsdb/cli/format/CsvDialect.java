@@ -56,9 +56,9 @@ record CsvDialect(
     }
     if (table.columns() == 0) {
       throw new IllegalArgumentException(
-          "expected a line with names of labels, then time,value; got "
+          "expected a header with label names, then time,value; got "
               + (table.records.isEmpty() ? "nothing" : CsvLine.of(table.records.getFirst()))
-              + ". Say what the columns are, as in --columns room,time,value");
+              + ". Name the columns, as in --columns room,time,value");
     }
     return of(table, options);
   }
@@ -181,7 +181,7 @@ record CsvDialect(
           "times were read as dates, yyyyMMdd[HHmm[ss]]; for Unix times, pass --time-format s or ms");
     }
     if (options.zone() == null && (times.hasCompactDates() || CsvTimes.isLocal(firstTime))) {
-      report.note("dates without a zone were taken as UTC; --time-zone says another");
+      report.note("dates without a zone were read as UTC; use --time-zone to change that");
     }
   }
 
@@ -237,7 +237,8 @@ record CsvDialect(
         throw new IllegalArgumentException(
             "\""
                 + ambiguous
-                + "\" may have decimals or thousands: say --decimal-mark . or --decimal-mark ,");
+                + "\" has either a decimal mark or a thousands separator: pass --decimal-mark"
+                + " . or --decimal-mark ,");
       }
       return new CsvNumbers(hasComma && !hasPoint ? ',' : '.', options.unit());
     }
@@ -300,10 +301,9 @@ record CsvDialect(
       String digits = text.replaceFirst("[^0-9]+$", "");
       String rest = text.substring(digits.length()).strip();
       if (!rest.isEmpty() && !rest.equals(unit)) {
-        return ". Where all values have this unit, --unit \"" + rest + "\" leaves it out";
+        return ". If all values have this unit, --unit \"" + rest + "\" strips it";
       }
-      return ". Marks between thousands have to go; --decimal-mark says which one is before"
-          + " decimals";
+      return ". Remove thousands separators, or set the decimal mark with --decimal-mark";
     }
 
     private static @Nullable Long special(String text) {

@@ -135,7 +135,7 @@ final class CsvReader {
 
   private static WrongRecord openQuote() {
     return new WrongRecord(
-        "expected \" after a cell that begins with it (and two for one within), found none");
+        "a quoted cell has no closing quote (a quote within a cell must be doubled)");
   }
 
   private int plain(int from, List<String> cells) throws IOException, WrongRecord {
@@ -210,7 +210,7 @@ final class CsvReader {
   private int at(int offset) throws IOException, WrongRecord {
     while (start + offset >= end) {
       if (offset > RECORD_BYTES_MAX) {
-        throw new WrongRecord("expected at most " + RECORD_BYTES_MAX + " bytes, found more");
+        throw new WrongRecord("the record exceeds the limit of " + RECORD_BYTES_MAX + " bytes");
       }
       if (!fill()) {
         return END;
@@ -243,9 +243,11 @@ final class CsvReader {
       return TextInput.decode(bytes, from, length);
     } catch (CharacterCodingException e) {
       throw new UnreadableText(
-          ("line " + line + ": expected UTF-8, found other bytes in \"")
+          "line "
+              + line
+              + ": expected UTF-8, found other bytes in \""
               + new String(bytes, from, Math.min(length, 40), UTF_8)
-              + "\". Save the file as \"CSV UTF-8\", or say its code page, as in --encoding"
+              + "\". Save the file as \"CSV UTF-8\", or name its encoding, as in --encoding"
               + " windows-1252",
           e);
     }

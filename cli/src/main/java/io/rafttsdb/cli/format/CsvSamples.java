@@ -149,7 +149,8 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
 
   private static IllegalArgumentException unnamed() {
     return new IllegalArgumentException(
-        "expected the metric's name in a column __name__; --label __name__=NAME gives one to all");
+        "expected the metric's name in a column __name__; --label __name__=NAME sets"
+            + " it for all rows");
   }
 
   /**

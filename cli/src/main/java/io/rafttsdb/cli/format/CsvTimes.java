@@ -121,8 +121,12 @@ record CsvTimes(
           "expected a time, got \"" + text + "\": " + e.getMessage(), e);
     }
     throw new IllegalArgumentException(
-        ("expected a time as 2026-01-31T12:00:00Z or in " + unit + " since 1970, got \"" + text)
-            + "\". Another form is told by --time-format, as 'd/M/yyyy H:mm' or 'M/d/yyyy h:mm a'");
+        "expected a time such as 2026-01-31T12:00:00Z or in "
+            + unit
+            + " since 1970, got \""
+            + text
+            + "\". For other formats pass --time-format, such as 'd/M/yyyy H:mm' or"
+            + " 'M/d/yyyy h:mm a'");
   }
 
   private long said(TemporalAccessor date) {
@@ -184,7 +188,9 @@ record CsvTimes(
     List<ZoneOffset> offsets = zone.getRules().getValidOffsets(local);
     if (offsets.size() != 1) {
       throw new DateTimeException(
-          ("the clocks of " + zone + (offsets.isEmpty() ? " never showed it" : " showed it twice"))
+          "a clock change in "
+              + zone
+              + (offsets.isEmpty() ? " skips that time" : " makes that time ambiguous")
               + ". Save the times in UTC");
     }
     return local.toInstant(offsets.getFirst()).toEpochMilli();

@@ -35,7 +35,9 @@ final class DatePattern {
     String letters = pattern.replaceAll("'[^']*'", "");
     if (letters.matches(".*[hK].*") && !letters.matches(".*[aBHk].*")) {
       throw new IllegalArgumentException(
-          ("--time-format '" + pattern + "' has a 12-hour clock without AM or PM.")
+          "--time-format '"
+              + pattern
+              + "' has a 12-hour clock without AM or PM."
               + " Write HH for the hours 0 to 23, or add the letter a, as in 'h:mm a'");
     }
     formatter =

@@ -308,7 +308,7 @@ public final class SampleBlocks implements SampleReader.Sink {
         long low = hash.getLong();
         return new Ulid(Math.max(0, newestMs) << 16 | (hash.getShort() & 0xffff), low);
       } catch (CloneNotSupportedException e) {
-        throw new IllegalStateException("SHA-256 of the JDK can be cloned", e);
+        throw new IllegalStateException("failed to clone the SHA-256 digest", e);
       }
     }
 

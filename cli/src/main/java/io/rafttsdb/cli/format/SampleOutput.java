@@ -98,7 +98,7 @@ public interface SampleOutput {
     public void series(Map<String, String> labels) throws IOException {
       if (!names.containsAll(labels.keySet())) {
         throw new IOException(
-            "a series came with a label that none had before: "
+            "a series with a new label name appeared during the export: "
                 + labels
                 + "; run the command again");
       }

@@ -199,9 +199,7 @@ public interface SampleReader {
           case SAMPLE -> {
             String twice = twice(parser.labels());
             if (twice != null) {
-              report.wrong(
-                  parser.lineNumber(),
-                  "expected each label once, found two named \"" + twice + '"');
+              report.wrong(parser.lineNumber(), "duplicate label name \"" + twice + '"');
               continue;
             }
             Labels.Builder labels = Labels.EMPTY.toBuilder();
@@ -217,7 +215,10 @@ public interface SampleReader {
       }
       if (timeless > 0) {
         report.note(
-            "samples that say no time got " + Instant.ofEpochMilli(defaultMs) + ": " + timeless);
+            "samples without a timestamp were given "
+                + Instant.ofEpochMilli(defaultMs)
+                + ": "
+                + timeless);
       }
     }
 
@@ -250,7 +251,7 @@ public interface SampleReader {
       void add(long number) {
         if (count == SAMPLES_MAX) {
           throw new IllegalArgumentException(
-              "expected at most " + SAMPLES_MAX + " samples in a line, found more");
+              "the line exceeds the limit of " + SAMPLES_MAX + " samples");
         }
         if (count == bits.length) {
           bits = Arrays.copyOf(bits, 2 * count);
@@ -269,7 +270,8 @@ public interface SampleReader {
         } catch (StreamReadException | IllegalArgumentException e) {
           String problem =
               e instanceof StreamReadException wrong ? wrong.getOriginalMessage() : e.getMessage();
-          report.wrong(json.currentLocation().getLineNr(), problem + "; what follows was not read");
+          report.wrong(
+              json.currentLocation().getLineNr(), problem + "; the rest of the input was not read");
         }
       }
     }
@@ -313,8 +315,13 @@ public interface SampleReader {
       Labels series = labels.build();
       if (series.metricName().isEmpty() || values.count != times.count) {
         throw new IllegalArgumentException(
-            ("expected the name of a metric and a time for each value, found " + series + " with ")
-                + (values.count + " values and " + times.count + " times"));
+            "expected the name of a metric and a time for each value, found "
+                + series
+                + " with "
+                + values.count
+                + " values and "
+                + times.count
+                + " times");
       }
       for (int i = 0; i < times.count; i++) {
         sink.take(series, times.bits[i], values.bits[i]);

@@ -61,11 +61,11 @@ public final class TextFile {
     file.reset();
     if (magic == ZIP || magic == OLD_OFFICE) {
       throw new UnreadableText(
-          "expected a text, found a spreadsheet's file or an archive. Save the table as"
+          "expected a text file, found a spreadsheet or an archive. Save the table as"
               + " \"CSV UTF-8\", or unpack it");
     }
     if (magic == ZSTD) {
-      throw new UnreadableText("expected a text, found one packed by zstd: unpack it");
+      throw new UnreadableText("the file is compressed with zstd: decompress it first");
     }
     boolean isGzip = magic >>> Short.SIZE == GZIP;
     return TextInput.of(isGzip ? new GZIPInputStream(file, BUFFER_BYTES) : file, stated);

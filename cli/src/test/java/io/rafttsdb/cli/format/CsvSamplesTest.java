@@ -80,7 +80,7 @@ final class CsvSamplesTest {
   }
 
   @Test
-  void whatIsWrongIsToldAndTheRestRead() throws IOException {
+  void invalidRecordsAreReportedAndTheRestRead() throws IOException {
     read("room,time,value\na,1,2\nb,yesterday,2\nc,1,two\nd,1\n");
     assertThat(samples).containsExactly("{__name__=\"temp\", room=\"a\"} 1000 2.0");
     assertThat(report.wrongCount()).isEqualTo(3);
@@ -97,7 +97,7 @@ final class CsvSamplesTest {
   @ParameterizedTest
   @ValueSource(strings = {"time,\n", "time,\n1,2\n", " ,value\n2026-12-10,1\n"})
   void emptyTitlesDoNotCountAsTitles(String text) {
-    assertThatThrownBy(() -> read(text)).hasMessageContaining("Say what the columns are");
+    assertThatThrownBy(() -> read(text)).hasMessageContaining("Name the columns");
   }
 
   @ParameterizedTest
@@ -140,7 +140,7 @@ final class CsvSamplesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"12d", "12F", "0x1p4", "1e999", "1,234.5", "", "12 00", "19.5 °C", "१२"})
-  void whatIsNoDecimalNumberIsRefused(String value) throws IOException {
+  void anInvalidDecimalNumberIsRejected(String value) throws IOException {
     assertThat(read("time,value\n1796889600,\"" + value + "\"\n")).isEmpty();
     assertThat(report.wrong().getFirst()).startsWith("line 2: expected a number").contains(value);
   }
@@ -148,24 +148,25 @@ final class CsvSamplesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"1.79689E+09", "12/10/2026 8:00", "2026-02-30", "10-Dec-26", "2026-12-10 25:00"})
-  void aTimeThatMayMeanOthersIsRefused(String time) throws IOException {
+  void anAmbiguousTimeIsRejected(String time) throws IOException {
     assertThat(read("time,value\n" + time + ",1\n")).isEmpty();
     assertThat(report.wrong().getFirst()).contains(time);
   }
 
   @Test
-  void whatMayBeDecimalsOrThousandsIsAskedBack() throws IOException {
+  void anAmbiguousDecimalMarkIsRejected() throws IOException {
     String text = "time;value\n1796889600;1.234\n";
-    assertThatThrownBy(() -> read(text)).hasMessageContaining("\"1.234\" may have decimals");
+    assertThatThrownBy(() -> read(text))
+        .hasMessageContaining("\"1.234\" has either a decimal mark");
     assertThatThrownBy(() -> read("time,value\n1796889600,\"1,234\"\n"))
-        .hasMessageContaining("\"1,234\" may have decimals");
+        .hasMessageContaining("\"1,234\" has either a decimal mark");
     assertThat(read(text + "1796889601;0.5\n")).hasSize(2).first().asString().endsWith(" 1.234");
     CsvSamples.Options point = new CsvSamples.Options(List.of(), null, "", '.', null, null);
     assertThat(read(text, NAMED, point)).first().asString().endsWith(" 1.234");
   }
 
   @Test
-  void theUserSaysWhatTheTextDoesNot() throws IOException {
+  void optionsSupplyWhatCannotBeInferred() throws IOException {
     String slashes = "room,time,value\nkitchen,12/10/2026 9:00 am,19.5\n";
     assertThat(read(slashes, NAMED, timeFormat("M/d/yyyy h:mm a", "Europe/Berlin")))
         .containsExactly(KITCHEN);
@@ -183,13 +184,13 @@ final class CsvSamplesTest {
   }
 
   @Test
-  void anHourThatClocksShowTwiceIsNoTime() throws IOException {
+  void anAmbiguousDaylightSavingTimeIsRejected() throws IOException {
     CsvSamples.Options berlin =
         new CsvSamples.Options(List.of(), null, "", null, null, ZoneId.of("Europe/Berlin"));
     String text = "time,value\n2026-10-25 02:30:00,1\n2026-03-29 02:30:00,1\n2026-12-10 09:00,2\n";
     assertThat(read(text, NAMED, berlin)).containsExactly("{__name__=\"temp\"} 1796889600000 2.0");
-    assertThat(report.wrong().get(0)).contains("showed it twice");
-    assertThat(report.wrong().get(1)).contains("never showed it");
+    assertThat(report.wrong().get(0)).contains("makes that time ambiguous");
+    assertThat(report.wrong().get(1)).contains("skips that time");
   }
 
   @Test
@@ -209,7 +210,7 @@ final class CsvSamplesTest {
     CsvSamples.Options rooms = new CsvSamples.Options(List.of(), "room", "", null, null, null);
     assertThat(read(titles, NAMED, rooms)).containsExactly(KITCHEN);
     assertThat(report.notes().getFirst()).contains("a series in each of \"kitchen\", \"hall\"");
-    assertThat(report.notes().getLast()).contains("taken as UTC");
+    assertThat(report.notes().getLast()).contains("read as UTC");
   }
 
   @Test
@@ -225,7 +226,7 @@ final class CsvSamplesTest {
   }
 
   @Test
-  void anInfluxDbHasATableAfterTheOther() throws IOException {
+  void anInfluxDbExportMayHaveSeveralTables() throws IOException {
     String text =
         """
         #group,false,false,true,true,false,false,true,true,true
@@ -302,7 +303,7 @@ final class CsvSamplesTest {
   }
 
   @Test
-  void anyCellsComeBack() throws Exception {
+  void arbitraryCellsRoundTrip() throws Exception {
     List<String> cells = List.of("", "a", "b,c", "\"", "\n\r\"x\"", "é", " ", "\ta");
     byte[] text = (CsvLine.of(cells) + "\nnext\n").getBytes(UTF_8);
     CsvReader reader = new CsvReader(new ByteArrayInputStream(text), ',', _ -> false);
@@ -379,7 +380,7 @@ final class CsvSamplesTest {
     assertThat(read("__name__,date,time,value\nt,20261210,0800,1\n")).isEmpty();
     assertThat(report.wrong()).hasSize(1);
     assertThatThrownBy(() -> read("__name__,timestamp,time,value\nt,1796889600,12,1\n"))
-        .hasMessageContaining("Say what the columns are");
+        .hasMessageContaining("Name the columns");
   }
 
   private static String sampleAt(String time) {

@@ -34,16 +34,15 @@ final class ExpositionSamplesTest {
     assertThat(samples)
         .containsExactly(
             "{__name__=\"up\", a=\"1\", job=\"new\"} 7", "{__name__=\"up\", job=\"new\"} 8");
-    assertThat(report.wrong())
-        .containsExactly("line 3: expected each label once, found two named \"a\"");
+    assertThat(report.wrong()).containsExactly("line 3: duplicate label name \"a\"");
     assertThat(report.notes())
-        .containsExactly("samples that say no time got 1970-01-01T00:00:00.007Z: 1");
+        .containsExactly("samples without a timestamp were given 1970-01-01T00:00:00.007Z: 1");
     assertThat(report.families()).hasSize(1);
     assertThat(report.assumedUnit()).isEqualTo(EpochUnit.MILLISECONDS);
   }
 
   @Test
-  void anExponentBeyondAllBoundsIsAWrongLine() throws IOException {
+  void aHugeExponentMakesTheLineInvalid() throws IOException {
     read("up 1 1e-99999999999\nup 1 8\n", EpochUnit.SECONDS);
     assertThat(samples).containsExactly("{__name__=\"up\", job=\"new\"} 8000");
     assertThat(report.wrong().getFirst()).startsWith("line 1: expected a timestamp in seconds");
@@ -60,7 +59,7 @@ final class ExpositionSamplesTest {
   }
 
   @Test
-  void theUnitOfTimesMayBeAnother() throws IOException {
+  void theTimestampUnitCanBeOverridden() throws IOException {
     read("up 1 1796889600.5\nup 1 soon\n", EpochUnit.SECONDS);
     assertThat(samples).containsExactly("{__name__=\"up\", job=\"new\"} 1796889600500");
     assertThat(report.wrong().getFirst()).startsWith("line 2: expected a");
@@ -74,7 +73,6 @@ final class ExpositionSamplesTest {
       line.append('l').append(i).append("=\"\",");
     }
     read(line + "l7=\"\"} 1\n", null);
-    assertThat(report.wrong())
-        .containsExactly("line 1: expected each label once, found two named \"l7\"");
+    assertThat(report.wrong()).containsExactly("line 1: duplicate label name \"l7\"");
   }
 }

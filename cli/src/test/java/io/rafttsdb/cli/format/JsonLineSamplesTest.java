@@ -43,7 +43,7 @@ final class JsonLineSamplesTest {
   }
 
   @Test
-  void aTextThatIsCutOffIsTold() throws IOException {
+  void truncatedInputIsReported() throws IOException {
     String line = "{\"metric\":{\"__name__\":\"up\"},\"values\":[1],\"timestamps\":[1000]}\n";
     read(line + line.substring(0, 40));
     assertThat(samples).hasSize(1);

@@ -28,7 +28,7 @@ final class ReadingReportTest {
 
   /** Each day from 1969 to 1971: some of them, in milliseconds, would be seconds of our days. */
   @Test
-  void dataOfThoseDaysAreData() {
+  void genuinelyOldTimestampsAreAccepted() {
     report.assume(EpochUnit.MILLISECONDS);
     for (long day = -365; day < 365; day++) {
       report.see(day * DAY_MS, NOW_MS);
@@ -37,7 +37,7 @@ final class ReadingReportTest {
   }
 
   @Test
-  void aDateIsNotDoubted() {
+  void aDateRaisesNoUnitWarning() {
     report.see(NOW_MS / 1000, NOW_MS);
     assertThat(report.doubt()).isEmpty();
   }

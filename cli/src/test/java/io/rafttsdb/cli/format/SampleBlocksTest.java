@@ -48,7 +48,7 @@ final class SampleBlocksTest {
   }
 
   @Test
-  void eachBlockHasItsRangeAndTheSameNameAgain() throws Exception {
+  void eachBlockHasItsRangeAndADeterministicName() throws Exception {
     List<String> names = new ArrayList<>();
     for (String scratch : List.of("one", "two")) {
       SampleBlocks blocks = blocks(scratch);

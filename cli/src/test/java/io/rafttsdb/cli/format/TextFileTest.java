@@ -30,7 +30,7 @@ final class TextFileTest {
         "a.txt           | Rooms\\nroom;Time;value         | CSV",
         "a.txt           | ''                             | OPENMETRICS",
       })
-  void aTextShowsWhatItIs(String name, String start, TextFile.Format format) throws IOException {
+  void theFormatIsDetected(String name, String start, TextFile.Format format) throws IOException {
     byte[] text = start.replace("\\n", "\n").getBytes(UTF_8);
     assertThat(TextFile.formatOf(name, text)).isEqualTo(format);
   }

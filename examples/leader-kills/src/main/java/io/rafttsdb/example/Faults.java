@@ -87,13 +87,13 @@ final class Faults {
   }
 
   private void standStill() throws IOException, InterruptedException {
-    now = "all nodes stand still";
+    now = "all nodes are paused";
     for (LocalNode node : cluster.nodes()) {
       node.signal("STOP");
     }
     stoodStill.countDown();
     Thread.sleep(away);
-    now = "all nodes go on";
+    now = "all nodes are resumed";
     for (LocalNode node : cluster.nodes()) {
       node.signal("CONT");
     }

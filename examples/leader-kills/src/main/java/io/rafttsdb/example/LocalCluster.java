@@ -36,7 +36,7 @@ final class LocalCluster implements AutoCloseable {
    */
   LocalCluster(Path launcher, Path directory, int port) throws IOException {
     if (Files.exists(directory)) {
-      throw new IOException(directory + " is there already; expected a new directory");
+      throw new IOException(directory + " already exists; expected a new directory");
     }
     this.launcher = launcher;
     this.client =
@@ -103,7 +103,7 @@ final class LocalCluster implements AutoCloseable {
     for (LocalNode node : nodes) {
       while (!node.isReady()) {
         if (!node.isRunning()) {
-          throw new IOException(node.name() + " has ended by itself; see " + node.log());
+          throw new IOException(node.name() + " exited unexpectedly; see " + node.log());
         }
         pause(start, node.name() + " is not ready");
       }
@@ -123,7 +123,7 @@ final class LocalCluster implements AutoCloseable {
           return node;
         }
       }
-      pause(start, "no node leads");
+      pause(start, "there is no leader");
     }
   }
 

@@ -65,7 +65,8 @@ public final class AlertChecks {
         }
       });
     }
-    return findings.verdict("a new alert arrives within its for, two intervals and 30 s");
+    return findings.verdict(
+        "a new alert arrives within its `for` duration, two intervals and 30 s");
   }
 
   private static void checkArrival(
@@ -102,8 +103,7 @@ public final class AlertChecks {
     Duration overdue = time.between(heard.expiresNs() - DUE_BEFORE_EXPIRY.toNanos(), nextNs);
     if (!heard.isFiring()) {
       long agoS = TimeUnit.NANOSECONDS.toSeconds(heard.atNs() - heard.expiresNs());
-      findings.add(
-          heard.atNs(), alert + " was resolved: it is said to have ended " + agoS + " s ago");
+      findings.add(heard.atNs(), alert + " was resolved: its end time was " + agoS + " s ago");
     } else if (heard.expiresNs() < nextNs && overdue.compareTo(REACTION_MAX) > 0) {
       findings.add(heard.expiresNs(), alert + " expired, and was not sent again" + after(silent));
     } else if (silent.compareTo(RESEND_MAX) > 0) {

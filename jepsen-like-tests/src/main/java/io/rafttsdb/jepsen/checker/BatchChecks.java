@@ -155,10 +155,10 @@ public final class BatchChecks {
               String wrong = "";
               if (batch.timeMs() >= keptFromMs) {
                 judged[0]++;
-                wrong = there < batch.series() ? " is young enough, and lacks" : "";
+                wrong = there < batch.series() ? " is within the retention, but missing" : "";
               } else if (batch.timeMs() < goneBeforeMs) {
                 judged[1]++;
-                wrong = there > 0 ? " is too old, and is there" : "";
+                wrong = there > 0 ? " is past the retention, but still present" : "";
               }
               if (!wrong.isEmpty()) {
                 double age = (newest[0] - batch.timeMs()) / 1e3;
@@ -166,7 +166,7 @@ public final class BatchChecks {
               }
             }
           };
-      String promise = "samples stay for the retention, and go after it";
+      String promise = "samples are kept for the retention period and deleted afterwards";
       Verdict verdict = BatchChecks.check(history, promise, View::isSettled, byAge);
       // The run proves nothing unless it had both samples to keep and samples to expire.
       long checked = judged[0] > 0 && judged[1] > 0 ? judged[0] + judged[1] : 0;
@@ -215,7 +215,7 @@ public final class BatchChecks {
           found.accept(
               String.format(
                   Locale.ROOT,
-                  "%d of %d samples of %s, acknowledged %.1f s before, are not there",
+                  "%d of %d samples of %s, acknowledged %.1f s earlier, are missing",
                   each.batch().series() - there,
                   each.batch().series(),
                   each.batch(),
@@ -235,7 +235,7 @@ public final class BatchChecks {
         }
         known++;
         if (each.operation().outcome() == Outcome.FAIL) {
-          found.accept(each.batch() + " was refused, and is there");
+          found.accept(each.batch() + " was refused, but is stored");
         } else if (each.operation().startNs() > operation.endNs()) {
           found.accept(each.batch() + " was sent after the read had ended");
         } else if (there > each.batch().series()) {

@@ -29,7 +29,7 @@ public final class FeatureUse {
   public static Map<String, Long> count(History history) {
     Map<String, Long> uses = new LinkedHashMap<>();
     uses.put("series limits", refusedByLimit(history));
-    uses.put("HA pairs", acknowledged(history, Action.WriteReplica.class));
+    uses.put("HA pairs", acknowledged(history, Action.WriteHaSender.class));
     uses.put("relabeling", acknowledged(history, Kind.RELABELED));
     uses.put("small requests", acknowledged(history, Kind.SMALL));
     uses.put("backlog", backlog(history));

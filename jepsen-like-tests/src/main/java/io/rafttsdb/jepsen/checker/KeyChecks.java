@@ -45,11 +45,12 @@ public final class KeyChecks {
         case NO ->
             violations.add(
                 new Violation(
-                    place.getValue().getFirst().endNs(), "no order explains " + place.getValue()));
+                    place.getValue().getFirst().endNs(),
+                    "no linearization explains " + place.getValue()));
       }
     }
     return new Verdict(
-        "of several values for one time of a series the first one taken stays (linearizable)",
+        "the first accepted value for a series and timestamp is kept (linearizable)",
         places.size(),
         undecided,
         violations);

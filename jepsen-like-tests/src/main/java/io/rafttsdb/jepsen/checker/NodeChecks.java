@@ -93,6 +93,6 @@ public final class NodeChecks {
                 measured.max());
           }
         });
-    return findings.verdict("nodes leak no memory, no files and no lines into their logs");
+    return findings.verdict("nodes leak no memory or files, and do not flood their logs");
   }
 }

@@ -85,7 +85,8 @@ public final class RegisterOrder implements Checker {
         if (each.isOk() && earliestNs > each.endNs()) {
           findings.add(
               each,
-              "register %d: %s on %s ended %.3f s before what has to come first began",
+              "register %d: %s on %s ended %.3f s before the start of an operation that"
+                  + " must precede it",
               key,
               each.action(),
               each.node(),

@@ -93,7 +93,7 @@ public final class TaggedChecks {
             }
           }
         });
-    return findings.verdict("acknowledged samples are kept, whichever features they meet");
+    return findings.verdict("acknowledged samples are kept, with every combination of features");
   }
 
   private static List<TaggedSample> samplesOf(WriteTagged write, long fromMs) {

@@ -25,7 +25,7 @@ public final class GoClock {
     String machine = System.getProperty("os.arch");
     return machine.equals("amd64")
         ? new Machine(Machine.Sandbox.NONE).lacks(Means.CLOCKS)
-        : Optional.of("no clock of programs in Go for " + machine);
+        : Optional.of("can't shift the clock of Go programs for " + machine);
   }
 
   /**

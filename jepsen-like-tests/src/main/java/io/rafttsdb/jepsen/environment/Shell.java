@@ -33,7 +33,7 @@ public final class Shell {
     if (result.code() != 0) {
       throw new IllegalStateException(
           String.join(" ", command)
-              + " ended with code "
+              + " exited with code "
               + result.code()
               + ": "
               + result.output().strip());

@@ -45,19 +45,19 @@ public sealed interface Action {
   /** A read of the winning value, or 0 if there is none. */
   record ReadOnce(int key, long value) implements Action {}
 
-  /** Samples, in order, from one of the HA replicas that write the same series. */
-  record WriteReplica(int replica, List<Long> timesMs) implements Action {
+  /** Samples, in order, from one of the HA senders that write the same series. */
+  record WriteHaSender(int sender, List<Long> timesMs) implements Action {
 
-    /** A replica's scrape interval. */
+    /** A sender's scrape interval. */
     public static final long RHYTHM_MS = 500;
   }
 
   /**
-   * A node's final view of the replicas' series.
+   * A node's final view of the senders' series.
    *
    * @param wrong a message for each series or sample that was never written
    */
-  record ReadReplicas(List<Long> timesMs, List<String> wrong) implements Action {}
+  record ReadHaPair(List<Long> timesMs, List<String> wrong) implements Action {}
 
   /** Deletes a series that is no longer written to. */
   record Delete(int key) implements Action {}
@@ -94,8 +94,17 @@ public sealed interface Action {
 
     @Override
     public String toString() {
-      return ("ReadTagged[" + kind + " from " + fromMs + ", " + view + ": ")
-          + (samples.size() + " samples, " + wrong.size() + " in other series]");
+      return "ReadTagged["
+          + kind
+          + " from "
+          + fromMs
+          + ", "
+          + view
+          + ": "
+          + samples.size()
+          + " samples, "
+          + wrong.size()
+          + " in other series]";
     }
   }
 

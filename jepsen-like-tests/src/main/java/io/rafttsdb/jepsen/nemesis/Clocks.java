@@ -34,7 +34,7 @@ final class Clocks {
     Site site = scene.site();
     site.setClock(node, offsetMs);
     Scene.await(
-        node.name() + " tells another time",
+        node.name() + " reports a different time",
         SEEN_MAX,
         () -> Math.abs(scene.watch().latest(node).clockOffsetMs()) > Math.abs(offsetMs) / 2);
     return () -> site.setClock(node, 0);

@@ -85,7 +85,7 @@ final class Crashes {
     for (NodeProcess node : scene.shuffled(random)) {
       int code = node.terminate();
       if (code != 0) {
-        throw new AssertionError(node.name() + " ended with code " + code + " after SIGTERM");
+        throw new AssertionError(node.name() + " exited with code " + code + " after SIGTERM");
       }
       node.start();
       node.awaitReady();

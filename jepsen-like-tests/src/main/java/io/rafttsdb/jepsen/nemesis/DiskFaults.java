@@ -83,7 +83,7 @@ final class DiskFaults {
             .start();
     try {
       Scene.await(
-          "a forced write of " + node.name() + " fails",
+          "an fsync on " + node.name() + " fails",
           SEEN_MAX,
           () -> !node.isRunning() || LOG_SYNC_FAILED.matcher(Files.readString(trace)).find());
     } finally {

@@ -88,7 +88,7 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
     if (found != code) {
       throw new AssertionError(
           node.name()
-              + " ended with code "
+              + " exited with code "
               + found
               + ", expected "
               + code

@@ -50,7 +50,8 @@ final class LyingDisks {
         load.lastReads().read();
       }
       int losses = BatchChecks.nothingIsLost(stage.recorder().history()).violations().size();
-      String promise = "on disks that lie about forced writes a power loss is seen to lose samples";
+      String promise =
+          "the checks detect lost samples after a power loss on disks that ignore fsync";
       Verdict caught = new Verdict(promise + " (" + losses + " times)", losses, 0, List.of());
       return run.result(stage, List.of(caught));
     }

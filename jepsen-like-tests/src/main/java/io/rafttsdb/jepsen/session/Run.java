@@ -10,9 +10,9 @@ import io.rafttsdb.jepsen.checker.BatchChecks;
 import io.rafttsdb.jepsen.checker.Checker;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.checker.FeatureUse;
+import io.rafttsdb.jepsen.checker.HaPairCheck;
 import io.rafttsdb.jepsen.checker.KeyChecks;
 import io.rafttsdb.jepsen.checker.NodeChecks;
-import io.rafttsdb.jepsen.checker.OneOfReplicas;
 import io.rafttsdb.jepsen.checker.RegisterOrder;
 import io.rafttsdb.jepsen.checker.TaggedChecks;
 import io.rafttsdb.jepsen.environment.Site;
@@ -58,7 +58,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
           new RegisterOrder(),
           KeyChecks::firstValueStays,
           KeyChecks::sessionOrder,
-          new OneOfReplicas(),
+          new HaPairCheck(),
           KeyChecks::deletesLast,
           TaggedChecks::samplesAreInTheirSeries,
           TaggedChecks::acknowledgedSamplesAreKept,
@@ -241,7 +241,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
         restore.start();
         int code = restore.awaitExit();
         if (code != 0) {
-          throw new AssertionError("restore ended with code " + code + "\n" + restore.describe());
+          throw new AssertionError("restore exited with code " + code + "\n" + restore.describe());
         }
       }
       load.lastReads().readBackup(node, backup);

@@ -61,16 +61,27 @@ final class Session implements Callable<Integer> {
   @Option(names = "--mode", description = "quick, nightly (two hours) or soak (a day)")
   private Mode mode = Mode.QUICK;
 
-  @Option(names = "--out", required = true, paramLabel = "DIR", description = "gets the report")
+  @Option(
+      names = "--out",
+      required = true,
+      paramLabel = "DIR",
+      description = "directory for the report")
   private Path out = Path.of("");
 
-  @Option(names = "--seed", description = "of schedule, load and choices; drawn if left out")
+  @Option(
+      names = "--seed",
+      description = "seed for the schedule and the workload (default: random)")
   private @Nullable Long seed;
 
-  @Option(names = "--schedule", paramLabel = "FILE", description = "faults of an earlier run")
+  @Option(
+      names = "--schedule",
+      paramLabel = "FILE",
+      description = "replay the faults of an earlier run")
   private @Nullable Path schedule;
 
-  @Option(names = "--repeat", description = "so many runs with the same seed, or until one fails")
+  @Option(
+      names = "--repeat",
+      description = "number of runs with the same seed; stops at the first failure")
   private int repeat = 1;
 
   @Option(names = "--faults", split = ",", paramLabel = "NAME", description = "only these")
@@ -78,15 +89,18 @@ final class Session implements Callable<Integer> {
 
   @Option(
       names = "--nodes",
-      description = "of each cluster; left out: 3, in long modes 5 and 3 in turn")
+      description = "nodes per cluster; default: 3, in long modes 5 and 3 in turn")
   private @Nullable Integer nodes;
 
   @Option(
       names = "--shards",
-      description = "of each cluster; left out: 1, in long modes 1, 1, 2 and 2 in turn")
+      description = "shards per cluster; default: 1, in long modes 1, 1, 2 and 2 in turn")
   private @Nullable Integer shards;
 
-  @Option(names = "--duration", paramLabel = "MINUTES", description = "instead of the mode's")
+  @Option(
+      names = "--duration",
+      paramLabel = "MINUTES",
+      description = "overrides the mode's default")
   private @Nullable Integer minutes;
 
   @Option(names = "--sandbox", hidden = true)
@@ -180,7 +194,7 @@ final class Session implements Callable<Integer> {
       return false;
     }
     if (wanted.stream().noneMatch(fault -> machine.has(fault.means()))) {
-      print.println("this machine can make none of the faults that were asked for");
+      print.println("this machine can't inject any of the requested faults");
       return false;
     }
     return true;

@@ -66,7 +66,11 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
     if (ended.isPresent()) {
       NodeProcess node = ended.get();
       throw new AssertionError(
-          node.name() + " ended by itself with code " + node.awaitExit() + "\n" + node.describe());
+          node.name()
+              + " exited unexpectedly with code "
+              + node.awaitExit()
+              + "\n"
+              + node.describe());
     }
   }
 

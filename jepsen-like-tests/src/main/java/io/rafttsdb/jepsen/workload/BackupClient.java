@@ -58,8 +58,7 @@ public final class BackupClient implements Worker {
       copy(node.process().data().resolve("backups").resolve(name), copy);
       last = Optional.of(new Backup(copy, startNs, endNs, written));
     } catch (IOException | UncheckedIOException e) {
-      assert !e.toString().isEmpty()
-          : "a node that is away gives no backup, and loses those it had";
+      assert !e.toString().isEmpty() : "backup failed, as expected while its node is down";
     }
   }
 

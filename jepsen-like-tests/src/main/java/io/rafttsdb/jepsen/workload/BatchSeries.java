@@ -56,7 +56,7 @@ record BatchSeries(int writer) {
     for (TimeSeries each : found) {
       int series = Integer.parseInt(each.labels().getOrDefault("series", "-1"));
       if (!each.labels().equals(labels(series))) {
-        wrong.add("nobody writes the series " + each.labels());
+        wrong.add("unexpected series " + each.labels());
         continue;
       }
       long lastMs = Long.MIN_VALUE;

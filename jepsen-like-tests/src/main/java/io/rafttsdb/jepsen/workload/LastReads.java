@@ -66,7 +66,7 @@ public final class LastReads {
     for (Kind kind : tagged) {
       add(TaggedReader.read(node, kind, 0, View.SETTLED, DEADLINE), node.name(), startNs, endMaxNs);
     }
-    add(ReplicaClient.read(node, DEADLINE), node.name(), startNs, endMaxNs);
+    add(HaSenderClient.read(node, DEADLINE), node.name(), startNs, endMaxNs);
     add(DeleteClient.read(node, keys, View.SETTLED, DEADLINE), node.name(), startNs, endMaxNs);
   }
 

@@ -69,7 +69,10 @@ record TaggedReader(Client client) implements Worker {
       NodeClient node, long fromMs, View view, Duration deadline, Found found)
       throws IOException, InterruptedException {
     String path =
-        ("/api/v1/query_exemplars?query=" + Kind.EXEMPLAR.metric() + "&start=" + fromMs / 1000)
+        "/api/v1/query_exemplars?query="
+            + Kind.EXEMPLAR.metric()
+            + "&start="
+            + fromMs / 1000
             + (view == View.LINEARIZABLE ? "" : "&consistency=stale");
     NodeClient.Answer answer = node.get(path, "", deadline);
     if (!answer.isOk()) {

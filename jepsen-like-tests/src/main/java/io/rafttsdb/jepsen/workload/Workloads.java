@@ -119,8 +119,8 @@ public final class Workloads implements AutoCloseable {
     start(backups, BACKUP_PAUSE);
     settings = new SettingsClient(client("settings"));
     observations = new Observations(client("observer"), shards);
-    for (int i = 0; i < ReplicaClient.REPLICAS; i++) {
-      start(new ReplicaClient(client("replica " + i), i), READ_PAUSE);
+    for (int i = 0; i < HaSenderClient.SENDERS; i++) {
+      start(new HaSenderClient(client("replica " + i), i), READ_PAUSE);
     }
   }
 

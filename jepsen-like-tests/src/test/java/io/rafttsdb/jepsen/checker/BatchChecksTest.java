@@ -35,7 +35,7 @@ class BatchChecksTest {
   }
 
   @Test
-  void whatHadNoAnswerMayBeThereOrNot() {
+  void anUnansweredWriteMayOrMayNotBeStored() {
     assertKept(
         BatchChecks::nothingIsLost, written().saw(5, 6, SETTLED, Map.of(10L, 3, 20L, 3, 40L, 3)));
     assertKept(BatchChecks::nothingIsLost, written().saw(5, 6, SETTLED, Map.of(10L, 3, 40L, 3)));
@@ -50,19 +50,19 @@ class BatchChecksTest {
   }
 
   @Test
-  void nothingReadProvesNothing() {
+  void aHistoryWithoutReadsProvesNothing() {
     assertThat(BatchChecks.nothingIsLost(written().history()).isKept()).isFalse();
   }
 
   @Test
-  void aReadNeedsNotSeeWhatIsAcknowledgedWhileItRuns() {
+  void aReadNeedNotSeeConcurrentWrites() {
     assertKept(BatchChecks::nothingIsStale, written().saw(3, 5, LINEARIZABLE, Map.of(10L, 3)));
     assertBroken(
         BatchChecks::nothingIsStale, written().saw(5, 6, LINEARIZABLE, Map.of(10L, 3)), "3 of 3");
   }
 
   @Test
-  void whatWasRefusedOrNeverSentIsNotThere() {
+  void refusedOrUnsentSamplesMustBeAbsent() {
     assertKept(BatchChecks::nothingIsInvented, written().saw(5, 6, OWN, Map.of(10L, 3, 20L, 3)));
     assertBroken(
         BatchChecks::nothingIsInvented, written().saw(5, 6, OWN, Map.of(30L, 3)), "refused");
@@ -90,7 +90,7 @@ class BatchChecksTest {
   }
 
   @Test
-  void whatASenderHasKeptIsNotRefused() {
+  void aSendersBacklogMustNotBeRefused() {
     Action late = new Action.WriteBatch(1, 5, 3);
     assertKept(
         BatchChecks::nothingIsTooLate, written().add(5, 6, FAIL, late, "503 no leader at present"));

@@ -18,7 +18,7 @@ class RegisterOrderAgreesTest {
   private static final int HISTORIES = 20_000;
 
   @Test
-  void ofRandomHistories() {
+  void checkersAgreeOnRandomHistories() {
     SplittableRandom random = new SplittableRandom(SEED);
     int linearizable = 0;
     for (int i = 0; i < HISTORIES; i++) {

@@ -16,7 +16,7 @@ class RegisterOrderTest {
   }
 
   @Test
-  void whatOverlapsMayGoEitherWay() {
+  void concurrentOperationsMayTakeEitherOrder() {
     Told told =
         new Told()
             .readRegister(0, 1, 0)

@@ -29,19 +29,19 @@ class RetainedTest {
   }
 
   @Test
-  void whatIsJustTooOldMayBeThereOrNot() {
+  void recentlyExpiredSamplesMayRemain() {
     assertThat(verdict(Map.of(90L, 3, 100L, 3))).matches(Verdict::isKept);
     assertThat(verdict(Map.of(88L, 3, 90L, 3, 100L, 3))).matches(Verdict::isKept);
   }
 
   @Test
-  void whatIsYoungStaysAndWhatIsOldGoes() {
+  void recentSamplesStayAndExpiredOnesAreDeleted() {
     assertThat(verdict(Map.of(100L, 3)).violations()).hasSize(1);
     assertThat(verdict(Map.of(80L, 3, 90L, 3, 100L, 3)).violations()).hasSize(1);
   }
 
   @Test
-  void whereNothingWasOldNothingIsProved() {
+  void aRunWithoutExpiredSamplesProvesNothing() {
     Told young = new Told().batch(0, 1, OK, 100).saw(5, 6, SETTLED, Map.of(100L, 3));
     assertThat(TEN_TO_FIFTEEN_MS.check(young.history()).isKept()).isFalse();
   }

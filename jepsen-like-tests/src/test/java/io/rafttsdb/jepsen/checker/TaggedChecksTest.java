@@ -141,7 +141,7 @@ class TaggedChecksTest {
         new Told()
             .batch(0, 1, OK, 60_000)
             .batch(1, 2, OK, 15_000)
-            .add(0, 1, OK, new Action.WriteReplica(0, List.of(0L)), "")
+            .add(0, 1, OK, new Action.WriteHaSender(0, List.of(0L)), "")
             .add(0, 1, OK, new Action.Delete(1), "")
             .add(0, 1, OK, new Action.ChangeSetting("retention_time", "1h"), "");
     for (Kind kind : Kind.values()) {

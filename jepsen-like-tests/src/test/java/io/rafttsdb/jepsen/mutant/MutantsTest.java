@@ -24,8 +24,7 @@ class MutantsTest {
 
   @ParameterizedTest
   @MethodSource("mutants")
-  void theMistakeCanBeMadeAndItsTestsAreThere(Mutant mutant, @TempDir Path directory)
-      throws Exception {
+  void eachMutantAppliesAndItsTestsExist(Mutant mutant, @TempDir Path directory) throws Exception {
     mutant.change().write(HOME, directory.resolve("classes"));
     for (String test : mutant.detector().tests()) {
       String[] parts = test.split("#", 2);

@@ -34,7 +34,7 @@ class ObservationsTest {
         "raft_tsdb_state_checks_diverged_total{shard=\"1\"} 0.0",
         "raft_tsdb_state_checks_agreed_total{shard=\"0\"} 3",
       })
-  void otherLinesAreNot(String line) {
+  void otherLogLinesAreIgnored(String line) {
     assertThat(Observations.divergence(line).lines()).isEmpty();
   }
 }

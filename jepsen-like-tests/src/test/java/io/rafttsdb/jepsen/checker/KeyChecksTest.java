@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Checkers of single objects: good histories pass, each broken promise is found. */
-class ObjectsTest {
+class KeyChecksTest {
 
   private static final String DUPLICATE = "400 duplicate sample for timestamp";
 
@@ -61,31 +61,31 @@ class ObjectsTest {
     assertViolations(2, checker, told.add(10, 11, OK, new Action.ReadCounter(1, 7), ""));
   }
 
-  private static Told replicas() {
+  private static Told senders() {
     return new Told()
-        .add(0, 1, OK, new Action.WriteReplica(0, List.of(0L, 500L, 1000L)), "")
-        .add(2, 3, OK, new Action.WriteReplica(1, List.of(250L, 750L, 1250L, 1750L, 2250L)), "")
-        .add(4, 5, INFO, new Action.WriteReplica(1, List.of(2750L)), "");
+        .add(0, 1, OK, new Action.WriteHaSender(0, List.of(0L, 500L, 1000L)), "")
+        .add(2, 3, OK, new Action.WriteHaSender(1, List.of(250L, 750L, 1250L, 1750L, 2250L)), "")
+        .add(4, 5, INFO, new Action.WriteHaSender(1, List.of(2750L)), "");
   }
 
   private static Action thereIs(Long... timesMs) {
-    return new Action.ReadReplicas(List.of(timesMs), List.of());
+    return new Action.ReadHaPair(List.of(timesMs), List.of());
   }
 
   @Test
-  void twoReplicasAreOne() {
-    Checker checker = new OneOfReplicas();
+  void anHaPairYieldsOneSeries() {
+    Checker checker = new HaPairCheck();
     Action whole = thereIs(0L, 500L, 1000L, 1750L, 2250L);
-    assertViolations(0, checker, replicas().add(6, 7, OK, whole, ""));
+    assertViolations(0, checker, senders().add(6, 7, OK, whole, ""));
     Action late = thereIs(0L, 500L, 1000L);
-    assertViolations(0, checker, replicas().add(6, 7, OK, late, ""));
-    assertViolations(0, checker, replicas().add(2, 7, OK, thereIs(), ""));
-    assertViolations(1, checker, replicas().add(6, 7, OK, thereIs(0L, 2250L), ""));
-    assertViolations(1, checker, replicas().add(6, 7, OK, thereIs(0L, 500L), ""));
-    assertViolations(1, checker, replicas().add(6, 7, OK, thereIs(0L, 500L, 750L, 1250L), ""));
-    Action refused = new Action.WriteReplica(0, List.of(1500L));
+    assertViolations(0, checker, senders().add(6, 7, OK, late, ""));
+    assertViolations(0, checker, senders().add(2, 7, OK, thereIs(), ""));
+    assertViolations(1, checker, senders().add(6, 7, OK, thereIs(0L, 2250L), ""));
+    assertViolations(1, checker, senders().add(6, 7, OK, thereIs(0L, 500L), ""));
+    assertViolations(1, checker, senders().add(6, 7, OK, thereIs(0L, 500L, 750L, 1250L), ""));
+    Action refused = new Action.WriteHaSender(0, List.of(1500L));
     assertViolations(
-        1, checker, replicas().add(6, 7, OK, whole, "").add(8, 9, FAIL, refused, DUPLICATE));
+        1, checker, senders().add(6, 7, OK, whole, "").add(8, 9, FAIL, refused, DUPLICATE));
   }
 
   @Test
@@ -104,7 +104,7 @@ class ObjectsTest {
   }
 
   @Test
-  void whatIsObservedTwiceIsTheSame() {
+  void repeatedObservationsMustAgree() {
     Told told =
         new Told()
             .add(0, 1, OK, new Action.Observed("block", "a"), "")

@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One replica of an HA pair. Like Prometheus, it scrapes at a fixed interval, sends in order and
- * retries until it gets an answer. The replicas die in turn and lose their unsent samples.
+ * One sender of an HA pair. Like Prometheus, it scrapes at a fixed interval, sends in order and
+ * retries until it gets an answer. The senders die in turn and lose their unsent samples.
  */
-final class ReplicaClient implements Worker {
+final class HaSenderClient implements Worker {
 
-  static final int REPLICAS = 2;
+  static final int SENDERS = 2;
 
   private static final Metric METRIC = new Metric("jepsen_replicas");
 
@@ -30,7 +30,7 @@ final class ReplicaClient implements Worker {
 
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-  /** Each replica dies once per period of this length. */
+  /** Each sender dies once per period of this length. */
   private static final long TURN_MS = 40_000;
 
   private static final long DEAD_MS = 8_000;
@@ -49,9 +49,9 @@ final class ReplicaClient implements Worker {
   private int samplesMin = 2;
 
   /**
-   * @param number the replica's number, counting from 0
+   * @param number the sender's number, counting from 0
    */
-  ReplicaClient(Client client, int number) {
+  HaSenderClient(Client client, int number) {
     this.client = client;
     this.number = number;
   }
@@ -69,7 +69,7 @@ final class ReplicaClient implements Worker {
       return;
     }
     NodeClient node = client.anyNode();
-    Action action = new Action.WriteReplica(number, List.copyOf(unsent));
+    Action action = new Action.WriteHaSender(number, List.copyOf(unsent));
     Written written = client.write(node, action, () -> node.write(request(), DEADLINE));
     if (written.outcome() == Outcome.OK || written.isRefused()) {
       unsent.clear();
@@ -78,15 +78,15 @@ final class ReplicaClient implements Worker {
   }
 
   private boolean isDead(long nowMs) {
-    long sinceDeathMs = (nowMs + number * TURN_MS / REPLICAS) % TURN_MS;
+    long sinceDeathMs = (nowMs + number * TURN_MS / SENDERS) % TURN_MS;
     return sinceDeathMs < DEAD_MS;
   }
 
-  /** Scrapes the samples that are due. The replicas' timestamps are offset from each other. */
+  /** Scrapes the samples that are due. The senders' timestamps are offset from each other. */
   private void scrape(long nowMs) {
-    long rhythmMs = Action.WriteReplica.RHYTHM_MS;
+    long rhythmMs = Action.WriteHaSender.RHYTHM_MS;
     if (dueMs == 0) {
-      dueMs = nowMs - nowMs % rhythmMs + rhythmMs + number * rhythmMs / REPLICAS;
+      dueMs = nowMs - nowMs % rhythmMs + rhythmMs + number * rhythmMs / SENDERS;
     }
     for (; dueMs <= nowMs; dueMs += rhythmMs) {
       unsent.add(dueMs);
@@ -106,7 +106,7 @@ final class ReplicaClient implements Worker {
     List<String> wrong = new ArrayList<>();
     for (TimeSeries series : node.read(METRIC.query(), View.SETTLED, deadline).series()) {
       if (!series.labels().equals(LABELS)) {
-        wrong.add("nobody writes the series " + series.labels());
+        wrong.add("unexpected series " + series.labels());
       }
       for (Sample sample : series.samples()) {
         if (sample.value() == sample.timestampMs()) {
@@ -116,6 +116,6 @@ final class ReplicaClient implements Worker {
         }
       }
     }
-    return new Action.ReadReplicas(timesMs, wrong);
+    return new Action.ReadHaPair(timesMs, wrong);
   }
 }

@@ -1,8 +1,8 @@
 package io.rafttsdb.jepsen.checker;
 
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
-import io.rafttsdb.jepsen.history.Action.ReadReplicas;
-import io.rafttsdb.jepsen.history.Action.WriteReplica;
+import io.rafttsdb.jepsen.history.Action.ReadHaPair;
+import io.rafttsdb.jepsen.history.Action.WriteHaSender;
 import io.rafttsdb.jepsen.history.History;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -15,18 +15,18 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 
 /**
- * Checks HA deduplication. Several replicas write one series, and each acknowledged sample is
- * either stored or dropped in favour of another replica's. So the series has no gap while any
- * replica writes, and contains no scrape twice.
+ * Checks HA deduplication. Several senders write one series, and each acknowledged sample is either
+ * stored or dropped in favour of another sender's. So the series has no gap while any sender
+ * writes, and contains no scrape twice.
  */
-public final class OneOfReplicas implements Checker {
+public final class HaPairCheck implements Checker {
 
   private static final String PROMISE =
-      "a series of two replicas has no hole while one of them writes, and no scrape twice";
+      "a series of an HA pair has no gap while one sender writes, and no duplicate scrape";
 
-  private static final long RHYTHM_MS = WriteReplica.RHYTHM_MS;
+  private static final long RHYTHM_MS = WriteHaSender.RHYTHM_MS;
 
-  /** If the leader dies together with a replica, samples may be 2.5 scrape intervals apart. */
+  /** If the leader dies together with a sender, samples may be 2.5 scrape intervals apart. */
   private static final int HOLE_SCRAPES = 3;
 
   /** Samples that are closer than this count as the same scrape. */
@@ -37,10 +37,10 @@ public final class OneOfReplicas implements Checker {
     Findings findings = new Findings();
     Map<Integer, Map<Long, Long>> acknowledgedNs = new HashMap<>();
     history.each(
-        WriteReplica.class,
+        WriteHaSender.class,
         (operation, write) -> {
           Map<Long, Long> own =
-              acknowledgedNs.computeIfAbsent(write.replica(), _ -> new HashMap<>());
+              acknowledgedNs.computeIfAbsent(write.sender(), _ -> new HashMap<>());
           if (operation.isOk()) {
             write.timesMs().forEach(each -> own.putIfAbsent(each, operation.endNs()));
           } else if (operation.note().startsWith(BatchChecks.BAD_REQUEST)) {
@@ -48,11 +48,11 @@ public final class OneOfReplicas implements Checker {
           }
         });
     history.each(
-        ReadReplicas.class,
+        ReadHaPair.class,
         (operation, read) -> {
           Set<String> found = new LinkedHashSet<>(read.wrong());
           addDoubled(read.timesMs(), found);
-          acknowledgedNs.forEach((replica, samples) -> {
+          acknowledgedNs.forEach((sender, samples) -> {
             NavigableSet<Long> written = new TreeSet<>();
             samples.forEach((timeMs, endNs) -> {
               if (endNs < operation.startNs()) {
@@ -60,7 +60,7 @@ public final class OneOfReplicas implements Checker {
               }
             });
             findings.count(written.size());
-            addHoles(replica, written, new TreeSet<>(read.timesMs()), found);
+            addHoles(sender, written, new TreeSet<>(read.timesMs()), found);
           });
           found.forEach(each -> findings.addOnNode(operation, each));
         });
@@ -76,9 +76,9 @@ public final class OneOfReplicas implements Checker {
     }
   }
 
-  /** Finds gaps in the stored series during which the replica wrote all of its samples. */
+  /** Finds gaps in the stored series during which the sender wrote all of its samples. */
   private static void addHoles(
-      int replica, NavigableSet<Long> written, NavigableSet<Long> there, Set<String> found) {
+      int sender, NavigableSet<Long> written, NavigableSet<Long> there, Set<String> found) {
     for (long startMs : written) {
       Long next = there.ceiling(startMs);
       boolean isEmpty = next == null || next > startMs + HOLE_SCRAPES * RHYTHM_MS;
@@ -88,8 +88,8 @@ public final class OneOfReplicas implements Checker {
         found.add(
             String.format(
                 Locale.ROOT,
-                "replica %d has written between %s and %s, where nothing is",
-                replica,
+                "sender %d wrote between %s and %s, but no sample is stored there",
+                sender,
                 there.floor(startMs),
                 next));
       }
