@@ -33,7 +33,7 @@ public final class NodeMetrics {
     for (MetricSource source : sources) {
       source.collect(sink);
     }
-    return sink.families();
+    return MetricAliases.withAliases(sink.families());
   }
 
   public void register(Router.Builder router) {
