@@ -91,6 +91,8 @@ final class MembersCommand implements Callable<Integer> {
             "NODE", "ROLE", "TERM", "COMMIT", "APPLIED", "BEHIND", "SERIES", "BLOCKS", "DISK",
             "CLOCK", "VERSION", "HEALTH");
 
+    @Spec private CommandSpec command;
+
     @Mixin private ClusterOptions cluster;
 
     @Override
@@ -108,6 +110,16 @@ final class MembersCommand implements Callable<Integer> {
       table.print(out);
       if (!report.change().isEmpty()) {
         out.println(report.change());
+      }
+      if (report.members().size() == 1) {
+        out.flush();
+        command
+            .commandLine()
+            .getErr()
+            .println(
+                "This cluster has a single member, so its data is not replicated. To add members, see "
+                    + RaftTsdb.calledAs()
+                    + " add-node --help");
       }
       return allServe ? ExitCode.OK : ExitCode.NOT_DONE;
     }
@@ -131,7 +143,7 @@ final class MembersCommand implements Callable<Integer> {
           number(line.lag(), ""),
           status.getOrDefault("series", UNKNOWN),
           status.getOrDefault("blocks", UNKNOWN),
-          status.getOrDefault("disk", UNKNOWN),
+          displayed(status.getOrDefault("disk", UNKNOWN)),
           clock(status),
           status.getOrDefault("version", UNKNOWN),
           health);
@@ -173,9 +185,18 @@ final class MembersCommand implements Callable<Integer> {
       return reason.isEmpty() ? "not ready" : reason;
     }
 
+    /** The API's values for disk and clock are released, so only the table rewords them. */
+    private static String displayed(String state) {
+      return switch (state) {
+        case "room", "fit" -> "ok";
+        case "unfit" -> "skewed";
+        default -> state;
+      };
+    }
+
     private static String clock(Map<String, String> status) {
       String offset = status.getOrDefault("clockOffsetMs", "null");
-      String clock = status.getOrDefault("clock", UNKNOWN);
+      String clock = displayed(status.getOrDefault("clock", UNKNOWN));
       return offset.equals("null") ? clock : clock + " " + offset + " ms";
     }
   }

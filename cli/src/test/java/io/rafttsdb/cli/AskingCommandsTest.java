@@ -114,8 +114,15 @@ final class AskingCommandsTest {
             "CLOCK", "VERSION", "HEALTH");
     assertThat(run.out().lines().skip(1).findFirst().orElseThrow())
         .startsWith("only  leader")
-        .containsPattern(" 2 +0  room")
+        .containsPattern(" 2 +0  ok ")
         .endsWith("ready");
+  }
+
+  @Test
+  void statusWarnsThatASingleMemberIsNotReplicated() {
+    Program.Run run = Program.run("status", "--url", url);
+    assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+    assertThat(run.err()).contains("its data is not replicated", "add-node");
   }
 
   @Test
@@ -173,6 +180,7 @@ final class AskingCommandsTest {
       assertThat(run.out().lines().skip(1).toList())
           .hasSize(2)
           .allSatisfy(line -> assertThat(line).endsWith("ready"));
+      assertThat(run.err()).isEmpty();
       assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
     } finally {
       asked.stop(0);
