@@ -59,8 +59,7 @@ final class QueryOutput {
   record Table(PrintWriter out, @Nullable Instant start, @Nullable Duration step) {
 
     private static final List<String> VECTOR = List.of("SERIES", "VALUE");
-    private static final List<String> MATRIX =
-        List.of("SERIES", "COURSE", "LEAST", "GREATEST", "LAST");
+    private static final List<String> MATRIX = List.of("SERIES", "TREND", "MIN", "MAX", "LAST");
 
     void print(QueryResult.Value value) {
       switch (value) {

@@ -324,7 +324,7 @@ final class ServerCommand implements Callable<Integer> {
     Path directory = settings.storagePath();
     if (owner.isServedByRoot()) {
       log.warn(
-          "running as root in a data directory owned by another user, {}: new files"
+          "running as root in {}, which another user owns: new files"
               + " are chowned to that user when this node stops",
           directory.toAbsolutePath());
     }

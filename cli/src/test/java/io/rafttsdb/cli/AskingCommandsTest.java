@@ -258,7 +258,7 @@ final class AskingCommandsTest {
         query(
             "--start", Long.toString(T0_S), "--last", "3m", "--step", "1m", "temp{room!=\"\"} * 2");
     assertThat(run.out().lines().findFirst().orElseThrow())
-        .matches("SERIES +COURSE +LEAST +GREATEST +LAST");
+        .matches("SERIES +TREND +MIN +MAX +LAST");
     assertThat(run.out().lines().skip(1).findFirst().orElseThrow())
         .startsWith("{room=")
         .matches(".*}  \\S{4} +0 +60 +60");

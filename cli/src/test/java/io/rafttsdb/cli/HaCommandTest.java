@@ -86,7 +86,7 @@ final class HaCommandTest {
       assertThat(row(asked(nodes), 1)).contains("1 preferred");
 
       Program.Run ended = asked(nodes, "prefer", "a", "--cluster", "eu", "--for", "0s");
-      assertThat(ended.out()).isEqualTo("no replica of eu is preferred any more\n");
+      assertThat(ended.out()).isEqualTo("no sender of eu is preferred any more\n");
       assertThat(asked(nodes).out()).doesNotContain("is preferred");
     }
   }

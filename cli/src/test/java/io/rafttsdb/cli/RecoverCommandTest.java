@@ -67,7 +67,7 @@ final class RecoverCommandTest {
       assertThat(ended.code).as(ended.err).isZero();
       assertThat(ended.out)
           .contains("newest sample         " + java.time.Instant.ofEpochMilli(lastMs))
-          .containsPattern("entries beyond that   \\d+ \\(taken over\\)")
+          .containsPattern("entries beyond that   \\d+ \\(kept\\)")
           .contains("Next: start it", "--url http://" + nodes.httpOf(2))
           .doesNotContain("Missing from this member");
       assertThat(files(survivor)).isEqualTo(before);

@@ -145,6 +145,6 @@ final class SecurityCommandsTest {
         .isEqualTo(ExitCode.USAGE);
     Program.run("user", "ann", "--may", "read", "--users", path("u"));
     assertThat(Program.run("user", "ann", "--may", "read", "--users", path("u")).out())
-        .contains("has a user ann already");
+        .contains("already has a user ann");
   }
 }

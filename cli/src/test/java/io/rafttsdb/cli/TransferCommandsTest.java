@@ -240,7 +240,7 @@ final class TransferCommandsTest {
     Program.Run dry = run(0, "import", "--dry-run", file);
     Program.Run real = run(0, "import", file);
 
-    assertThat(dry.out()).containsPattern("4 samples, nothing was sent; from after \\S+: 2\n");
+    assertThat(dry.out()).containsPattern("4 samples, nothing was sent; later than \\S+: 2\n");
     assertThat(real.out())
         .contains(
             "2 samples left out: their timestamps are later than ",

@@ -89,7 +89,7 @@ final class CsvSamplesTest {
     assertThat(report.wrong().get(2)).isEqualTo("line 5: expected 3 cells, got 2");
     assertThatThrownBy(() -> read("room,time,value\na,1,2\n", Map.of(), CsvSamples.Options.NONE))
         .hasMessageContaining("--label __name__=NAME");
-    assertThatThrownBy(() -> read("a,b\n1,2\n")).hasMessageContaining("got a,b. Say what");
+    assertThatThrownBy(() -> read("a,b\n1,2\n")).hasMessageContaining("got a,b. Name the");
     assertThatThrownBy(() -> read("host,host,time,value\na,b,1,2\n"))
         .hasMessageContaining("two named \"host\"");
   }
@@ -222,7 +222,7 @@ final class CsvSamplesTest {
             "{__name__=\"cpu\", ip=\"10.0.0.1\"} 1796889600000 1.0",
             "{__name__=\"mem\", ip=\"10.0.0.1\"} 1796889600000 2.0");
     assertThatThrownBy(() -> read("__name__,time,cpu\na,1,1\n", Map.of(), metrics))
-        .hasMessageContaining("--series-label, got __name__");
+        .hasMessageContaining("column names, got __name__");
   }
 
   @Test
@@ -256,7 +256,7 @@ final class CsvSamplesTest {
         .hasSize(1)
         .first()
         .asString()
-        .startsWith("line 3: expected \" after");
+        .startsWith("line 3: a quoted cell has no closing quote");
     assertThat(read(text + "d\",5,5\ne,6,6\n")).hasSize(5); // closed by another one's quote
     assertThat(report.wrongCount()).isEqualTo(1);
     assertThat(read("part,time,value\n\"a,b\nc,d\",1,1\n")).hasSize(1);

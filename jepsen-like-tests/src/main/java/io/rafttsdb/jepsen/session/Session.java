@@ -100,7 +100,7 @@ final class Session implements Callable<Integer> {
   @Option(
       names = "--duration",
       paramLabel = "MINUTES",
-      description = "overrides the mode's default")
+      description = "how long to run (default: set by the mode)")
   private @Nullable Integer minutes;
 
   @Option(names = "--sandbox", hidden = true)
