@@ -49,7 +49,7 @@ final class BenchSeries {
   static Shard inMemory() {
     Shard tsdb = new Shard();
     for (int version = 1; version <= ClusterVersions.KNOWN; version++) {
-      tsdb.raiseTo(version);
+      tsdb.raiseClusterVersion(version);
     }
     tsdb.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
     return tsdb;

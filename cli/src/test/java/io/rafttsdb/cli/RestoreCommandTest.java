@@ -416,7 +416,7 @@ final class RestoreCommandTest {
     Map<String, String> before = settings(used);
 
     assertThat(refused(used, "restore", "--from", backup.toString()))
-        .contains("expected no blocks");
+        .contains("already has imported blocks");
     assertThat(settings(used)).isEqualTo(before);
     assertThat(used.get(0, RULES).body()).doesNotContain("Down");
   }

@@ -207,8 +207,11 @@ class RollingUpgradeTest {
           .until(() ->
               node.output()
                       .lines()
-                      .filter(line -> line.contains("leaves the memory"))
-                      .map(line -> line.replaceAll(".*part (\\S+) .*", "$1"))
+                      // The first wording is that of earlier releases.
+                      .filter(line ->
+                          line.contains("leaves the memory")
+                              || line.contains("released immutable head"))
+                      .map(line -> line.replaceAll(".*(?:part|immutable head) (\\S+) .*", "$1"))
                       .distinct()
                       .count()
                   >= count);

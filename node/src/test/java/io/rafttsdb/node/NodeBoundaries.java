@@ -53,7 +53,7 @@ public final class NodeBoundaries {
           "importBlock",
           "install",
           "publish",
-          "raiseTo",
+          "raiseClusterVersion",
           "rearranged",
           "restore",
           "split");

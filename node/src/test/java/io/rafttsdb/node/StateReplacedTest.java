@@ -7,7 +7,7 @@ import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ final class StateReplacedTest {
             .sample(System.currentTimeMillis(), 1)
             .build();
     assertThat(tsdb.append(beside)) // self-monitoring's next entry publishes it
-        .isInstanceOfSatisfying(Judged.class, judged -> assertThat(judged.stored()).isOne());
+        .isInstanceOfSatisfying(Applied.class, judged -> assertThat(judged.stored()).isOne());
     Awaitility.await("found").atMost(PATIENCE).until(() -> status(wrong, ShardReplica::isDiverged));
     Awaitility.await("another replica, in the state of the others")
         .atMost(PATIENCE)

@@ -8,7 +8,7 @@ import io.rafttsdb.promql.eval.Grid;
 import io.rafttsdb.promql.eval.MetricNames;
 import io.rafttsdb.promql.eval.Plan;
 import io.rafttsdb.promql.eval.QueryHelpers;
-import io.rafttsdb.promql.eval.RangeParts;
+import io.rafttsdb.promql.eval.RangeSlices;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
@@ -39,7 +39,7 @@ public final class PromQl {
 
   /**
    * A window of more than this (about 87,000 floats, or 1,000 histograms of 160 buckets) is read in
-   * parts if its function allows that. Shorter ones are faster to hold and slide.
+   * slices if its function allows that. Shorter ones are faster to hold and slide.
    */
   private static final long WINDOW_BYTES_MAX = 2 << 20;
 
@@ -115,7 +115,13 @@ public final class PromQl {
     checkTime(endMs);
     if (stepMs <= 0 || endMs < startMs) {
       throw new InvalidQuery(
-          "range from " + startMs + " to " + endMs + " ms in steps of " + stepMs + " ms");
+          "invalid query range from "
+              + startMs
+              + " to "
+              + endMs
+              + " ms in steps of "
+              + stepMs
+              + " ms");
     }
     ValueType type = Types.of(expr);
     if (type == ValueType.STRING || type == ValueType.RANGE_VECTOR) {
@@ -128,7 +134,11 @@ public final class PromQl {
     long count = (endMs - startMs) / stepMs + 1;
     if (count > within.samplesMax() || count > Integer.MAX_VALUE / 2) {
       throw new QueryLimitExceeded(
-          "query of " + count + " steps, expected at most " + within.samplesMax());
+          "query of "
+              + count
+              + " steps exceeds the limit of "
+              + within.samplesMax()
+              + "; use a larger step or a shorter range");
     }
     Grid grid = new Grid(startMs, stepMs, (int) count);
     Budget budget = budget(within, request);
@@ -137,13 +147,13 @@ public final class PromQl {
   }
 
   /**
-   * Whether evaluating the range in parts, of at least two steps each, gives a bit-identical
+   * Whether evaluating the range in slices, of at least two steps each, gives a bit-identical
    * result.
    */
   public boolean isDivisible(Expr expr, long stepMs) {
     return !features.contains(Feature.DELAYED_NAME_REMOVAL)
         && !features.contains(Feature.TYPE_AND_UNIT_LABELS)
-        && RangeParts.areIndependent(expr, stepMs);
+        && RangeSlices.areIndependent(expr, stepMs);
   }
 
   /**

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A range that is read in parts gives the same bits and annotations as one that is held whole. */
+/** A range that is read in slices gives the same bits and annotations as one that is held whole. */
 class LongRangesTest {
 
   private static final int LENGTH_S = 400;
@@ -54,7 +54,7 @@ class LongRangesTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void partsGiveWhatTheWholeWindowGives(long seed) {
+  void slicesGiveTheSameResultAsTheWholeWindow(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     MemorySource source = source(random);
     PromQl whole = engine(Long.MAX_VALUE, QueryHelpers.NONE);

@@ -89,7 +89,7 @@ class PromQlTest {
   }
 
   @Test
-  void aStoredNanWithTheBitsOfAHistogramsSlotIsANan() {
+  void aStoredNanThatLooksLikeAHistogramReferenceStaysANan() {
     long bits = 0x7ff4_0000_0000_0000L;
     SeriesSource forged =
         selections ->
@@ -159,7 +159,7 @@ class PromQlTest {
         "max_over_time(x[100s])",
         "abs(x) or x",
       })
-  void aQueryHoldsNoMoreThanItMay(String query) {
+  void aQueryStaysWithinItsSampleLimit(String query) {
     MemorySource source = source(20, 200);
     QueryLimits few = new QueryLimits(90, Duration.ofMinutes(1), Duration.ofMinutes(5));
     Expr expr = engine.parse(query);
@@ -205,7 +205,7 @@ class PromQlTest {
   }
 
   @Test
-  void matchingFindsManySeriesOnTheOneSideSoon() {
+  void matchingDetectsDuplicatesOnTheOneSideEarly() {
     MemorySource source = source(20_000, 1);
     Expr expr = engine.parse("x * on () x");
     assertThatThrownBy(() -> engine.range(expr, 0, 1_000, 1_000, source))
@@ -277,12 +277,12 @@ class PromQlTest {
     "x > 1, INSTANT_VECTOR",
     "scalar(x), SCALAR",
   })
-  void tellsTypes(String query, ValueType type) {
+  void reportsExpressionTypes(String query, ValueType type) {
     assertThat(Types.of(engine.parse(query))).isEqualTo(type);
   }
 
   @Test
-  void placesOfErrorsCountLinesAndBytes() {
+  void errorPositionsCountLinesAndBytes() {
     assertThatThrownBy(() -> engine.parse("sum(\n  \"ä\" x)"))
         .isInstanceOf(ParseError.class)
         .hasMessageStartingWith("2:8: parse error: ");

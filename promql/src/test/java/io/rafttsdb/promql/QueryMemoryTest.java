@@ -53,7 +53,7 @@ class QueryMemoryTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void whatIsNotInTheResultIsGivenBack(long seed) {
+  void memoryOutsideTheResultIsReleased(long seed) {
     MemorySource source = RandomData.source(seed);
     PromQl engine = new PromQl(QueryLimits.DEFAULT, EnumSet.allOf(Feature.class));
     RandomQueries queries = new RandomQueries(seed);

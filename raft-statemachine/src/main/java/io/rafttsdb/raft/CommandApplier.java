@@ -85,7 +85,7 @@ final class CommandApplier {
               reported(
                   index,
                   command,
-                  tsdb.raiseTo(version)
+                  tsdb.raiseClusterVersion(version)
                       ? new CommandResult.Done()
                       : new CommandResult.Refused(
                           "expected cluster version "
@@ -140,7 +140,7 @@ final class CommandApplier {
     for (SampleBatch batch : batches) {
       AppendResult result = tsdb.append(batch);
       switch (result) {
-        case AppendResult.Judged judged -> {
+        case AppendResult.Applied judged -> {
           samplesStored.add(judged.stored());
           samplesRepeated.add(judged.repeated());
           samplesRefused.add(judged.refusedCount());

@@ -344,7 +344,7 @@ final class SalvagedShard implements Closeable {
         || !settings.ingest().protocols().equals(ProtocolSettings.LEGACY)) {
       // The only member runs this release, and an earlier version could not hold all settings.
       while (shard.clusterVersion() < ClusterVersions.KNOWN) {
-        boolean _ = shard.raiseTo(shard.clusterVersion() + 1);
+        boolean _ = shard.raiseClusterVersion(shard.clusterVersion() + 1);
         shard.publish(shard.publishedIndex() + 1);
       }
     }

@@ -152,7 +152,7 @@ class CommandCodecTest {
     assertThat(CommandCodec.decode(new byte[] {1, 2, 0, 0, 1, 1, 2}))
         .isInstanceOfSatisfying(
             LogCommand.Malformed.class,
-            malformed -> assertThat(malformed.reason()).contains("block range of 0 ms"));
+            malformed -> assertThat(malformed.reason()).contains("invalid block range of 0 ms"));
   }
 
   @Test
@@ -263,13 +263,13 @@ class CommandCodecTest {
                     + "00".repeat(10)
                     + "08"
                     + HexFormat.of().formatHex(labels));
-    assertMalformed(entry, "exemplar 0: label names are not sorted or repeated at offset 4");
+    assertMalformed(entry, "exemplar 0: label names are unsorted or duplicated at offset 4");
   }
 
   @Test
   void metadataOfAnUnknownTypeIsMalformed() throws UnknownFormat {
     byte[] entry = HexFormat.of().parseHex("010101" + "07" + "0805" + "08" + "0161" + "00" + "00");
-    assertMalformed(entry, "metric type 8, expected 0 to 7");
+    assertMalformed(entry, "invalid metric type 8, expected 0 to 7");
   }
 
   private static void assertMalformed(byte[] entry, String reason) throws UnknownFormat {
@@ -301,7 +301,7 @@ class CommandCodecTest {
             LogCommand.Malformed.class,
             malformed ->
                 assertThat(malformed.reason())
-                    .isEqualTo("histogram 0: a histogram with flags 100000"));
+                    .isEqualTo("histogram 0: invalid histogram flags 100000"));
   }
 
   @Test

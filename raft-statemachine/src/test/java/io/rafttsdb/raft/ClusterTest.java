@@ -96,7 +96,7 @@ class ClusterTest {
     assertThatThrownBy(() -> append(leader, wide(523_900)).get(30, TimeUnit.SECONDS))
         .hasCauseInstanceOf(TooLarge.class);
     assertThat(append(leader, wide(523_700)).get(60, TimeUnit.SECONDS))
-        .isEqualTo(new AppendResult.Judged(523_700, 0, 0, List.of()));
+        .isEqualTo(new AppendResult.Applied(523_700, 0, 0, List.of()));
     cluster.assertEqualStates();
     assertThat(leader.status().term()).isEqualTo(term);
     assertThat(leader.status().role()).isEqualTo(ReplicaStatus.Role.LEADER);
@@ -125,12 +125,12 @@ class ClusterTest {
     }
     for (int i = 0; i < results.size(); i += 4) {
       assertThat(results.get(i).get(60, TimeUnit.SECONDS))
-          .isEqualTo(new AppendResult.Judged(1, 0, 0, List.of()));
+          .isEqualTo(new AppendResult.Applied(1, 0, 0, List.of()));
       assertThat(results.get(i + 1).get(60, TimeUnit.SECONDS))
-          .isEqualTo(new AppendResult.Judged(0, 1, 0, List.of()));
+          .isEqualTo(new AppendResult.Applied(0, 1, 0, List.of()));
       assertThat(results.get(i + 2).get(60, TimeUnit.SECONDS))
           .isInstanceOfSatisfying(
-              AppendResult.Judged.class, judged -> assertThat(judged.refusedCount()).isOne());
+              AppendResult.Applied.class, judged -> assertThat(judged.refusedCount()).isOne());
       assertThat(results.get(i + 3).get(60, TimeUnit.SECONDS))
           .isEqualTo(new AppendResult.UnknownRef(1_000_000));
     }

@@ -124,7 +124,7 @@ class DamagedBlockTest {
     assertThatThrownBy(() -> count(replica))
         .isInstanceOf(MissingBlock.class)
         .hasMessageContaining(part.ulid().toString())
-        .hasMessageContaining("another one can answer");
+        .hasMessageContaining("query another node");
     assertThat(metric(replica, "blocks_damaged_total")).isEqualTo(1);
     await()
         .atMost(TestCluster.PATIENCE)

@@ -103,7 +103,7 @@ class DecisionCheckTest {
     cluster.write(batch("temperature", 0, 20));
     cluster.write(batch("balance", 0, 5000));
     assertThat(TestCluster.append(leader, byRef(leader, "temperature", 1000)).get())
-        .isInstanceOf(AppendResult.Judged.class);
+        .isInstanceOf(AppendResult.Applied.class);
 
     // The followers have seen the leader's stamp, and can't tell yet who is right.
     ShardReplica follower = cluster.replica((wrong + 1) % 3);
@@ -135,7 +135,7 @@ class DecisionCheckTest {
 
     // A node that was verified earlier takes over without asking anybody.
     unverified.membership().transfer(cluster.members.get(other), PATIENCE);
-    assertThat(cluster.write(batch("a", 0, 0))).isInstanceOf(AppendResult.Judged.class);
+    assertThat(cluster.write(batch("a", 0, 0))).isInstanceOf(AppendResult.Applied.class);
 
     cluster.withholdDigests = false;
     cluster.awaitReady();

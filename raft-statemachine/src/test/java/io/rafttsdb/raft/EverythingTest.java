@@ -177,7 +177,7 @@ class EverythingTest {
 
   /** What is not refused is acknowledged; a repeat may be what a lost answer was about. */
   private void write(SampleBatch batch) {
-    AppendResult.Judged result = (AppendResult.Judged) cluster.write(batch);
+    AppendResult.Applied result = (AppendResult.Applied) cluster.write(batch);
     Set<Integer> refused = new HashSet<>();
     result.refused().forEach(each -> refused.add(each.sample()));
     for (int row = 0; row < batch.rowCount(); row++) {

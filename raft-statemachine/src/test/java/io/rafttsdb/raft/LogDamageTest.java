@@ -460,7 +460,7 @@ class LogDamageTest {
       replica.awaitReadable(TestCluster.PATIENCE);
       assertThat(samples(replica)).isEqualTo(samples);
       assertThat(cluster.write(batch("a", WRITES + 5, 1)))
-          .isEqualTo(new AppendResult.Judged(1, 0, 0, List.of()));
+          .isEqualTo(new AppendResult.Applied(1, 0, 0, List.of()));
     } finally {
       cluster.stop(0);
     }

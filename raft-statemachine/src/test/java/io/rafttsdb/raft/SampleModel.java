@@ -118,7 +118,7 @@ final class SampleModel {
   }
 
   private void append(SampleBatch batch, AppendResult result, Bounds bounds, Shard after) {
-    if (!(result instanceof AppendResult.Judged judged)) {
+    if (!(result instanceof AppendResult.Applied judged)) {
       return;
     }
     assertThat(judged.refused()).hasSize(judged.refusedCount());

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ShardReplicaTest {
-  private static final AppendResult ONE_STORED = new AppendResult.Judged(1, 0, 0, List.of());
-  private static final AppendResult ONE_REPEATED = new AppendResult.Judged(0, 1, 0, List.of());
+  private static final AppendResult ONE_STORED = new AppendResult.Applied(1, 0, 0, List.of());
+  private static final AppendResult ONE_REPEATED = new AppendResult.Applied(0, 1, 0, List.of());
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path root;

@@ -207,7 +207,7 @@ class ShardsTest {
         ShardReplica leader = node(leaderOf(shard)).shards().get(shard);
         AppendResult result =
             TestCluster.append(leader, batch).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        assertThat(result).isInstanceOf(AppendResult.Judged.class);
+        assertThat(result).isInstanceOf(AppendResult.Applied.class);
         return;
       } catch (ExecutionException e) {
         if (!(e.getCause() instanceof ReplicaFailure) || System.nanoTime() > deadline) {

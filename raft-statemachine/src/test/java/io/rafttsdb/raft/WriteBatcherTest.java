@@ -50,7 +50,7 @@ class WriteBatcherTest {
     void apply(int entry) {
       List<AppendResult> results = new ArrayList<>();
       for (SampleBatch batch : batches(entry)) {
-        results.add(new AppendResult.Judged((int) batch.ref(0), 0, 0, List.of()));
+        results.add(new AppendResult.Applied((int) batch.ref(0), 0, 0, List.of()));
       }
       entries.get(entry).setApplied(AppliedEntry.of(results));
       answers.get(entry).accept(null);
@@ -108,7 +108,7 @@ class WriteBatcherTest {
     }
     for (int i = 0; i < results.size(); i++) {
       assertThat(results.get(i).get(10, TimeUnit.SECONDS))
-          .isEqualTo(new AppendResult.Judged(i + 1, 0, 0, List.of()));
+          .isEqualTo(new AppendResult.Applied(i + 1, 0, 0, List.of()));
     }
     assertThat(batcher.waitingBytes()).isZero();
     assertThat(batcher.entries.sum()).isEqualTo(5);

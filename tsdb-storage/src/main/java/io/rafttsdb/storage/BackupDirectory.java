@@ -68,7 +68,7 @@ public final class BackupDirectory {
   /** Creates the root if need be. On the blocks' file system a backup takes no space. */
   public Path begin(String name) throws IOException {
     if (!NAME.matcher(name).matches()) {
-      throw new IllegalArgumentException("name of a backup \"" + name + "\"");
+      throw new IllegalArgumentException("invalid backup name \"" + name + "\"");
     }
     if (disk.createIfMissing(root)) {
       Path parent = root.toAbsolutePath().getParent();
@@ -157,7 +157,7 @@ public final class BackupDirectory {
   public Optional<BackupTurn> claim(String cluster, Set<Path> abandoned, LongConsumer beforeRead)
       throws IOException {
     if (!CLUSTER.matcher(cluster).matches()) {
-      throw new IllegalArgumentException("cluster \"" + cluster + "\"");
+      throw new IllegalArgumentException("invalid cluster ID \"" + cluster + "\"");
     }
     List<Path> workDirectories = workDirectories(cluster);
     if (workDirectories.stream().anyMatch(work -> isTurn(work) && !abandoned.contains(work))) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
@@ -82,24 +83,27 @@ public final class BackupTurn {
     }
     Optional<Path> linkable = earlier.map(backup -> backup.resolve(block.ulid().toString()));
     if (fill(target, block.ulid(), source, files, linkable)) {
-      String found = compare(target, block);
+      Optional<Refusal> found = compare(target, block);
       if (found.isEmpty()) {
         return;
       }
       log.warn(
-          "block {} is damaged in {}, and is copied anew: {}",
+          "block {} is damaged in {}; copying it again: {}",
           block.ulid(),
-          earlier.map(Path::toString).orElse("what an earlier try has left"),
-          found);
+          earlier.map(Path::toString).orElse("the files of an earlier attempt"),
+          found.get().reason());
       disk.delete(target);
       var _ = fill(target, block.ulid(), source, files, Optional.empty());
     }
-    String found = compare(target, block);
-    if (!found.isEmpty()) {
+    Optional<Refusal> found = compare(target, block);
+    if (found.isPresent()) {
       disk.delete(target);
       throw new IOException(
-          ("block " + block.ulid() + " was copied and read back, and is not as it should be: ")
-              + (found + ". Look at the disks of both sides"));
+          "block "
+              + block.ulid()
+              + " failed verification after it was copied: "
+              + found.get().reason()
+              + ". Check the source and backup disks");
     }
   }
 
@@ -148,7 +152,7 @@ public final class BackupTurn {
     } catch (IOException | UnsupportedOperationException e) {
       hasLinks = false;
       log.warn(
-          "{} takes no hard links, so each backup there is a whole copy: {}",
+          "{} does not support hard links, so each backup there is a full copy: {}",
           work.getParent(),
           e.toString());
       return false;
@@ -170,22 +174,26 @@ public final class BackupTurn {
     }
     // The block's checksum does not cover the tombstones.
     if (name.equals(Block.TOMBSTONES) && (int) written.getValue() != SnapshotFile.checksum(to)) {
-      throw new IOException(to + " was copied and read back, and has other bytes");
+      throw new IOException(
+          to
+              + " failed verification after it was copied: checksum mismatch; check the"
+              + " backup disk");
     }
   }
 
   /** What is wrong with a copied block; empty if nothing is. */
-  private String compare(Path directory, BackupBlock block) throws ClosedByInterruptException {
+  private Optional<Refusal> compare(Path directory, BackupBlock block)
+      throws ClosedByInterruptException {
     try {
       Digest found = BlockFiles.checksum(directory, beforeRead);
       Digest expected = block.facts().checksum();
       return found.equals(expected)
-          ? ""
-          : "its bytes have the SHA-256 " + found + ", expected " + expected;
+          ? Optional.empty()
+          : Refusal.because("its SHA-256 checksum is " + found + ", expected " + expected);
     } catch (ClosedByInterruptException e) {
       throw e; // says nothing about the block
     } catch (IOException e) {
-      return e.toString();
+      return Refusal.because(e.toString());
     }
   }
 
@@ -211,7 +219,7 @@ public final class BackupTurn {
         disk.rename(work, left);
       }
     } catch (NoSuchFileException e) {
-      log.info("the turn in {} was taken over by another one", work.getParent());
+      log.info("another backup run took over the unfinished backup in {}", work.getParent());
     }
   }
 

@@ -125,7 +125,8 @@ public final class BlockImport implements AutoCloseable {
   }
 
   private static Settings settings(ShardDirectory directory) {
-    return Objects.requireNonNull(directory.state.published().settings(), "no settings yet");
+    return Objects.requireNonNull(
+        directory.state.published().settings(), "the shard has no settings yet");
   }
 
   /** A backup has the cluster's own blocks byte for byte, so it can replace a damaged one. */
@@ -203,12 +204,14 @@ public final class BlockImport implements AutoCloseable {
           directory.builder.rewrite(name, foreign.meta().withRange(minMs, endMs), samples);
       if (facts.isEmpty()) {
         throw new IOException(
-            "its index promises samples that its chunks do not have, or other values were written at their times during the import");
+            "its index lists samples that are missing from its chunks, or different"
+                + " values were written at the same timestamps during the import");
       }
       written.add(new BackupBlock(name, minMs, endMs, facts));
       if (directory.setup.room().bytes() < 0) {
         throw new IOException(
-            "not enough disk space on this node for its pieces: free some, then try again");
+            "not enough disk space on this node to split the block: free some space,"
+                + " then try again");
       }
       return facts.sizeBytes();
     }

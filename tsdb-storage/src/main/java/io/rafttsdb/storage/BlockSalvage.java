@@ -122,7 +122,7 @@ final class BlockSalvage {
       brought.put(ulid, found);
       broughtFrom.put(ulid, copy);
     } else {
-      flaws.putIfAbsent(ulid, " is damaged (its checksum is not the one that the log has)");
+      flaws.putIfAbsent(ulid, " is damaged (its checksum differs from the one in the Raft log)");
       disk.delete(staged);
     }
   }

@@ -100,7 +100,7 @@ public final class BlockWork {
       throws IOException, InterruptedException {
     Optional<ManifestPart> part = state.manifest().part(ulid);
     if (part.isPresent() && !facts.equals(part.get().facts())) {
-      throw new IOException("another block of the name " + ulid + " is there");
+      throw new IOException("a different block with ULID " + ulid + " already exists");
     }
     directory.sweeper.hold(ulid);
     try {

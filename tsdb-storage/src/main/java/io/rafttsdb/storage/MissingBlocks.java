@@ -181,7 +181,7 @@ final class MissingBlocks {
     } catch (FileSystemException | ClosedByInterruptException e) {
       throw e;
     } catch (IOException e) {
-      LOG.warn("{} can't be read: {}", copy, e.toString());
+      LOG.warn("failed to read the block copy {}: {}", copy, e.toString());
       return false;
     }
   }

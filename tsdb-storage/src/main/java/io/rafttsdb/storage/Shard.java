@@ -13,6 +13,7 @@ import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
@@ -47,6 +48,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -65,9 +67,9 @@ import org.jspecify.annotations.Nullable;
  * #snapshots}, and gives it the network and the clock in a {@link Setup}. Everyone else gets a
  * {@link ShardReader} or its {@link #files}.
  *
- * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseTo}, {@link #append},
- * {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built}, {@link
- * #compact}, {@link #split}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link
+ * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseClusterVersion}, {@link
+ * #append}, {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built},
+ * {@link #compact}, {@link #split}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link
  * #publish}, {@link #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All
  * other methods may be called on any thread, and answer from the state after the last published
  * entry, never from a partly applied one.
@@ -161,8 +163,8 @@ public final class Shard implements ShardReader, Closeable {
    * Enables the features of a cluster version from this entry on. Returns false unless it is the
    * current version plus one, because members are checked one version at a time.
    */
-  public boolean raiseTo(int clusterVersion) {
-    return state.head().raiseTo(clusterVersion);
+  public boolean raiseClusterVersion(int clusterVersion) {
+    return state.head().raiseClusterVersion(clusterVersion);
   }
 
   /**
@@ -223,7 +225,7 @@ public final class Shard implements ShardReader, Closeable {
    */
   public CutResult cut(long upToMs, Ulid ulid) {
     if (state.head().manifest().isTaken(ulid)) {
-      return new CutResult.Refused("the name " + ulid + " is taken");
+      return new CutResult.Refused("ULID " + ulid + " is already in use");
     }
     CutResult result = state.head().cut(upToMs, ulid);
     if (result instanceof CutResult.Done(List<ImmutableHeadRange> done)) {
@@ -243,7 +245,7 @@ public final class Shard implements ShardReader, Closeable {
   public CutResult cutOutOfOrder(List<ImmutableHeadRange> ranges) {
     for (ImmutableHeadRange range : ranges) {
       if (state.head().manifest().isTaken(range.ulid())) {
-        return new CutResult.Refused("the name " + range.ulid() + " is taken");
+        return new CutResult.Refused("ULID " + range.ulid() + " is already in use");
       }
     }
     CutResult result = state.head().cutOutOfOrder(ranges);
@@ -257,9 +259,10 @@ public final class Shard implements ShardReader, Closeable {
     ManifestChange change =
         state.head().manifest().cut(range.ulid(), origin, range.fromMs(), range.upToMs());
     if (!(change instanceof Accepted(Manifest changed))) {
-      throw new IllegalStateException("the Head was cut, and the manifest says " + change);
+      throw new IllegalStateException(
+          "the Head was cut, but the manifest rejected the cut: " + change);
     }
-    state.head().rearranged(changed);
+    state.head().setManifestWithSameSamples(changed);
   }
 
   /**
@@ -274,12 +277,12 @@ public final class Shard implements ShardReader, Closeable {
     if (change instanceof Accepted) {
       head.delete(matchers, minMs, maxMs);
     }
-    return changed(change);
+    return applySampleChange(change);
   }
 
   /** Records that a majority of the nodes has built a planned block with identical results. */
   public ManifestChange built(Ulid ulid, BlockFacts facts) {
-    ManifestChange change = rearranged(state.head().manifest().built(ulid, facts));
+    ManifestChange change = applyLayoutChange(state.head().manifest().built(ulid, facts));
     if (change instanceof Accepted) {
       boolean _ = state.head().built(ulid);
     }
@@ -291,18 +294,18 @@ public final class Shard implements ShardReader, Closeable {
    * #built}.
    */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
-    return rearranged(state.head().manifest().compact(result, sources));
+    return applyLayoutChange(state.head().manifest().compact(result, sources));
   }
 
   /** Plans a split. The source stays in use until all pieces are {@link #built}. */
   public ManifestChange split(BlockSplit split) {
     return state.head().clusterVersion() < ClusterVersions.RECOVERY
         ? new Refused("not all members can split blocks: upgrade them")
-        : rearranged(split.orderIn(state.head().manifest()));
+        : applyLayoutChange(split.orderIn(state.head().manifest()));
   }
 
   public ManifestChange drop(List<Ulid> ulids) {
-    return changed(state.head().manifest().drop(ulids));
+    return applySampleChange(state.head().manifest().drop(ulids));
   }
 
   /**
@@ -313,7 +316,7 @@ public final class Shard implements ShardReader, Closeable {
    * <p>Refused if another block has the same name. Idempotent.
    */
   public ManifestChange importBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
-    return changed(state.head().manifest().enter(ulid, minMs, endMs, facts));
+    return applySampleChange(state.head().manifest().enter(ulid, minMs, endMs, facts));
   }
 
   /**
@@ -329,26 +332,26 @@ public final class Shard implements ShardReader, Closeable {
   public ManifestChange restore(long upToMs, long newestMs) {
     boolean isImported =
         state.head().cutUpToMs() == Long.MIN_VALUE && !state.head().manifest().parts().isEmpty();
-    String refusal =
+    Optional<Refusal> refusal =
         isImported
-            ? "expected no blocks, but some were imported"
+            ? Refusal.because("it already has imported blocks")
             : state.head().cutEmpty(upToMs, newestMs);
-    return refusal == null
+    return refusal.isEmpty()
         ? new Accepted(state.head().manifest())
-        : new Refused("this is no place for a backup: " + refusal);
+        : new Refused("cannot restore a backup into this shard: " + refusal.get().reason());
   }
 
-  private ManifestChange changed(ManifestChange change) {
-    return taken(change, state.head()::manifest);
+  private ManifestChange applySampleChange(ManifestChange change) {
+    return applyChange(change, state.head()::setManifest);
   }
 
   /** Applies a change that affects no sample, so that cached query results stay valid. */
-  private ManifestChange rearranged(ManifestChange change) {
-    return taken(change, state.head()::rearranged);
+  private ManifestChange applyLayoutChange(ManifestChange change) {
+    return applyChange(change, state.head()::setManifestWithSameSamples);
   }
 
   /** Installs an accepted manifest, and forgets the immutable heads that it no longer lists. */
-  private ManifestChange taken(ManifestChange change, Consumer<Manifest> taker) {
+  private ManifestChange applyChange(ManifestChange change, Consumer<Manifest> setter) {
     if (change instanceof Accepted(Manifest manifest)) {
       if (directory != null) {
         directory.sweeper.named(manifest);
@@ -356,7 +359,7 @@ public final class Shard implements ShardReader, Closeable {
       Set<Ulid> gone = state.head().manifest().blocks();
       gone.removeAll(manifest.blocks());
       gone.forEach(state.head()::forget);
-      taker.accept(manifest);
+      setter.accept(manifest);
     }
     return change;
   }
@@ -657,8 +660,8 @@ public final class Shard implements ShardReader, Closeable {
   }
 
   @Override
-  public List<HaSenderStats> replicaStats() {
-    return state.head().replicaStats();
+  public List<HaSenderStats> haSenderStats() {
+    return state.head().haSenderStats();
   }
 
   @Override

@@ -112,9 +112,9 @@ final class ShardDirectory implements Closeable {
         unmapper,
         refused ->
             LOG.error(
-                "block {} can't be opened; now in {}",
+                "failed to open block {}; it is now in {}",
                 refused.ulid(),
-                refused.movedTo().map(Path::toString).orElse("its place"),
+                refused.movedTo().map(Path::toString).orElse("its original directory"),
                 refused.reason()));
   }
 
@@ -175,7 +175,8 @@ final class ShardDirectory implements Closeable {
         setup.path().resolve(BLOCKS),
         sizeBytes -> {
           if (setup.room().urgentBytes() < sizeBytes) {
-            throw new IOException("the disk has no more room than the log needs");
+            throw new IOException(
+                "not enough disk space: the remaining space is reserved for the Raft log");
           }
           writing.await(sizeBytes);
           machine.building.beforeWrite(sizeBytes);

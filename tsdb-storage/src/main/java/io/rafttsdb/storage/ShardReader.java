@@ -125,9 +125,7 @@ public interface ShardReader {
    */
   long newestMsOf(long ref);
 
-  /**
-   * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
-   */
+  /** Predicts the verdict on an HA sender's sample of an existing series; apply decides finally. */
   HaVerdict judge(long ref, HaSender replica, long timestampMs);
 
   /** How long the owner of a series may be silent before it is late; 0 if there is no owner. */
@@ -139,8 +137,8 @@ public interface ShardReader {
   /** Whether the newest sample of a series is 0. May see an unpublished entry. */
   boolean isZero(long ref);
 
-  /** Counts owned series and takeovers per HA replica. Scans all series. */
-  List<HaSenderStats> replicaStats();
+  /** Counts owned series and takeovers per HA sender. Scans all series. */
+  List<HaSenderStats> haSenderStats();
 
   /** Returns the labels of a series, or null if the ref is unpublished, unknown or dropped. */
   @Nullable Labels labelsOf(long ref);

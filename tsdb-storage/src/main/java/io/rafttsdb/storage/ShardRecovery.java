@@ -192,7 +192,7 @@ public final class ShardRecovery implements Closeable {
     List<BlockLineage> unnamed = new ArrayList<>();
     List<Ulid> damaged = new ArrayList<>();
     for (Ulid ulid : unnamedBlocks()) {
-      progress.accept("verifying block " + ulid + ", which the readable log does not name");
+      progress.accept("verifying block " + ulid + ", which the readable Raft log does not mention");
       if (blocks.bring(ulid, null).isPresent()) {
         unnamed.add(BlockLineage.of(ulid, blocks.metaOf(ulid).orElseThrow()));
       } else {
@@ -228,7 +228,7 @@ public final class ShardRecovery implements Closeable {
     long lastDelete = Math.max(manifest.lastDelete(), adopted.high() >>> Short.SIZE);
     Manifest skipped =
         new Manifest(manifest.parts(), manifest.compactions(), manifest.deletes(), lastDelete);
-    loaded.state.head().rearranged(skipped);
+    loaded.state.head().setManifestWithSameSamples(skipped);
   }
 
   /** Older snapshots are left out: their other blocks have been merged or dropped. */
@@ -316,7 +316,7 @@ public final class ShardRecovery implements Closeable {
   private void noteIfDamaged(Ulid ulid) {
     Optional<Path> source = blocks.sourceOf(ulid);
     if (source.isEmpty()) {
-      damage.add(blocks.flawOf(ulid) + "; what it was made from is intact, and will rebuild it");
+      damage.add(blocks.flawOf(ulid) + "; it will be rebuilt from its sources, which are intact");
     } else if (!source.get().equals(from.resolve(ShardDirectory.BLOCKS).resolve("" + ulid))) {
       damage.add(blocks.flawOf(ulid) + "; the copy in " + source.get() + " is intact");
     }
@@ -343,7 +343,7 @@ public final class ShardRecovery implements Closeable {
 
   private static void require(ManifestChange change) throws IOException {
     if (change instanceof ManifestChange.Refused(String reason)) {
-      throw new IOException("the list of blocks can't be changed: " + reason);
+      throw new IOException("failed to update the block manifest: " + reason);
     }
   }
 

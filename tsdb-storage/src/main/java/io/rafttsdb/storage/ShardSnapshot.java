@@ -151,7 +151,7 @@ public final class ShardSnapshot implements AutoCloseable {
       try {
         held.close();
       } catch (IOException e) {
-        LOG.warn("blocks that nothing needs any more could not be removed", e);
+        LOG.warn("failed to delete obsolete blocks", e);
       }
     }
   }

@@ -207,7 +207,10 @@ public final class SnapshotTaker {
     long needed = state.published().stats().bytes();
     boolean isEnough = room.urgentBytes() >= needed;
     if (!isEnough) {
-      LOG.warn("no snapshot before the disk has {} bytes to spare; the log is kept", needed);
+      LOG.warn(
+          "low disk space: snapshot postponed until {} bytes are available; the Raft"
+              + " log is not purged until then",
+          needed);
     }
     return isEnough;
   }
@@ -232,7 +235,7 @@ public final class SnapshotTaker {
       wanted = true;
     }
     if (kept.size() > 1 && snapshots.deleteOld(1)) {
-      LOG.info("the older snapshot goes, since room is short, and the log up to the newer one");
+      LOG.info("low disk space: deleting the older snapshot and purging the Raft log");
     }
     isRoomShort = true;
   }
@@ -256,11 +259,17 @@ public final class SnapshotTaker {
     } catch (Uncovered e) {
       uncovered.increment();
       tryAgainLater(bytes);
-      LOG.warn("no snapshot after entry {}; the log is kept: {}", snapshot.index(), e.getMessage());
+      LOG.warn(
+          "skipped the snapshot at log index {}; keeping the Raft log and retrying later: {}",
+          snapshot.index(),
+          e.getMessage());
     } catch (IOException e) {
       failed.increment();
       tryAgainLater(bytes);
-      LOG.error("the snapshot after entry {} failed; the log is kept", snapshot.index(), e);
+      LOG.error(
+          "snapshot at log index {} failed; keeping the Raft log and retrying later",
+          snapshot.index(),
+          e);
     }
   }
 
@@ -278,7 +287,7 @@ public final class SnapshotTaker {
     writeSeconds = secondsSince(start);
     taken.increment();
     LOG.info(
-        "snapshot {} of {} bytes and {} blocks in {} s",
+        "wrote snapshot {} of {} bytes and {} blocks in {} s",
         manifest.name(),
         writtenBytes,
         manifest.blocks().size(),

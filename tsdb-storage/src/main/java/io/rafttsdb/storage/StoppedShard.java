@@ -46,7 +46,7 @@ public final class StoppedShard {
   private Origin findStart(Predicate<IOException> isOutOfFiles) throws IOException {
     for (FoundSnapshot found : snapshots) {
       if (found.isSetAside()) {
-        damage.add("snapshot " + found.directory() + " was set aside by an earlier start");
+        damage.add("snapshot " + found.directory() + " was quarantined during an earlier startup");
         continue;
       }
       try {

@@ -47,8 +47,8 @@ class AttachmentsTest {
     return result;
   }
 
-  private static AppendResult judged(int stored, Attached attached) {
-    return new AppendResult.Judged(stored, 0, 0, 0, List.of(), attached, 0);
+  private static AppendResult applied(int stored, Attached attached) {
+    return new AppendResult.Applied(stored, 0, 0, 0, List.of(), attached, 0);
   }
 
   private SelectedExemplars exemplars(Matcher... matchers) {
@@ -58,16 +58,16 @@ class AttachmentsTest {
   @Test
   void anExemplarNeedsItsSeries() {
     SampleBatch.Builder alone = new SampleBatch.Builder().series(UP).exemplar(exemplar(T0));
-    assertThat(append(alone)).isEqualTo(judged(0, new Attached(0, 0, 0, 0, 1, 0)));
+    assertThat(append(alone)).isEqualTo(applied(0, new Attached(0, 0, 0, 0, 1, 0)));
     assertThat(tsdb.stats().seriesCount()).isZero();
 
     SampleBatch.Builder together =
         new SampleBatch.Builder().series(UP).exemplar(exemplar(T0)).sample(T0, 1);
-    assertThat(append(together)).isEqualTo(judged(1, new Attached(1, 0, 0, 0, 0, 0)));
+    assertThat(append(together)).isEqualTo(applied(1, new Attached(1, 0, 0, 0, 0, 0)));
 
     SampleBatch.Builder later =
         new SampleBatch.Builder().series(tsdb.refOf(UP)).exemplar(exemplar(T0 + 1));
-    assertThat(append(later)).isEqualTo(judged(0, new Attached(1, 0, 0, 0, 0, 0)));
+    assertThat(append(later)).isEqualTo(applied(0, new Attached(1, 0, 0, 0, 0, 0)));
     assertThat(exemplars())
         .isEqualTo(
             new SelectedExemplars(
@@ -83,13 +83,13 @@ class AttachmentsTest {
   }
 
   @Test
-  void repeatsAndStepsBackAreCountedAndChangeNothing() {
+  void duplicateAndOutOfOrderExemplarsAreCountedAndIgnored() {
     append(new SampleBatch.Builder().series(UP).sample(T0, 1).exemplar(exemplar(T0)));
     byte[] before = tsdb.snapshot().stateHash();
     SampleBatch.Builder batch = new SampleBatch.Builder().series(UP);
     batch.exemplar(exemplar(T0)).exemplar(exemplar(T0 - 1));
     batch.exemplar(new Exemplar(Labels.of("trace_id", "x".repeat(121)), T0 + 1, 1));
-    assertThat(append(batch)).isEqualTo(judged(0, new Attached(0, 1, 1, 1, 0, 0)));
+    assertThat(append(batch)).isEqualTo(applied(0, new Attached(0, 1, 1, 1, 0, 0)));
     assertThat(tsdb.snapshot().stateHash()).isEqualTo(before);
   }
 
@@ -109,7 +109,7 @@ class AttachmentsTest {
   }
 
   @Test
-  void theyStayWhenTheirSeriesIsDeletedAndCutOff() {
+  void exemplarsSurviveADeleteAndACutOfTheirSeries() {
     append(new SampleBatch.Builder().series(UP).sample(T0, 1).exemplar(exemplar(T0)));
     append(new SampleBatch.Builder().series(Labels.of("__name__", "x")).sample(T0 + 200_000, 1));
     tsdb.delete(List.of(new Matcher(Matcher.Type.EQUAL, "__name__", "up")), T0, T0);
@@ -121,11 +121,11 @@ class AttachmentsTest {
 
     // Nothing is added to them before the series comes again.
     assertThat(append(new SampleBatch.Builder().series(UP).exemplar(exemplar(T0 + 200_000))))
-        .isEqualTo(judged(0, new Attached(0, 0, 0, 0, 1, 0)));
+        .isEqualTo(applied(0, new Attached(0, 0, 0, 0, 1, 0)));
   }
 
   @Test
-  void selectorsAndTimesChoose() {
+  void exemplarsAreFilteredBySelectorAndTime() {
     for (String job : List.of("b", "a")) {
       SampleBatch.Builder batch = new SampleBatch.Builder();
       batch.series(Labels.of("__name__", "up", "job", job)).sample(T0, 1);
@@ -149,7 +149,7 @@ class AttachmentsTest {
     SampleBatch.Builder batch = new SampleBatch.Builder().metadata(HELP);
     batch.metadata(new MetricMetadata("", MetricType.INFO, "nameless", ""));
     assertThat(batch.rowCount()).isZero();
-    assertThat(append(batch)).isEqualTo(judged(0, new Attached(0, 0, 0, 0, 0, 1)));
+    assertThat(append(batch)).isEqualTo(applied(0, new Attached(0, 0, 0, 0, 0, 1)));
     assertThat(tsdb.metadata().families()).containsExactly(HELP);
   }
 }

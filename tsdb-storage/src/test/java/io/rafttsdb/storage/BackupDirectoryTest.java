@@ -30,7 +30,7 @@ class BackupDirectoryTest {
   }
 
   @Test
-  void whatIsUnfinishedGoes() throws Exception {
+  void unfinishedBackupsAreDeleted() throws Exception {
     BackupDirectory directory = ShardFiles.backups(root);
     Path crashed = directory.begin("crashed");
     Files.createDirectory(crashed.resolve("block"));
@@ -61,7 +61,7 @@ class BackupDirectoryTest {
   }
 
   @Test
-  void aNameIsNoPath() {
+  void aPathIsRejectedAsABackupName() {
     assertThatThrownBy(() -> ShardFiles.backups(root).begin("../x"))
         .isInstanceOf(IllegalArgumentException.class);
   }

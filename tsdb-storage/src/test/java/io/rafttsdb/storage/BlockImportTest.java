@@ -209,7 +209,7 @@ final class BlockImportTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-  void whateverCameBeforeAnImportItsSamplesAreThere(long seed) throws Exception {
+  void importedSamplesArePresentAfterAnyHistory(long seed) throws Exception {
     random = new Random(seed);
     BlockLimits limits =
         retain((20 + random.nextInt(200)) * RANGE_MS, 5_000 + random.nextInt(50_000));
@@ -298,7 +298,7 @@ final class BlockImportTest {
   }
 
   @Test
-  void otherValuesAreCountedAndStay() throws Exception {
+  void conflictingStoredValuesAreCountedAndKept() throws Exception {
     Foreign first = foreign(samples(1, 0, 10, 1));
     importBlock(first.directory);
     Map<Place, Long> corrected = samples(1, 0, 10, 1);
@@ -309,7 +309,7 @@ final class BlockImportTest {
   }
 
   @Test
-  void otherValuesInTheHeadAreCountedAndStay() throws Exception {
+  void conflictingHeadValuesAreCountedAndKept() throws Exception {
     retain(Settings.UNLIMITED, Settings.UNLIMITED);
     Map<Place, Long> expected = samples(3, 0, 10, 1);
     for (long ms : List.of(8L, 2L, 3L, 6L)) {
@@ -445,7 +445,7 @@ final class BlockImportTest {
   }
 
   @Test
-  void aBlockWithTombstonesDoesNotStandForTheSameWithout() throws Exception {
+  void aBlockWithTombstonesIsDistinctFromOneWithout() throws Exception {
     Foreign block = foreign(samples(2, 0, 10, 1));
     importBlock(block.directory);
     Path before = backUpOnlyBlock("before");

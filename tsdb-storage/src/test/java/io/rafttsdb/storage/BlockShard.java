@@ -137,7 +137,7 @@ final class BlockShard implements AutoCloseable {
                 .series(Labels.of("__name__", series))
                 .sample(timestampMs, Double.doubleToRawLongBits(value))
                 .build());
-    if (!result.equals(new AppendResult.Judged(1, 0, 0, List.of()))) {
+    if (!result.equals(new AppendResult.Applied(1, 0, 0, List.of()))) {
       throw new AssertionError(result);
     }
     publish();

@@ -37,7 +37,7 @@ class BlockSweeperTest {
   }
 
   @Test
-  void aStrayBlockGoesOnlyWhenTheLogHasBeenReplayed() throws Exception {
+  void aStrayBlockIsRemovedOnlyAfterLogReplay() throws Exception {
     shard.drop(ulid(0));
     long last = shard.applied() + 2;
     sweeper.sweep(); // nobody has said yet how far the log goes
@@ -55,7 +55,7 @@ class BlockSweeperTest {
 
   /** The entries that added the blocks 2 and 3 come after the snapshot; that of 3 is lost. */
   @Test
-  void aBlockThatThisHistoryNeverNamedIsSetAsideAndNotDeleted() throws Exception {
+  void aBlockUnknownToTheLogIsQuarantinedNotDeleted() throws Exception {
     var _ = shard.snapshot();
     shard.block(2);
     ManifestPart second = shard.parts.state.manifest().part(ulid(2)).orElseThrow();
@@ -78,7 +78,7 @@ class BlockSweeperTest {
   }
 
   @Test
-  void parentsGoWhenTheirChildIsHere() throws Exception {
+  void sourcesAreDeletedOnceTheCompactedBlockExists() throws Exception {
     sweeper.replayTo(-1);
     Ulid merged = ulid(9);
     shard.orderCompaction(merged, List.of(ulid(0), ulid(1)));
@@ -100,7 +100,7 @@ class BlockSweeperTest {
   }
 
   @Test
-  void whatAnInstallNeedsStaysAndWhatNobodyPullsAnyMoreGoes() throws Exception {
+  void keepsBlocksOfAnInstallAndDeletesAbandonedDownloads() throws Exception {
     sweeper.replayTo(-1);
     shard.drop(ulid(0));
     for (int i : new int[] {1, 5, 6}) {
@@ -122,7 +122,7 @@ class BlockSweeperTest {
 
   /** The leader of that pull is gone, and another one has the log. */
   @Test
-  void whatAnInstallNeededGoesWhenTheLogHasTakenItsPlace() throws Exception {
+  void blocksOfAnInstallAreDeletedAfterCatchingUpFromTheLog() throws Exception {
     sweeper.replayTo(-1);
     shard.drop(ulid(0));
     sweeper.keep(List.of(ulid(0)), shard.applied() + 1);

@@ -133,7 +133,7 @@ class DamagedChunksTest {
   }
 
   @Test
-  void aCaptureThatWasClosedCannotBeReadOn() {
+  void aClosedCaptureCannotBeRead() {
     List<SeriesView> views;
     try (SelectedSeries selected = tsdb.select(List.of(ALL), SERIES)) {
       views = selected.series().getFirst();
@@ -158,7 +158,7 @@ class DamagedChunksTest {
   /** It holds no sample, and whether one lacks is known from the image of the Head. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void aDamagedMarkOfTheEndIsMadeAnewByALoad(long seed) throws IOException {
+  void loadingRewritesADamagedEndMarker(long seed) throws IOException {
     Path snapshot = snapshot();
     tsdb.close();
     Path file = onlyFileIn(snapshot.resolve("chunks_head"));
@@ -174,7 +174,7 @@ class DamagedChunksTest {
   }
 
   @Test
-  void aFileThatLacksIsRefusedByALoad() throws IOException {
+  void loadingFailsIfAFileIsMissing() throws IOException {
     Path snapshot = snapshot();
     tsdb.close();
     Files.delete(onlyFileIn(snapshot.resolve("chunks_head")));
@@ -183,7 +183,7 @@ class DamagedChunksTest {
         .hasMessageContaining("24 chunks");
     assertThatThrownBy(() -> Shards.load(snapshot.resolve("head")))
         .isInstanceOf(CorruptFile.class)
-        .hasMessageContaining("no files are beside it");
+        .hasMessageContaining("has no head chunk files");
   }
 
   @Test
@@ -234,11 +234,11 @@ class DamagedChunksTest {
   }
 
   @Test
-  void aRepeatIsLookedForOnDiskAndDamageIsNoVerdict() throws IOException {
-    assertThat(repeat(100, 1000)).isEqualTo(new AppendResult.Judged(0, 1, 0, List.of()));
+  void theDuplicateCheckReadsFromDiskAndFailsOnCorruption() throws IOException {
+    assertThat(repeat(100, 1000)).isEqualTo(new AppendResult.Applied(0, 1, 0, List.of()));
     assertThat(repeat(100, 77))
         .isInstanceOfSatisfying(
-            AppendResult.Judged.class,
+            AppendResult.Applied.class,
             refused -> {
               assertThat(refused.refusedCount()).isEqualTo(1);
             });

@@ -23,7 +23,7 @@ class DecisionsTest {
   private static Shard shard(int version, String... series) {
     Shard shard = new Shard();
     for (int each = 1; each <= version; each++) {
-      shard.raiseTo(each);
+      shard.raiseClusterVersion(each);
     }
     shard.configure(new Settings(RANGE_MS, 0));
     apply(shard, byLabels(T0, series));
@@ -61,7 +61,7 @@ class DecisionsTest {
     Shard leader = shard(ClusterVersions.DIGESTS, "temperature", "balance");
     Shard shifted = shard(ClusterVersions.DIGESTS, "pod_up", "temperature", "balance");
     SampleBatch batch = leader.forLog(byRefs(T0 + 1, 1, 2), ALL_AGREED);
-    assertThat(apply(leader, batch)).isEqualTo(new AppendResult.Judged(2, 0, 0, List.of()));
+    assertThat(apply(leader, batch)).isEqualTo(new AppendResult.Applied(2, 0, 0, List.of()));
     assertThat(apply(shifted, batch)).isEqualTo(new AppendResult.WrongLabels());
     assertThat(shifted.stats().sampleCount()).isEqualTo(3);
   }
@@ -72,7 +72,7 @@ class DecisionsTest {
     Shard shifted = shard(ClusterVersions.DIGESTS, "old", "pod_up", "temperature");
     SampleBatch batch = leader.forLog(byRefs(T0 + 1, 1, 2), 2);
     assertThat(batch.ref(0)).isOne();
-    assertThat(apply(shifted, batch)).isEqualTo(new AppendResult.Judged(2, 0, 0, List.of()));
+    assertThat(apply(shifted, batch)).isEqualTo(new AppendResult.Applied(2, 0, 0, List.of()));
     assertThat(shifted.newestMsOf(2)).isEqualTo(T0);
     assertThat(shifted.newestMsOf(3)).isEqualTo(T0 + 1);
   }
@@ -91,7 +91,7 @@ class DecisionsTest {
     assertThat(one.decisions()).isNull();
     assertThat(one.forLog(byRefs(T0, 1), 0)).isEqualTo(byRefs(T0, 1));
     for (Shard each : List.of(one, other)) {
-      each.raiseTo(ClusterVersions.DIGESTS);
+      each.raiseClusterVersion(ClusterVersions.DIGESTS);
       each.publish(1);
     }
     assertThat(digest(one)).isNotEqualTo(digest(other));
@@ -111,7 +111,7 @@ class DecisionsTest {
 
   /** Nodes of different releases compare these values, so they may never change. */
   @Test
-  void digestAndChecksumAreAFormat() {
+  void digestAndChecksumMatchGoldenValues() {
     Shard shard = shard(ClusterVersions.DIGESTS, "a", "b");
     assertThat(shard.forLog(byRefs(T0, 2, 1), ALL_AGREED).labelsChecksum())
         .isEqualTo(0x39f00e52bde256b7L);

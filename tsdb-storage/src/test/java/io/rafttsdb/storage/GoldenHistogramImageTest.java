@@ -143,7 +143,7 @@ class GoldenHistogramImageTest {
   }
 
   @Test
-  void theSameStateIsTheSameFile() throws IOException {
+  void theStateIsWrittenAsTheGoldenFile() throws IOException {
     Path written = directory.resolve("written");
     byte[] hash = Shards.writeImage(golden().snapshot(), written);
 

@@ -69,8 +69,8 @@ class GoldenImageTest {
       }
       if (i == 240) {
         tsdb.configure(CHANGED);
-        assertThat(tsdb.raiseTo(2)).isFalse();
-        assertThat(tsdb.raiseTo(1)).isTrue();
+        assertThat(tsdb.raiseClusterVersion(2)).isFalse();
+        assertThat(tsdb.raiseClusterVersion(1)).isTrue();
         for (int k = 0; k < 33; k++) {
           batch.series(Labels.of("__name__", "late")).sample(T0 + 60_500 - k * 1000L, k);
         }
@@ -131,7 +131,7 @@ class GoldenImageTest {
   }
 
   @Test
-  void theSameStateIsTheSameSnapshot() throws IOException {
+  void theStateIsWrittenAsTheGoldenSnapshot() throws IOException {
     Path written = Files.createDirectory(directory.resolve("written"));
     try (Shard tsdb = goldenOnDisk(directory.resolve("chunks_head"));
         ShardSnapshot state = tsdb.snapshot()) {
@@ -156,7 +156,7 @@ class GoldenImageTest {
   }
 
   @Test
-  void theSameStateIsTheSameFile() throws IOException {
+  void theStateIsWrittenAsTheGoldenFile() throws IOException {
     Path written = directory.resolve("written");
     byte[] hash = Shards.writeImage(golden().snapshot(), written);
 

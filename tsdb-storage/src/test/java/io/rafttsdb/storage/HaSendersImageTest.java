@@ -3,7 +3,7 @@ package io.rafttsdb.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -46,7 +46,7 @@ final class HaSendersImageTest {
   private static Shard state() {
     Shard shard = new Shard();
     for (int version = 1; version <= ClusterVersions.REPLICAS; version++) {
-      assertThat(shard.raiseTo(version)).isTrue();
+      assertThat(shard.raiseClusterVersion(version)).isTrue();
     }
     assertThat(shard.configure(SETTINGS)).isTrue();
     for (int i = 0; i < 10; i++) {
@@ -56,16 +56,16 @@ final class HaSendersImageTest {
     return shard;
   }
 
-  private static Judged append(Shard shard, Sender sender, String name, int scrape) {
+  private static Applied append(Shard shard, Sender sender, String name, int scrape) {
     SampleBatch batch =
         new SampleBatch.Builder()
             .series(Labels.of("__name__", name))
             .sender(sender)
             .sample(T0 + scrape * SCRAPE_MS, Double.doubleToRawLongBits(scrape))
             .build();
-    Judged judged = (Judged) shard.append(batch);
+    Applied applied = (Applied) shard.append(batch);
     shard.publish(shard.publishedIndex() + 1);
-    return judged;
+    return applied;
   }
 
   private Path resource() throws IOException {
@@ -77,7 +77,7 @@ final class HaSendersImageTest {
   }
 
   @Test
-  void theSameStateIsTheSameFile() throws IOException {
+  void theStateIsWrittenAsTheGoldenFile() throws IOException {
     Path written = directory.resolve("written");
     try (Shard shard = state();
         ShardSnapshot snapshot = shard.snapshot()) {
@@ -87,10 +87,10 @@ final class HaSendersImageTest {
   }
 
   @Test
-  void theFileOpensAndOwnersGoOn() throws IOException {
+  void theGoldenFileRestoresOwners() throws IOException {
     try (Shard shard = Shards.load(resource())) {
       assertThat(shard.settings()).isEqualTo(SETTINGS);
-      assertThat(shard.replicaStats())
+      assertThat(shard.haSenderStats())
           .extracting(HaSenderStats::replica, HaSenderStats::ownedSeries)
           .containsExactly(tuple(A.replica(), 1L), tuple(B.replica(), 1L));
       assertThat(append(shard, B, "kept", 10).duplicates()).isEqualTo(1);

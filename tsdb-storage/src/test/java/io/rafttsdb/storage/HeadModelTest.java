@@ -108,8 +108,8 @@ class HeadModelTest {
         assertThat(tsdb.configure(new Settings(RandomBatches.BLOCK_RANGE_MS, windowMs))).isTrue();
       }
       if (index == lateFrom) {
-        assertThat(tsdb.raiseTo(1)).isTrue();
-        assertThat(tsdb.raiseTo(ClusterVersions.BACKLOG)).isTrue();
+        assertThat(tsdb.raiseClusterVersion(1)).isTrue();
+        assertThat(tsdb.raiseClusterVersion(ClusterVersions.BACKLOG)).isTrue();
         model.takeLate();
       }
       int requests = random.nextInt(0, 4);

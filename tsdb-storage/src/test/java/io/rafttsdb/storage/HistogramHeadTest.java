@@ -204,11 +204,11 @@ class HistogramHeadTest {
       assertThat(reloaded.append(batch)).isEqualTo(result);
       assertThat(result)
           .isInstanceOfSatisfying(
-              AppendResult.Judged.class,
-              judged -> {
-                assertThat(judged.stored()).isEqualTo(stored);
-                assertThat(judged.repeated()).isEqualTo(repeated);
-                assertThat(judged.refused())
+              AppendResult.Applied.class,
+              applied -> {
+                assertThat(applied.stored()).isEqualTo(stored);
+                assertThat(applied.repeated()).isEqualTo(repeated);
+                assertThat(applied.refused())
                     .extracting(AppendResult.Refused::reason)
                     .isEqualTo(refused.subList(0, Math.min(refused.size(), 10)));
               });
@@ -331,7 +331,7 @@ class HistogramHeadTest {
               .series(Labels.of("__name__", "hostile"))
               .histogram(START_MS + i, hostile(random))
               .build();
-      assertThat(tsdb.append(batch)).isEqualTo(new AppendResult.Judged(1, 0, 0, List.of()));
+      assertThat(tsdb.append(batch)).isEqualTo(new AppendResult.Applied(1, 0, 0, List.of()));
       tsdb.publish(i);
     }
     Path image = directory.resolve("image");
@@ -370,7 +370,7 @@ class HistogramHeadTest {
   }
 
   @Test
-  void aRepeatMayComeWithAnotherHintOrAnotherWritingButNoOtherKind() {
+  void aDuplicateMayDifferInHintOrEncodingButNotInType() {
     Shard tsdb = new Shard();
     tsdb.configure(new Settings(RANGE_MS, 0));
     Labels labels = Labels.of("__name__", "h");
@@ -399,11 +399,11 @@ class HistogramHeadTest {
 
     assertThat(tsdb.append(batch))
         .isInstanceOfSatisfying(
-            AppendResult.Judged.class,
-            judged -> {
-              assertThat(judged.stored()).isEqualTo(3);
-              assertThat(judged.repeated()).isEqualTo(4);
-              assertThat(judged.refused())
+            AppendResult.Applied.class,
+            applied -> {
+              assertThat(applied.stored()).isEqualTo(3);
+              assertThat(applied.repeated()).isEqualTo(4);
+              assertThat(applied.refused())
                   .extracting(AppendResult.Refused::reason)
                   .containsExactly(
                       Reason.DUPLICATE,
@@ -452,7 +452,7 @@ class HistogramHeadTest {
                       .series(pinned)
                       .histogram(startMs + 2 * RANGE_MS, histogram)
                       .build()))
-          .isEqualTo(new AppendResult.Judged(1, 0, 0, List.of()));
+          .isEqualTo(new AppendResult.Applied(1, 0, 0, List.of()));
       each.publish(2);
     }
     assertThat(loaded.snapshot().stateHash()).isEqualTo(tsdb.snapshot().stateHash());
@@ -460,7 +460,7 @@ class HistogramHeadTest {
   }
 
   @Test
-  void theWindowTakesAllKinds() {
+  void theOutOfOrderWindowAcceptsAllSampleTypes() {
     Shard tsdb = new Shard();
     tsdb.configure(new Settings(RANGE_MS, RANGE_MS));
     IntegerHistogram stale = IntegerHistogram.stale(CounterResetHint.UNKNOWN);
@@ -480,11 +480,11 @@ class HistogramHeadTest {
 
     assertThat(tsdb.append(batch))
         .isInstanceOfSatisfying(
-            AppendResult.Judged.class,
-            judged -> {
-              assertThat(judged.stored()).isEqualTo(3);
-              assertThat(judged.repeated()).isEqualTo(2);
-              assertThat(judged.refused())
+            AppendResult.Applied.class,
+            applied -> {
+              assertThat(applied.stored()).isEqualTo(3);
+              assertThat(applied.repeated()).isEqualTo(2);
+              assertThat(applied.refused())
                   .extracting(AppendResult.Refused::reason)
                   .containsOnly(Reason.DUPLICATE)
                   .hasSize(4);

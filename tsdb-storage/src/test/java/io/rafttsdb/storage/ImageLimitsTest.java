@@ -44,7 +44,7 @@ class ImageLimitsTest {
   private final Shard shard = new Shard();
 
   private void start(int clusterVersion) {
-    IntStream.rangeClosed(1, clusterVersion).forEach(shard::raiseTo);
+    IntStream.rangeClosed(1, clusterVersion).forEach(shard::raiseClusterVersion);
     IngestSettings ingest = IngestSettings.DEFAULT.with(Map.of(IngestSettings.CLUSTERS_MAX, "0"));
     assertThat(shard.configure(new Settings(RANGE_MS, RANGE_MS).with(ingest))).isTrue();
   }
@@ -85,7 +85,7 @@ class ImageLimitsTest {
     }
     assertThat(assertReadsBack()).isGreaterThan(65 << 20);
 
-    assertThat(shard.raiseTo(ClusterVersions.RECOVERY)).isTrue();
+    assertThat(shard.raiseClusterVersion(ClusterVersions.RECOVERY)).isTrue();
 
     assertThat(assertReadsBack()).isLessThan(2 << 20);
   }
@@ -93,7 +93,7 @@ class ImageLimitsTest {
   /** The id of the last owner is near the end of the file, where few bytes remain. */
   @ParameterizedTest
   @ValueSource(ints = {40, 0xffff + 1})
-  void manyReplicasOwnSeries(int replicas) throws IOException {
+  void manyHaSendersOwnSeries(int replicas) throws IOException {
     start(ClusterVersions.KNOWN);
     for (int i = 0; i < replicas; i++) {
       Sender sender = new Sender(new HaSender("c" + i, "r"), false);
@@ -102,11 +102,11 @@ class ImageLimitsTest {
 
     assertReadsBack();
 
-    assertThat(shard.replicaStats()).hasSize(Math.min(replicas, 0xffff));
+    assertThat(shard.haSenderStats()).hasSize(Math.min(replicas, 0xffff));
   }
 
   @Test
-  void theLongestNameOfAReplica() throws IOException {
+  void theLongestHaSenderName() throws IOException {
     start(ClusterVersions.KNOWN);
     String longest = "é".repeat(HaSender.TEXT_BYTES_MAX / 2);
     Sender sender = new Sender(new HaSender(longest, longest), false);
@@ -116,7 +116,7 @@ class ImageLimitsTest {
 
     Sender uncut = new Sender(new HaSender("c", longest + "x"), false);
     shard.append(series("n").sender(uncut).sample(1, 1).build());
-    assertThatThrownBy(this::assertReadsBack).hasMessageStartingWith("can't write a replica");
+    assertThatThrownBy(this::assertReadsBack).hasMessageStartingWith("can't write an HA sender");
   }
 
   /** No log entry is large enough to define either series. */

@@ -97,16 +97,16 @@ final class ImportTest {
 
     void stored(String series, long timestampMs, double value) {
       assertThat(append(series, timestampMs, value))
-          .isEqualTo(new AppendResult.Judged(1, 0, 0, List.of()));
+          .isEqualTo(new AppendResult.Applied(1, 0, 0, List.of()));
     }
 
     void refused(String series, long timestampMs, double value, Reason reason) {
       assertThat(append(series, timestampMs, value))
           .isInstanceOfSatisfying(
-              AppendResult.Judged.class,
-              judged -> {
-                assertThat(judged.stored()).isZero();
-                assertThat(judged.refused()).allMatch(each -> each.reason() == reason).hasSize(1);
+              AppendResult.Applied.class,
+              applied -> {
+                assertThat(applied.stored()).isZero();
+                assertThat(applied.refused()).allMatch(each -> each.reason() == reason).hasSize(1);
               });
     }
 
@@ -256,7 +256,7 @@ final class ImportTest {
   }
 
   @Test
-  void restoringIsForAnEmptyPast() throws Exception {
+  void restoreRequiresThatNoOlderSamplesExist() throws Exception {
     Shard without = new Shard();
     assertThat(without.restore(10, 9)).isInstanceOf(Refused.class);
     Node target = new Node("target", new Settings(R, 0));
@@ -282,12 +282,12 @@ final class ImportTest {
   }
 
   @Test
-  void aBackupGoesWhereSendersBringTheirBacklog() throws Exception {
+  void aBackupCanBeRestoredWhileSendersWriteTheirBacklog() throws Exception {
     Node source = source(0);
     Path export = source.export(Optional.of(HEAD));
     long newestMs = source.tsdb.stats().maxMs();
     Node target = new Node("target", new Settings(R, 0));
-    assertThat(target.tsdb.raiseTo(1) && target.tsdb.raiseTo(2)).isTrue();
+    assertThat(target.tsdb.raiseClusterVersion(1) && target.tsdb.raiseClusterVersion(2)).isTrue();
     target.stored("a", newestMs - R / 2 + 1, 7); // was on its way when the backup was made
     target.stored("now", newestMs + R / 10, 1);
     assertThat(target.tsdb.restore(newestMs + 1, newestMs)).isInstanceOf(Accepted.class);
@@ -309,7 +309,7 @@ final class ImportTest {
   }
 
   @Test
-  void anImportIsDoneOnceAndLosesToWhatWasThere() throws Exception {
+  void anImportIsIdempotentAndExistingSamplesWin() throws Exception {
     Node source = source(0);
     Path export = source.export(Optional.of(HEAD));
     Node target = new Node("target", new Settings(R, 0));

@@ -150,7 +150,7 @@ class InstallTest {
   }
 
   @Test
-  void aWrongByteOnTheWayIsNoticed() throws Exception {
+  void corruptionInTransitIsDetected() throws Exception {
     source.corruptOnce("chunks/000001", 60);
     try (BlockShard follower = follower()) {
       install(follower);
@@ -161,7 +161,7 @@ class InstallTest {
   }
 
   @Test
-  void aWrongByteOfTheImageIsNoticedAndTheImageComesAgain() throws Exception {
+  void aCorruptImageIsDownloadedAgain() throws Exception {
     source.corruptOnce("head", 60);
     try (BlockShard follower = follower()) {
       assertThatThrownBy(() -> install(follower)).hasMessageContaining("checksum");
@@ -194,7 +194,7 @@ class InstallTest {
   }
 
   @Test
-  void aBlockOfOtherBytesIsSetAsideForTheRightOne() throws Exception {
+  void aMismatchingBlockIsQuarantinedAndReplaced() throws Exception {
     shard("follower", 3).close();
     flip(root.resolve("follower/blocks").resolve(ulid(1).toString()).resolve("chunks/000001"));
     try (BlockShard follower = follower()) {
@@ -210,7 +210,7 @@ class InstallTest {
   }
 
   @Test
-  void whatADeadNodeHadDoneIsAlwaysAStateAndGoesOn() throws Exception {
+  void anInstallResumesFromAValidStateAfterAnyCrash() throws Exception {
     close();
     makeLeader("-small", 3);
     try (BlockShard first = shard("first", 2)) {
@@ -370,7 +370,7 @@ class InstallTest {
   }
 
   @Test
-  void nothingIsServedThatIsNotOnAList() throws Exception {
+  void onlyListedFilesAreServed() throws Exception {
     ServedFiles served = leader.tsdb().servedFiles();
     String name = snapshot.name();
     try (var file = served.openSnapshotFile(name, "head").orElseThrow()) {

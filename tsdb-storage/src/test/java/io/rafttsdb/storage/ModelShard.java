@@ -188,7 +188,7 @@ final class ModelShard {
     int kept = Math.min(refused.size(), AppendResult.REFUSED_KEPT_MAX);
     long histograms =
         refused.stream().filter(each -> batch.histogram(each.sample()) != null).count();
-    return new AppendResult.Judged(
+    return new AppendResult.Applied(
         stored,
         repeated,
         refused.size(),

@@ -129,7 +129,7 @@ class PrometheusOutOfOrderTest {
         add(batch.series(Labels.of("__name__", series.name())), series.samples().get(k));
       }
       assertThat(tsdb.append(batch.build()))
-          .isEqualTo(new AppendResult.Judged(SERIES, 0, 0, List.of()));
+          .isEqualTo(new AppendResult.Applied(SERIES, 0, 0, List.of()));
     }
     tsdb.append(
         new SampleBatch.Builder()

@@ -56,7 +56,7 @@ final class RecordedSizeTest {
   }
 
   @Test
-  void theyTakeNoMoreRoomThanInPrometheus() throws Exception {
+  void recordedSamplesTakeNoMoreSpaceThanInPrometheus() throws Exception {
     List<Promtool> promtools = Promtool.all();
     if (promtools.isEmpty()) {
       System.out.println(Promtool.NONE);

@@ -42,7 +42,7 @@ class RetentionBySizeTest {
     shard = BlockShard.open(root.resolve("shard"));
     tsdb = shard.tsdb();
     tsdb.blocks().replayTo(-1);
-    IntStream.rangeClosed(1, ClusterVersions.RECOVERY).forEach(tsdb::raiseTo);
+    IntStream.rangeClosed(1, ClusterVersions.RECOVERY).forEach(tsdb::raiseClusterVersion);
     tsdb.publish(shard.applied() + 1);
     assertThat(tsdb.configure(retaining(Settings.UNLIMITED))).isTrue();
     tsdb.publish(shard.applied() + 1);

@@ -2,7 +2,7 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.AppendResult.Refused;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -53,14 +53,14 @@ final class SeriesLimitsTest {
     return batch.build();
   }
 
-  private Judged write(long timestampMs, String... names) {
-    Judged judged = (Judged) storage.append(batch(timestampMs, names));
+  private Applied write(long timestampMs, String... names) {
+    Applied applied = (Applied) storage.append(batch(timestampMs, names));
     storage.publish(++index);
-    return judged;
+    return applied;
   }
 
   @Test
-  void ofAllSeries() {
+  void theGlobalSeriesLimitIsEnforced() {
     limit(IngestSettings.SERIES_MAX, 4, 2); // two in each shard
     assertThat(write(T0, "a1", "b1", "c1").refused())
         .containsExactly(new Refused(2, 2, Reason.SERIES_LIMIT));
@@ -70,7 +70,7 @@ final class SeriesLimitsTest {
   }
 
   @Test
-  void ofEachMetricAndSeriesThatGoMakeRoom() {
+  void thePerMetricLimitIsEnforcedAndRemovedSeriesDoNotCount() {
     limit(IngestSettings.SERIES_OF_METRIC_MAX, 2, 1);
     assertThat(write(T0, "a1", "a2", "a3", "b1").refused())
         .containsExactly(new Refused(2, 2, Reason.METRIC_LIMIT));
@@ -82,7 +82,7 @@ final class SeriesLimitsTest {
   }
 
   @Test
-  void seriesThatGoWithTheirLateSamplesMakeRoom() {
+  void seriesRemovedWithTheirLateSamplesDoNotCount() {
     raise(1, ClusterVersions.DIGESTS);
     dropTwoSeriesWithTheirLateSamples();
     assertThat(write(T0 + 3 * RANGE_MS, "a3", "a4", "a5").refused())
@@ -172,7 +172,7 @@ final class SeriesLimitsTest {
 
   private void raise(int first, int last) {
     for (int version = first; version <= last; version++) {
-      assertThat(storage.raiseTo(version)).isTrue();
+      assertThat(storage.raiseClusterVersion(version)).isTrue();
     }
   }
 

@@ -253,7 +253,7 @@ final class ShardModelTest {
     Object result = same(nodes, node -> node.tsdb().append(built));
     assertThat(result)
         .isInstanceOfSatisfying(
-            AppendResult.Judged.class, judged -> assertThat(judged.refusedCount()).isZero());
+            AppendResult.Applied.class, applied -> assertThat(applied.refusedCount()).isZero());
   }
 
   /** Adds a float or a histogram, and returns its number. */

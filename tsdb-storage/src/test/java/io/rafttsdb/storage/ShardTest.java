@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.api.AppendResult;
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.AppendResult.Refused;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
@@ -71,7 +71,7 @@ class ShardTest {
   }
 
   @Test
-  void judgesEachSampleByItself() {
+  void acceptsOrRejectsEachSampleIndividually() {
     Shard tsdb = configured();
     tsdb.append(batch(UP, T0, 1, T0 + 10, 2, T0 + 20, 3));
 
@@ -96,7 +96,7 @@ class ShardTest {
 
     assertThat(result)
         .isEqualTo(
-            new Judged(
+            new Applied(
                 1,
                 2,
                 4,
@@ -126,11 +126,11 @@ class ShardTest {
             .sample(T0, 1)
             .build();
 
-    assertThat(tsdb.append(batch)).isEqualTo(new Judged(2, 0, 0, List.of()));
+    assertThat(tsdb.append(batch)).isEqualTo(new Applied(2, 0, 0, List.of()));
     assertThat(tsdb.append(batch(UP, T0 + 9 * HOUR_MS, 1)))
-        .isEqualTo(new Judged(0, 0, 1, List.of(new Refused(0, 0, Reason.OUT_OF_ORDER))));
+        .isEqualTo(new Applied(0, 0, 1, List.of(new Refused(0, 0, Reason.OUT_OF_ORDER))));
     assertThat(tsdb.append(batch(UP, T0 + 9 * HOUR_MS - 1, 1)))
-        .isEqualTo(new Judged(0, 0, 1, List.of(new Refused(0, 0, Reason.OUT_OF_BOUNDS))));
+        .isEqualTo(new Applied(0, 0, 1, List.of(new Refused(0, 0, Reason.OUT_OF_BOUNDS))));
   }
 
   @Test
@@ -218,7 +218,7 @@ class ShardTest {
   }
 
   @Test
-  void whatIsDeletedIsHiddenAndItsRepeatStaysSo() {
+  void aDeletedSampleStaysHiddenWhenResent() {
     Shard tsdb = configured();
     Labels other = Labels.of("__name__", "other");
     tsdb.append(batch(UP, T0, 1, T0 + 10, 2, T0 + 20, 3));
@@ -228,7 +228,7 @@ class ShardTest {
     tsdb.delete(List.of(new Matcher(Matcher.Type.EQUAL, "__name__", "up")), T0 + 5, Long.MAX_VALUE);
     assertThat(samples(tsdb.select(List.of(all()), 9).series().getFirst().getLast())).hasSize(3);
     tsdb.publish(2);
-    assertThat(tsdb.append(batch(UP, T0 + 10, 2))).isEqualTo(new Judged(0, 1, 0, List.of()));
+    assertThat(tsdb.append(batch(UP, T0 + 10, 2))).isEqualTo(new Applied(0, 1, 0, List.of()));
     tsdb.append(batch(UP, T0 + 30, 4));
     tsdb.publish(3);
 
@@ -244,7 +244,7 @@ class ShardTest {
   }
 
   @Test
-  void tooManySeriesAreALimitExceeded() {
+  void selectingTooManySeriesExceedsTheLimit() {
     Shard tsdb = configured();
     tsdb.append(batch(Labels.of("a", "1"), T0, 1));
     tsdb.append(batch(Labels.of("a", "2"), T0, 1));

@@ -46,7 +46,7 @@ class SnapshotBlocksTest {
   }
 
   @Test
-  void blocksAreSecondNamesAndEnoughToStartFrom() throws Exception {
+  void blocksAreHardLinkedAndSufficeForStartup() throws Exception {
     List<String> expected;
     String hash;
     try (BlockShard shard = open()) {
@@ -83,7 +83,7 @@ class SnapshotBlocksTest {
   }
 
   @Test
-  void withoutTheBlockAndWhatStandsInForItThereIsNone() throws Exception {
+  void noSnapshotIsTakenWithoutABlockOrItsSources() throws Exception {
     try (BlockShard shard = open()) {
       shard.block(0);
       Ulid lost = shard.block(1);
@@ -122,7 +122,7 @@ class SnapshotBlocksTest {
   }
 
   @Test
-  void fullChunksStandBesideTheImageAndAnEngineHasLinksOfItsOwn() throws Exception {
+  void headChunkFilesAreStoredWithTheImageAndLinkedOnLoad() throws Exception {
     List<String> expected;
     String hash;
     try (BlockShard shard = open()) {
@@ -149,7 +149,7 @@ class SnapshotBlocksTest {
   }
 
   @Test
-  void aSnapshotWithADamagedFileOfFullChunksIsSetAside() throws Exception {
+  void aSnapshotWithADamagedFileOfFullChunksIsQuarantined() throws Exception {
     String hash;
     try (BlockShard shard = open()) {
       Ulid part = shard.cutOff(0);
@@ -281,7 +281,7 @@ class SnapshotBlocksTest {
   }
 
   @Test
-  void whatTheProcessHadDoneWhenItDiedIsAlwaysAState() throws Exception {
+  void anyCrashLeavesAValidState() throws Exception {
     List<String> expected;
     String hash;
     try (BlockShard shard = open()) {
@@ -345,7 +345,7 @@ class SnapshotBlocksTest {
   }
 
   @Test
-  void theTakerKeepsTheLogAndTriesAgain() throws Exception {
+  void aFailedSnapshotKeepsTheLogAndIsRetried() throws Exception {
     try (BlockShard shard = open()) {
       shard.block(0);
       Ulid lost = shard.block(1);
@@ -375,7 +375,7 @@ class SnapshotBlocksTest {
 
   /** One that failed half way would leave no room for the log. */
   @Test
-  void noSnapshotIsBegunThatDoesNotFitIn() throws Exception {
+  void noSnapshotStartsWithoutEnoughDiskSpace() throws Exception {
     try (BlockShard shard = open()) {
       shard.block(0);
       SnapshotTaker taker = shard.tsdb().snapshots();
@@ -395,7 +395,7 @@ class SnapshotBlocksTest {
   }
 
   @Test
-  void whereRoomIsShortNoSnapshotHoldsWhatWasDropped() throws Exception {
+  void onLowDiskSpaceNoSnapshotKeepsDroppedBlocks() throws Exception {
     Ulid dropped = ulid(0);
     Ulid kept = ulid(1);
     try (BlockShard shard = open()) {
@@ -435,7 +435,7 @@ class SnapshotBlocksTest {
 
   /** The disk would stay full of a log that nobody starts from, and no write could change that. */
   @Test
-  void whereRoomIsShortTheLogGoesAsFarAsTheOnlySnapshot() throws Exception {
+  void onLowDiskSpaceTheLogIsPurgedUpToTheOnlySnapshot() throws Exception {
     try (BlockShard shard = open()) {
       shard.block(0);
       shard.snapshot();

@@ -177,7 +177,7 @@ class SnapshotCrashTest {
   }
 
   @Test
-  void atEachStepOfALifeNothingIsLost() throws IOException {
+  void aCrashDuringOperationLosesNothing() throws IOException {
     CrashingDisk disk = new CrashingDisk(root);
     Shard tsdb = Shards.empty(chunks(disk, root));
     live(tsdb, disk, 0);
@@ -189,7 +189,7 @@ class SnapshotCrashTest {
   }
 
   @Test
-  void atEachStepOfAStartNothingIsLost() throws IOException {
+  void aCrashDuringStartupLosesNothing() throws IOException {
     CrashingDisk first = new CrashingDisk(root);
     Shard before = Shards.empty(chunks(first, root));
     live(before, first, 0);

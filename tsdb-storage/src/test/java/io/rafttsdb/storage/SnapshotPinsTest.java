@@ -13,7 +13,7 @@ class SnapshotPinsTest {
   @TempDir Path root;
 
   @Test
-  void aPinLastsSoLongAsItIsAskedForAndTheOldestGivesWay() throws Exception {
+  void aPinLastsWhileInUseAndTheOldestIsEvicted() throws Exception {
     AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5);
     try (BlockShard shard = BlockShard.open(root)) {
       SnapshotPins pins = new SnapshotPins(shard.snapshots, nanos::get);

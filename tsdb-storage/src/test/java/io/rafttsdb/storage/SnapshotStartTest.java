@@ -61,7 +61,7 @@ class SnapshotStartTest {
   }
 
   @Test
-  void theOlderOneServesWhereTheNewerIsDamagedAndItsBlocksAreCandidates() throws Exception {
+  void fallsBackToTheOlderSnapshotAndReusesBlocksOfTheDamagedOne() throws Exception {
     flip(root.resolve("snapshots").resolve(newer.name()).resolve("head"), 100);
     try (BlockShard shard = open()) {
       assertThat(shard.applied()).isEqualTo(older.index());
@@ -73,7 +73,7 @@ class SnapshotStartTest {
   }
 
   @Test
-  void aSnapshotThatLacksAFileOfABlockIsSetAside() throws Exception {
+  void aSnapshotThatLacksAFileOfABlockIsQuarantined() throws Exception {
     Files.delete(block(newer, 1).resolve("index"));
     try (BlockShard shard = open()) {
       assertThat(shard.snapshots.list()).containsExactly(older);
@@ -88,7 +88,7 @@ class SnapshotStartTest {
 
   /** As on a full disk: that says nothing of the snapshots. */
   @Test
-  void whereNothingCanBeWrittenTheStartEndsAndEverySnapshotStays() throws Exception {
+  void startupFailsOnAnUnwritableDiskAndKeepsAllSnapshots() throws Exception {
     try (BlockShard shard = open()) {
       ChunksHead full =
           new ChunksHead(new StoppingDisk(0), root.resolve("full"), 1 << 20, Runnable::run);
@@ -118,7 +118,7 @@ class SnapshotStartTest {
   }
 
   @Test
-  void theSnapshotsBlockRulesOverAnotherOfItsName() throws Exception {
+  void theSnapshotsBlockReplacesAnotherWithTheSameUlid() throws Exception {
     Path segment = root.resolve("blocks").resolve(ulid(1).toString()).resolve("chunks/000001");
     byte[] longer = Arrays.copyOf(Files.readAllBytes(segment), (int) Files.size(segment) + 1);
     Files.delete(segment); // the snapshot has another name for it
@@ -131,7 +131,7 @@ class SnapshotStartTest {
   }
 
   @Test
-  void whereverAStartWasBrokenOffTheNextOneIsWhole() throws Exception {
+  void startupSucceedsAfterAnyInterruptedStartup() throws Exception {
     try (BlockShard shard = open()) {
       shard.store.remove(ulid(0));
       shard.store.remove(ulid(1));

@@ -62,7 +62,7 @@ class SplitTest {
 
   private BlockShard withLargeBlock(String name) throws Exception {
     BlockShard shard = BlockShard.open(directory.resolve(name));
-    IntStream.rangeClosed(1, ClusterVersions.RECOVERY).forEach(shard.tsdb()::raiseTo);
+    IntStream.rangeClosed(1, ClusterVersions.RECOVERY).forEach(shard.tsdb()::raiseClusterVersion);
     Labels early = Labels.of("__name__", "early");
     shard.tsdb().append(new SampleBatch.Builder().series(early).sample(BASE_MS, 1).build());
     List<Ulid> cuts = new ArrayList<>();
@@ -229,7 +229,7 @@ class SplitTest {
   @Test
   void applyRefusesASplitUntilAllMembersKnowIt() throws IOException {
     try (Shard old = new Shard()) {
-      IntStream.rangeClosed(1, ClusterVersions.DIGESTS).forEach(old::raiseTo);
+      IntStream.rangeClosed(1, ClusterVersions.DIGESTS).forEach(old::raiseClusterVersion);
       assertThat(old.split(SPLIT))
           .isEqualTo(new ManifestChange.Refused("not all members can split blocks: upgrade them"));
     }

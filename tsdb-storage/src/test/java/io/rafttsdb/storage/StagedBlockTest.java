@@ -18,7 +18,7 @@ class StagedBlockTest {
 
   /** Each file takes longer than a block stays that nobody works on, and the sweeper comes by. */
   @Test
-  void aBlockStaysWhileItIsPulledAndForAWhileFromThen() throws Exception {
+  void aStagedBlockIsKeptDuringAndShortlyAfterADownload() throws Exception {
     try (BlockShard other = BlockShard.open(root.resolve("other"));
         BlockShard here = BlockShard.open(root.resolve("here"))) {
       Ulid block = other.block(0);

@@ -5,7 +5,7 @@ import static io.rafttsdb.storage.BlockShard.RANGE_MS;
 import static io.rafttsdb.storage.BlockShard.ulid;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.HeadStats;
@@ -56,9 +56,9 @@ final class StartZerosTest {
     shard.tsdb().publish(shard.applied() + 1);
   }
 
-  private void raiseTo(int version) {
+  private void raiseClusterVersion(int version) {
     while (shard.tsdb().clusterVersion() < version) {
-      assertThat(shard.tsdb().raiseTo(shard.tsdb().clusterVersion() + 1)).isTrue();
+      assertThat(shard.tsdb().raiseClusterVersion(shard.tsdb().clusterVersion() + 1)).isTrue();
       publish();
     }
   }
@@ -69,8 +69,8 @@ final class StartZerosTest {
         .sample(BASE_MS + timeMs, Double.doubleToRawLongBits(value));
   }
 
-  private Judged append(SampleBatch.Builder batch) {
-    Judged judged = (Judged) shard.tsdb().append(batch.build());
+  private Applied append(SampleBatch.Builder batch) {
+    Applied judged = (Applied) shard.tsdb().append(batch.build());
     publish();
     return judged;
   }
@@ -79,7 +79,7 @@ final class StartZerosTest {
     append(sample(A, timeMs, 0).asStart());
   }
 
-  private Judged send(long timeMs, double value) {
+  private Applied send(long timeMs, double value) {
     return append(sample(A, timeMs, value));
   }
 
@@ -128,7 +128,7 @@ final class StartZerosTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
   void theFirstSentSampleWinsAndStays(long seed) throws Exception {
-    raiseTo(ClusterVersions.SENDERS);
+    raiseClusterVersion(ClusterVersions.SENDERS);
     SplittableRandom random = new SplittableRandom(seed);
     NavigableMap<Long, Double> visible = new TreeMap<>();
     Map<Long, Double> sent = new TreeMap<>();
@@ -170,7 +170,7 @@ final class StartZerosTest {
 
   @Test
   void aZeroThatWasCutOffIsFinal() throws Exception {
-    raiseTo(ClusterVersions.SENDERS);
+    raiseClusterVersion(ClusterVersions.SENDERS);
     shard.tsdb().configure(new Settings(RANGE_MS, 4 * RANGE_MS));
     start(10);
     start(20);
@@ -182,17 +182,17 @@ final class StartZerosTest {
 
   @Test
   void aZeroOfAnEarlierClusterVersionIsFinal() throws IOException {
-    raiseTo(ClusterVersions.SENDERS - 1);
+    raiseClusterVersion(ClusterVersions.SENDERS - 1);
     start(10);
     assertThat(send(10, 5).refusedCount()).isOne();
-    raiseTo(ClusterVersions.SENDERS);
+    raiseClusterVersion(ClusterVersions.SENDERS);
     assertThat(send(10, 5).refusedCount()).isOne();
     assertSamples(List.of("10 0.0"));
   }
 
   @Test
   void aQuerySeesAReplacementOnlyOnceItIsPublished() {
-    raiseTo(ClusterVersions.SENDERS);
+    raiseClusterVersion(ClusterVersions.SENDERS);
     start(10);
     shard.tsdb().append(sample(A, 10, 5).build());
     assertThat(shard.samples()).containsExactly("10 0.0");
@@ -202,7 +202,7 @@ final class StartZerosTest {
 
   @Test
   void noZeroIsMadeInTheTimeOfARestoredBackup() throws IOException {
-    raiseTo(ClusterVersions.SENDERS);
+    raiseClusterVersion(ClusterVersions.SENDERS);
     shard.apply(tsdb -> tsdb.restore(BASE_MS + 11, BASE_MS + 10));
     restart();
     start(10);
@@ -212,7 +212,7 @@ final class StartZerosTest {
 
   @Test
   void theImageOfVersion9StaysTheSame() throws IOException {
-    raiseTo(ClusterVersions.SENDERS);
+    raiseClusterVersion(ClusterVersions.SENDERS);
     ProtocolSettings protocols = new ProtocolSettings("b", List.of("a.b", "c"), true, false);
     Settings settings = new Settings(RANGE_MS, 0).with(IngestSettings.OFF.with(protocols.texts()));
     shard.tsdb().configure(settings);

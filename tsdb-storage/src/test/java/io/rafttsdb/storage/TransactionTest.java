@@ -3,7 +3,7 @@ package io.rafttsdb.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Settings;
@@ -36,7 +36,7 @@ final class TransactionTest {
   private static Shard shard(int clusterVersion) {
     Shard shard = new Shard();
     for (int version = 1; version <= clusterVersion; version++) {
-      assertThat(shard.raiseTo(version)).isTrue();
+      assertThat(shard.raiseClusterVersion(version)).isTrue();
     }
     assertThat(shard.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0))).isTrue();
     shard.publish(0);
@@ -69,7 +69,7 @@ final class TransactionTest {
   }
 
   @Test
-  void aValueIsThereFromItsEntryOn() throws IOException {
+  void aValueIsVisibleOnceItsEntryIsPublished() throws IOException {
     try (Shard shard = shard()) {
       assertThat(put(shard, "a/1", "one")).isEqualTo(new Outcome.Taken(1, null));
       assertThat(put(shard, "b", "other")).isEqualTo(new Outcome.Taken(2, null));
@@ -85,13 +85,13 @@ final class TransactionTest {
   }
 
   @Test
-  void ofTwoWhoReadTheSameOnlyTheFirstIsTaken() throws IOException {
+  void onlyTheFirstOfTwoConflictingTransactionsCommits() throws IOException {
     try (Shard shard = shard()) {
       Outcome _ = put(shard, "slot", "1");
       List<Condition> read = List.of(new Condition("slot", 1), new Condition("none", 0));
 
       assertThat(commit(shard, read, List.of(new Change("slot", "2")), sample(T0)))
-          .isEqualTo(new Outcome.Taken(2, new Judged(1, 0, 0, List.of())));
+          .isEqualTo(new Outcome.Taken(2, new Applied(1, 0, 0, List.of())));
       assertThat(commit(shard, read, List.of(new Change("slot", "two")), sample(T0 + 1)))
           .isEqualTo(new Outcome.Overtaken("slot"));
 
@@ -101,7 +101,7 @@ final class TransactionTest {
   }
 
   @Test
-  void beyondALimitNothingIsTaken() throws IOException {
+  void aTransactionOverALimitIsRejected() throws IOException {
     try (Shard shard = shard()) {
       String large = "x".repeat((2 << 20) + 1);
       Change good = new Change("good", "");
@@ -116,7 +116,7 @@ final class TransactionTest {
   }
 
   @Test
-  void beforeAllMembersKnowItNothingIsTaken() throws IOException {
+  void transactionsAreRejectedUntilAllMembersSupportThem() throws IOException {
     try (Shard shard = shard(ClusterVersions.KEY_VALUES - 1)) {
       assertThat(put(shard, "a", "1")).isInstanceOf(Outcome.Refused.class);
       assertThat(shard.keyValues("")).isEmpty();
@@ -124,7 +124,7 @@ final class TransactionTest {
   }
 
   @Test
-  void aRowWithoutLabelsIsNone() {
+  void aRowWithoutLabelsIsRejected() {
     SampleBatch byRef = new SampleBatch.Builder().series(1).sample(T0, 0).build();
     assertThatThrownBy(() -> new Transaction(List.of(), List.of(), byRef))
         .isInstanceOf(IllegalArgumentException.class);
@@ -149,7 +149,7 @@ final class TransactionTest {
   }
 
   @Test
-  void theSameStateIsTheSameFile() throws IOException {
+  void theStateIsWrittenAsTheGoldenFile() throws IOException {
     Path written = directory.resolve("written");
     try (Shard shard = golden();
         ShardSnapshot snapshot = shard.snapshot()) {
@@ -159,7 +159,7 @@ final class TransactionTest {
   }
 
   @Test
-  void theFileOpensAndRevisionsGoOn() throws IOException {
+  void theGoldenFileRestoresRevisions() throws IOException {
     try (Shard shard = Shards.load(resource())) {
       assertThat(shard.keyValues(""))
           .containsExactly(new KeyValue("rules/a", "groups: é", 1), new KeyValue("slot/a", "2", 3));

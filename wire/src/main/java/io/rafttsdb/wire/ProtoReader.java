@@ -107,7 +107,7 @@ public final class ProtoReader {
     }
     long tag = varint();
     if (tag <= 0 || tag > Integer.MAX_VALUE) {
-      throw malformed("no field", at);
+      throw malformed("an invalid field tag", at);
     }
     return (int) tag;
   }
@@ -122,7 +122,7 @@ public final class ProtoReader {
         return value;
       }
     }
-    throw malformed("no number", start);
+    throw malformed("a truncated or overlong varint", start);
   }
 
   /** Reads a sint64. */
@@ -139,7 +139,7 @@ public final class ProtoReader {
 
   public long fixed64() throws MalformedMessage {
     if (end - at < Long.BYTES) {
-      throw malformed("no 8 bytes", at);
+      throw malformed("a truncated 64-bit field", at);
     }
     long value = (long) LONG.get(bytes, at);
     at += Long.BYTES;
@@ -152,7 +152,9 @@ public final class ProtoReader {
     long length = varint();
     if (length < 0 || length > end - at) {
       throw malformed(
-          Long.toUnsignedString(length) + " bytes of a field, more than there are", start);
+          Long.toUnsignedString(length)
+              + " bytes declared for a field, more than the message has left,",
+          start);
     }
     return at + (int) length;
   }
@@ -169,11 +171,11 @@ public final class ProtoReader {
       case LENGTH_DELIMITED -> at = lengthDelimitedEnd();
       case FIXED32 -> {
         if (end - at < Integer.BYTES) {
-          throw malformed("no 4 bytes", at);
+          throw malformed("a truncated 32-bit field", at);
         }
         at += Integer.BYTES;
       }
-      default -> throw malformed("wire type " + WireType.of(tag), at);
+      default -> throw malformed("unsupported wire type " + WireType.of(tag), at);
     }
   }
 

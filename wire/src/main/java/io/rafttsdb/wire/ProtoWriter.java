@@ -199,7 +199,8 @@ public final class ProtoWriter {
     private final int bytesMax;
 
     MessageTooLong(long bytes, int bytesMax) {
-      super("a message of " + bytes + " bytes, expected at most " + bytesMax, null, false, false);
+      super(
+          "a message of " + bytes + " bytes exceeds the limit of " + bytesMax, null, false, false);
       this.bytes = bytes;
       this.bytesMax = bytesMax;
     }

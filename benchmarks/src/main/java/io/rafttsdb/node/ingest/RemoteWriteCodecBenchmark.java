@@ -57,7 +57,7 @@ public class RemoteWriteCodecBenchmark {
   /** Stores the series, since nearly all that a server receives are known to it. */
   @Setup
   public void storeSeries() throws BadRequest {
-    shard.raiseTo(ClusterVersions.KNOWN);
+    shard.raiseClusterVersion(ClusterVersions.KNOWN);
     shard.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.DEFAULT));
     shard.publish(1);
     var _ = shard.append(version1ByHand());

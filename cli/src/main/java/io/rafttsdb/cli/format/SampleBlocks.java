@@ -283,7 +283,7 @@ public final class SampleBlocks implements SampleReader.Sink {
 
     private void flush() {
       if (!batch.isEmpty()) {
-        if (block.append(batch.build()) instanceof AppendResult.Judged judged) {
+        if (block.append(batch.build()) instanceof AppendResult.Applied judged) {
           refused += judged.refusedCount();
         }
         block.publish(++batches);

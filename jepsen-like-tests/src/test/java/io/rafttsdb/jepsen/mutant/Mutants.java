@@ -34,7 +34,7 @@ final class Mutants {
                   log.submit(entry, failure -> answer(joined, entry, failure));
                   for (PendingAppend each : joined) {
                     int count = each.batch.sampleCount();
-                    each.result.complete(new AppendResult.Judged(count, 0, 0, List.of()));
+                    each.result.complete(new AppendResult.Applied(count, 0, 0, List.of()));
                   }
                   """),
               Detector.of(
@@ -74,7 +74,7 @@ final class Mutants {
                   "io.rafttsdb.storage.head.BatchAppender",
                   "series == null || timestampMs > series.newestMs()",
                   "series == null || timestampMs >= series.newestMs()"),
-              Detector.of("io.rafttsdb.storage.ShardTest#judgesEachSampleByItself")),
+              Detector.of("io.rafttsdb.storage.ShardTest#acceptsOrRejectsEachSampleIndividually")),
           new Mutant(
               "swallowed-conflict",
               "another value for a timestamp is dropped and acknowledged as a repeat",
@@ -83,7 +83,7 @@ final class Mutants {
                   "io.rafttsdb.storage.head.BatchAppender",
                   "if (found == Stored.SAME_VALUE) {",
                   "if (found != Stored.NOTHING) {"),
-              Detector.of("io.rafttsdb.storage.ShardTest#judgesEachSampleByItself")),
+              Detector.of("io.rafttsdb.storage.ShardTest#acceptsOrRejectsEachSampleIndividually")),
           new Mutant(
               "early-takeover",
               "any sample of another replica takes a series over from its owner",
@@ -113,7 +113,7 @@ final class Mutants {
                   STORAGE,
                   "io.rafttsdb.storage.head.BatchAppender",
                   "return new AppendResult.UnknownRef(unknown);",
-                  "return new AppendResult.Judged(batch.sampleCount(), 0, 0,"
+                  "return new AppendResult.Applied(batch.sampleCount(), 0, 0,"
                       + " java.util.List.of());"),
               Detector.of("io.rafttsdb.storage.ShardTest#anUnknownRefRefusesTheWholeBatch")),
           new Mutant(
@@ -177,7 +177,7 @@ final class Mutants {
               "unforced-snapshot",
               "a snapshot is published before its bytes are on the disk",
               new SourceEdit(STORAGE, "io.rafttsdb.storage.head.ImageWriter", "image.force();", ""),
-              Detector.of("io.rafttsdb.storage.SnapshotCrashTest#atEachStepOfALifeNothingIsLost")
+              Detector.of("io.rafttsdb.storage.SnapshotCrashTest#aCrashDuringOperationLosesNothing")
                   .with("rafttsdb.crash.stride=7")),
           new Mutant(
               "unchecked-install",
@@ -187,7 +187,7 @@ final class Mutants {
                   "io.rafttsdb.storage.shard.BlockPuller",
                   "check(peer, checksum, partial);",
                   ""),
-              Detector.of("io.rafttsdb.storage.InstallTest#aWrongByteOnTheWayIsNoticed")),
+              Detector.of("io.rafttsdb.storage.InstallTest#corruptionInTransitIsDetected")),
           new Mutant(
               "single-vote",
               "a block counts as right once one node has built it",
@@ -227,7 +227,7 @@ final class Mutants {
                   "kept < 0 && isAhead(newest.endMs(), trustedNowMs)"),
               Detector.of(
                   "io.rafttsdb.storage.shard.compact.RetentionPlannerTest"
-                      + "#nothingGoesWhileTheNewestBlockIsInTheFuture")),
+                      + "#nothingIsDroppedWhileTheNewestBlockIsInTheFuture")),
           new Mutant(
               "half-entry",
               "a query sees a part of the entry that is being applied",

@@ -71,7 +71,7 @@ public final class HaEndpoint implements MetricSource {
     Map<HaSender, Known> known = activity.present();
     for (ShardReplica shard : table.localReplicas()) {
       if (shard.isLeader()) {
-        for (HaSenderStats stats : shard.storage().replicaStats()) {
+        for (HaSenderStats stats : shard.storage().haSenderStats()) {
           known.merge(
               stats.replica(),
               new Known(Long.MAX_VALUE, 0, stats.ownedSeries(), stats.takeovers()),

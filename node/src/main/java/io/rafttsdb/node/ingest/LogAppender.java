@@ -46,7 +46,7 @@ final class LogAppender {
   /** Reserved per byte of a message before it is decoded; more is charged as needed. */
   private static final int DECODING_FACTOR = 2;
 
-  private static final AppendResult NOTHING_APPENDED = new AppendResult.Judged(0, 0, 0, List.of());
+  private static final AppendResult NOTHING_APPENDED = new AppendResult.Applied(0, 0, 0, List.of());
 
   private final ShardTable table;
   private final InstantSource clock;
@@ -79,7 +79,7 @@ final class LogAppender {
   private record Attempt(
       RequestBody.Slice slice, Refusals refusals, WriteBudget budget, Reservation series) {
 
-    void notePositions(AppendResult.Judged judged) {
+    void notePositions(AppendResult.Applied judged) {
       SampleOrigins origins = slice.origins();
       if (origins != null) {
         for (AppendResult.Refused each : judged.refused()) {
@@ -127,7 +127,7 @@ final class LogAppender {
       }
       try {
         switch (append(attempt, write)) {
-          case AppendResult.Judged judged -> {
+          case AppendResult.Applied judged -> {
             SampleBatch batch = attempt.slice.batch();
             attempt.refusals.addAll(judged, batch, replica.storage());
             attempt.notePositions(judged);

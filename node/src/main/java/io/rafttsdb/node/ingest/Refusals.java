@@ -173,7 +173,7 @@ public final class Refusals {
   }
 
   /** Adds what the log has refused of a batch. */
-  void addAll(AppendResult.Judged judged, SampleBatch batch, ShardReader storage) {
+  void addAll(AppendResult.Applied judged, SampleBatch batch, ShardReader storage) {
     int listed = Math.min(judged.refused().size(), MESSAGES_MAX);
     for (AppendResult.Refused refused : judged.refused().subList(0, listed)) {
       long ref = batch.ref(refused.row());

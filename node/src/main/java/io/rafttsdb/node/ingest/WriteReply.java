@@ -121,7 +121,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     static final String HISTOGRAMS = "X-Prometheus-Remote-Write-Histograms-Written";
     static final String EXEMPLARS = "X-Prometheus-Remote-Write-Exemplars-Written";
 
-    static Written of(AppendResult.Judged judged, SampleBatch batch) {
+    static Written of(AppendResult.Applied judged, SampleBatch batch) {
       int histograms = batch.sentHistogramCount();
       int floats = batch.sentCount() - histograms;
       int refusedFloats = judged.refusedCount() - judged.refusedHistograms();

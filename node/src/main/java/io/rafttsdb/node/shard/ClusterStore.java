@@ -222,7 +222,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     if (refused > 0) {
       reasons.add(HEAD_FULL);
     }
-    if (samples instanceof AppendResult.Judged judged) {
+    if (samples instanceof AppendResult.Applied judged) {
       refused += judged.refusedCount();
       judged.refused().forEach(each -> reasons.add(each.reason().words()));
     }

@@ -42,7 +42,7 @@ public final class CheckedWrite {
   private long index;
 
   CheckedWrite() {
-    shard.raiseTo(ClusterVersions.KNOWN);
+    shard.raiseClusterVersion(ClusterVersions.KNOWN);
     shard.configure(SETTINGS);
     shard.publish(++index);
   }
@@ -99,7 +99,7 @@ public final class CheckedWrite {
   private void apply(SampleBatch batch) throws UnknownFormat {
     LogCommand entry = new LogCommand.Append(List.of(batch));
     assertThat(CommandCodec.decode(CommandCodec.encode(entry))).isEqualTo(entry);
-    assertThat(shard.append(batch)).isInstanceOf(AppendResult.Judged.class);
+    assertThat(shard.append(batch)).isInstanceOf(AppendResult.Applied.class);
     shard.publish(++index);
   }
 

@@ -63,7 +63,7 @@ final class HaPairTest {
 
   private void begin(IngestSettings ingest) {
     for (int version = 1; version <= ClusterVersions.KNOWN; version++) {
-      assertThat(storage.raiseTo(version)).isTrue();
+      assertThat(storage.raiseClusterVersion(version)).isTrue();
     }
     assertThat(storage.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(ingest)))
         .isTrue();
@@ -693,7 +693,7 @@ final class HaPairTest {
       add(request, "c", "r" + i % SenderReader.REPLICAS_MAX, "m" + i, T0, 0);
     }
     write(request);
-    assertThat(storage.replicaStats()).hasSize(SenderReader.REPLICAS_MAX);
+    assertThat(storage.haSenderStats()).hasSize(SenderReader.REPLICAS_MAX);
 
     add(request, "c", "one more", "m", T0, 0);
     assertThatThrownBy(() -> write(request))
@@ -716,7 +716,7 @@ final class HaPairTest {
         ShardSnapshot again = loaded.snapshot()) {
       assertThat(again.stateHash()).isEqualTo(hash);
       assertThat(loaded.settings()).isEqualTo(storage.settings());
-      assertThat(loaded.replicaStats().stream().mapToLong(each -> each.ownedSeries()).sum())
+      assertThat(loaded.haSenderStats().stream().mapToLong(each -> each.ownedSeries()).sum())
           .isEqualTo(1);
     }
   }

@@ -172,7 +172,7 @@ final class RequestDecoderTest {
     byte[] first = body(series(UP, since(NOW - 5_000, RawRequest.sample(NOW - 1_000, 7))));
     assertThat(decode(first).hasStarts()).isFalse();
     for (int version = 1; version <= ClusterVersions.START_TIMES; version++) {
-      assertThat(storage.raiseTo(version)).isTrue();
+      assertThat(storage.raiseClusterVersion(version)).isTrue();
     }
     storage.publish(++index);
 
@@ -570,10 +570,11 @@ final class RequestDecoderTest {
   void aMalformedBodyIsRejectedEntirely() throws BadRequest {
     assertMalformed(new byte[0], "snappy");
     assertMalformed(new byte[] {5, 1, 2, 3}, "snappy");
-    assertMalformed(RawRequest.compress(new byte[] {0x0a, 0x7f, 1}), "more than there are");
+    assertMalformed(
+        RawRequest.compress(new byte[] {0x0a, 0x7f, 1}), "more than the message has left");
     assertMalformed(RawRequest.compress(new byte[] {0x0b}), "wire type 3");
     byte[] cut = new RawRequest().raw(UP).field(RawRequest.SAMPLE, new byte[] {9}).bytes();
-    assertMalformed(body(series(UP, RawRequest.sample(NOW, 1)), cut), "no 8 bytes");
+    assertMalformed(body(series(UP, RawRequest.sample(NOW, 1)), cut), "a truncated 64-bit field");
     // What the failed ones had begun is not in the next batch.
     assertThat(decode(body(series(DOWN, RawRequest.sample(NOW, 1)))).rowCount()).isEqualTo(1);
   }

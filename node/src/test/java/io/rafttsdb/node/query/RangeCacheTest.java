@@ -114,7 +114,7 @@ class RangeCacheTest {
     for (Shard each : List.of(shard, other)) {
       each.configure(new Settings(R, 4 * R));
       for (int version = 1; version <= ClusterVersions.BACKLOG; version++) {
-        assertThat(each.raiseTo(version)).isTrue();
+        assertThat(each.raiseClusterVersion(version)).isTrue();
       }
     }
     publish();

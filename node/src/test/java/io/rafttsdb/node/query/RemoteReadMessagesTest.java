@@ -106,7 +106,7 @@ final class RemoteReadMessagesTest {
       long timestampMs = sample.getTimestamp();
       NativeHistogram histogram = RawHistogram.any(random);
       Shard shard = new Shard();
-      shard.raiseTo(ClusterVersions.KNOWN);
+      shard.raiseClusterVersion(ClusterVersions.KNOWN);
       shard.configure(
           new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.DEFAULT));
       var _ =

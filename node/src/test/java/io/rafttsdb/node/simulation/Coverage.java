@@ -71,7 +71,7 @@ final class Coverage {
   private void addResult(AppendResult result) {
     if (result instanceof AppendResult.UnknownRef) {
       add(Event.REF_DROPPED_IN_FLIGHT);
-    } else if (result instanceof AppendResult.Judged judged) {
+    } else if (result instanceof AppendResult.Applied judged) {
       judged.refused().forEach(each -> add(each.reason()));
       if (judged.duplicates() > 0) {
         add(Event.DUPLICATE_FOUND_BY_APPLY);

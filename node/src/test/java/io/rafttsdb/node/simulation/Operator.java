@@ -15,7 +15,7 @@ import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
@@ -172,7 +172,7 @@ record Operator(
     if (shard.commit(new LogCommand.Commit(transaction)).command()
         instanceof CommandResult.Committed(Outcome.Taken taken)) {
       samples.forEach(shard.ledger::sent);
-      Judged judged = (Judged) Objects.requireNonNull(taken.samples());
+      Applied judged = (Applied) Objects.requireNonNull(taken.samples());
       Writes.acknowledge(shard, samples, new Decoded(batch, 0), judged);
     }
   }

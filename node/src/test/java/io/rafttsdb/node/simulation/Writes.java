@@ -8,7 +8,7 @@ import io.rafttsdb.node.ingest.WritePath.Part;
 import io.rafttsdb.node.simulation.Ledger.Place;
 import io.rafttsdb.node.simulation.Request.Sample;
 import io.rafttsdb.storage.api.AppendResult;
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.Decisions;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
@@ -65,7 +65,7 @@ final class Writes {
       samples.forEach(shard.ledger::sent);
       Decoded decoded = path.decodeByRef(part, shard.leader());
       if (decoded.batch().isEmpty()) {
-        acknowledge(shard, samples, decoded, new Judged(0, 0, 0, List.of()));
+        acknowledge(shard, samples, decoded, new Applied(0, 0, 0, List.of()));
       } else {
         pending.add(new Pending(part, forLog(shard, decoded), samples, settings));
       }
@@ -104,7 +104,7 @@ final class Writes {
   }
 
   private void answer(TwinShard shard, Pending request, AppendResult result) throws BadRequest {
-    if (result instanceof Judged judged) {
+    if (result instanceof Applied judged) {
       request.samples.forEach(shard.ledger::sent); // a delete may have come in between
       acknowledge(shard, request.samples, request.decoded, judged);
     } else if (request.settings.equals(settings())) { // with others it has other labels
@@ -119,7 +119,7 @@ final class Writes {
    * duplicates, and names only the first refused ones. In those cases the ledger learns of the
    * stored samples when it first reads them.
    */
-  static void acknowledge(TwinShard shard, List<Sample> samples, Decoded decoded, Judged judged) {
+  static void acknowledge(TwinShard shard, List<Sample> samples, Decoded decoded, Applied judged) {
     if (decoded.duplicates() + judged.duplicates() > 0
         || judged.refusedCount() > judged.refused().size()) {
       return;

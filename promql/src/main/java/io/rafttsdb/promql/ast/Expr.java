@@ -78,7 +78,8 @@ public sealed interface Expr {
       implements Range {
     public MatrixSelector {
       if (rangeMs < 0 || (rangeExpr != null && rangeMs != 0)) {
-        throw new IllegalArgumentException("range of " + rangeMs + " ms, or " + rangeExpr);
+        throw new IllegalArgumentException(
+            "invalid range: " + rangeMs + " ms, expression " + rangeExpr);
       }
     }
 
@@ -113,10 +114,12 @@ public sealed interface Expr {
       implements Range {
     public Subquery {
       if (rangeMs < 0 || (rangeExpr != null && rangeMs != 0)) {
-        throw new IllegalArgumentException("range of " + rangeMs + " ms, or " + rangeExpr);
+        throw new IllegalArgumentException(
+            "invalid range: " + rangeMs + " ms, expression " + rangeExpr);
       }
       if (stepMs < 0 || (stepExpr != null && stepMs != 0)) {
-        throw new IllegalArgumentException("step of " + stepMs + " ms, or " + stepExpr);
+        throw new IllegalArgumentException(
+            "invalid step: " + stepMs + " ms, expression " + stepExpr);
       }
     }
 
@@ -323,7 +326,7 @@ public sealed interface Expr {
   record Span(int start, int end) {
     public Span {
       if (start < 0 || end < start) {
-        throw new IllegalArgumentException("span [" + start + ", " + end + ")");
+        throw new IllegalArgumentException("invalid source span [" + start + ", " + end + ")");
       }
     }
 

@@ -271,10 +271,10 @@ final class Aggregator {
       evaluator.dropHistograms(column);
     }
 
-    private String text(double slot) {
-      return HistogramTable.isHistogram(slot)
-          ? evaluator.histograms.get(slot).toString()
-          : NumberText.plain(slot);
+    private String text(double cell) {
+      return HistogramTable.isHistogram(cell)
+          ? evaluator.histograms.get(cell).toString()
+          : NumberText.plain(cell);
     }
 
     private double[] counts(Labels labels, String value) {
@@ -309,16 +309,16 @@ final class Aggregator {
     private static final long STEP_BYTES = 40;
 
     private static final class Step {
-      double slot = Column.absent(); // absent if the histograms are incompatible
-      @Nullable HistogramSum sum; // from the second histogram on; the slot has its partial value
+      double cell = Column.absent(); // absent if the histograms are incompatible
+      @Nullable HistogramSum sum; // from the second histogram on; the cell has its partial value
       boolean withFloats; // floats were seen before the histograms turned out to be incompatible
     }
 
     /**
-     * Adds a histogram; its column keeps the slot. {@code afterFloats}: the step already has
+     * Adds a histogram; its column keeps the cell. {@code afterFloats}: the step already has
      * floats.
      */
-    void add(int at, double slot, boolean afterFloats) {
+    void add(int at, double cell, boolean afterFloats) {
       @Nullable Step[] all = sums;
       if (all == null) {
         kept.add(STEP_BYTES * grid.count());
@@ -326,21 +326,21 @@ final class Aggregator {
         sums = all;
       }
       HistogramTable table = evaluator.histograms;
-      Histogram histogram = table.get(slot);
+      Histogram histogram = table.get(cell);
       Step step = all[at];
       if (step == null) {
         step = new Step();
         step.withFloats = afterFloats;
-        step.slot = afterFloats ? Column.absent() : table.add(histogram);
+        step.cell = afterFloats ? Column.absent() : table.add(histogram);
         all[at] = step;
-      } else if (!Column.isAbsent(step.slot)) {
-        Histogram sum = table.take(step.slot);
-        step.slot = Column.absent();
+      } else if (!Column.isAbsent(step.cell)) {
+        Histogram sum = table.take(step.cell);
+        step.cell = Column.absent();
         HistogramAnnotations annotations =
             new HistogramAnnotations(evaluator.annotations, added.metricName(), span);
         if (sum.fit(histogram) != Fit.CUSTOM_AND_EXPONENTIAL) {
           annotations.added(sum, histogram, "aggregation");
-          step.slot = table.add(addTerm(step, sum, histogram));
+          step.cell = table.add(addTerm(step, sum, histogram));
         } else {
           step.withFloats = afterFloats;
           dropSum(step);
@@ -381,18 +381,18 @@ final class Aggregator {
           continue;
         }
         if (!Column.isAbsent(floats[i])) {
-          if (step.withFloats || !Column.isAbsent(step.slot)) {
+          if (step.withFloats || !Column.isAbsent(step.cell)) {
             evaluator.annotations.warning(
                 "encountered a mix of histograms and floats for aggregation", span);
           }
           floats[i] = Column.absent();
-          if (!Column.isAbsent(step.slot)) {
-            evaluator.histograms.take(step.slot); // no column owns this slot
+          if (!Column.isAbsent(step.cell)) {
+            evaluator.histograms.take(step.cell); // no column owns this cell
           }
         } else if (step.sum == null) {
-          floats[i] = step.slot;
+          floats[i] = step.cell;
         } else {
-          evaluator.histograms.take(step.slot);
+          evaluator.histograms.take(step.cell);
           floats[i] = evaluator.histograms.add(step.sum.result());
         }
         dropSum(step);

@@ -37,7 +37,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       case "scalar" -> onlyElement(column);
       case "min_of" -> column = ofBoth(Math::min);
       case "max_of" -> column = ofBoth(Math::max);
-      default -> throw new IllegalStateException("no scalar: " + call);
+      default -> throw new IllegalStateException("expected a scalar expression, got " + call);
     }
     return column;
   }
@@ -97,7 +97,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       case "histogram_stddev" ->
           ofHistograms(first, each -> Math.sqrt(HistogramMath.variance(each)), sink);
       case "histogram_stdvar" -> ofHistograms(first, HistogramMath::variance, sink);
-      default -> throw new IllegalStateException("no vector: " + call);
+      default -> throw new IllegalStateException("expected a vector expression, got " + call);
     }
   }
 
@@ -248,15 +248,15 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     int atA = 0;
     int atB = 0;
     while (atA < a.length() && atB < b.length()) {
-      int endA = endOfPart(a, atA);
-      int endB = endOfPart(b, atB);
+      int endA = endOfSlice(a, atA);
+      int endB = endOfSlice(b, atB);
       boolean numbers = isDigit(a.charAt(atA)) && isDigit(b.charAt(atB));
-      String partA = a.substring(atA, endA);
-      String partB = b.substring(atB, endB);
+      String sliceA = a.substring(atA, endA);
+      String sliceB = b.substring(atB, endB);
       int order =
           numbers
-              ? compareNumbers(partA.replaceFirst("^0+", ""), partB.replaceFirst("^0+", ""))
-              : Arrays.compareUnsigned(partA.getBytes(UTF_8), partB.getBytes(UTF_8));
+              ? compareNumbers(sliceA.replaceFirst("^0+", ""), sliceB.replaceFirst("^0+", ""))
+              : Arrays.compareUnsigned(sliceA.getBytes(UTF_8), sliceB.getBytes(UTF_8));
       if (order != 0) {
         return order;
       }
@@ -271,7 +271,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
   }
 
   /** The end of the run of digits, or of non-digits, that starts at {@code from}. */
-  private static int endOfPart(String text, int from) {
+  private static int endOfSlice(String text, int from) {
     int end = from;
     while (end < text.length() && isDigit(text.charAt(end)) == isDigit(text.charAt(from))) {
       end++;

@@ -221,7 +221,7 @@ public final class Evaluator {
       case Unary unary -> vector(unary.operand(), grid, sink);
       case Paren paren -> vector(paren.inner(), grid, sink);
       case NumberLiteral _, StringLiteral _, MatrixSelector _, Subquery _ ->
-          throw new IllegalStateException("no instant vector: " + expr);
+          throw new IllegalStateException("expected an instant vector expression, got " + expr);
     }
   }
 
@@ -260,7 +260,7 @@ public final class Evaluator {
         yield left;
       }
       case StringLiteral _, VectorSelector _, MatrixSelector _, Subquery _, Aggregation _ ->
-          throw new IllegalStateException("no scalar: " + expr);
+          throw new IllegalStateException("expected a scalar expression, got " + expr);
     };
   }
 
@@ -269,7 +269,7 @@ public final class Evaluator {
     Arrays.fill(column, value);
     budget.work(steps);
     for (int i = 1; i < steps && HistogramTable.isHistogram(value); i++) {
-      column[i] = histograms.add(histograms.get(value)); // each step needs its own slot
+      column[i] = histograms.add(histograms.get(value)); // each step needs its own cell
     }
     return column;
   }

@@ -174,8 +174,8 @@ final class InfoLabels {
   }
 
   private static void refuseHistograms(Labels labels, double[] column) {
-    for (double slot : column) {
-      if (HistogramTable.isHistogram(slot)) {
+    for (double cell : column) {
+      if (HistogramTable.isHistogram(cell)) {
         throw new EvaluationError("this should be an info metric, with float samples: " + labels);
       }
     }

@@ -55,17 +55,17 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     private final long lookbackMs = evaluator.plan.lookbackMs;
     private final boolean areTimes;
     private final Budget budget;
-    private final @Nullable ToDoubleFunction<Histogram> slots;
+    private final @Nullable ToDoubleFunction<Histogram> cells;
     private final FloatRun run = new FloatRun(RUN_MAX);
 
     /**
-     * {@code slots} stores a histogram and returns its slot; if null, series with histograms are
+     * {@code cells} stores a histogram and returns its cell; if null, series with histograms are
      * declined.
      */
-    Columns(boolean areTimes, Budget budget, @Nullable ToDoubleFunction<Histogram> slots) {
+    Columns(boolean areTimes, Budget budget, @Nullable ToDoubleFunction<Histogram> cells) {
       this.areTimes = areTimes;
       this.budget = budget;
-      this.slots = slots;
+      this.cells = cells;
     }
 
     @Override
@@ -81,10 +81,10 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
           column[step] = newest.timestampMs / 1000.0;
         } else if (newest.stored == null) {
           column[step] = HistogramTable.clean(newest.valueBits);
-        } else if (slots == null) {
+        } else if (cells == null) {
           return null;
         } else {
-          column[step] = slots.applyAsDouble(newest.histogram(newest.stored));
+          column[step] = cells.applyAsDouble(newest.histogram(newest.stored));
         }
       }
       budget.work(column.length);

@@ -99,7 +99,10 @@ public final class MetricNames {
     if (withType && !type.equals("counter") && !type.equals("histogram")) {
       annotations.info(
           "metric might not be a counter, __type__ label is not set to \"counter\" or"
-              + (" \"histogram\", got " + Quoting.quote(type) + ": " + Quoting.quote(name)),
+              + " \"histogram\", got "
+              + Quoting.quote(type)
+              + ": "
+              + Quoting.quote(name),
           span);
     }
   }

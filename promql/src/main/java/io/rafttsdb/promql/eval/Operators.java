@@ -14,7 +14,7 @@ import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.function.DoubleBinaryOperator;
 
-/** Applies a binary operator to columns, whose values are floats or slots of native histograms. */
+/** Applies a binary operator to columns, whose values are floats or cells of native histograms. */
 final class Operators {
 
   private final Binary binary;
@@ -51,7 +51,9 @@ final class Operators {
       case TRIM_ABOVE, TRIM_BELOW ->
           throw new EvaluationError(
               "operator " + Quoting.quote(op.symbol()) + " not allowed for Scalar operations");
-      case AND, OR, UNLESS -> throw new IllegalStateException(op + " works on whole vectors");
+      case AND, OR, UNLESS ->
+          throw new IllegalStateException(
+              op + " is a set operator and cannot be applied to single values");
     };
   }
 
@@ -87,7 +89,7 @@ final class Operators {
     }
   }
 
-  /** Returns a new column; the operands keep the slots of their histograms. */
+  /** Returns a new column; the operands keep the cells of their histograms. */
   double[] apply(double[] left, double[] right) {
     double[] column = new double[left.length];
     for (int i = 0; i < column.length; i++) {
@@ -160,7 +162,13 @@ final class Operators {
     String op = binary.op().symbol();
     annotations.info(
         "incompatible sample types encountered for binary operator "
-            + (Quoting.quote(op) + ": " + left + " " + op + " " + right),
+            + Quoting.quote(op)
+            + ": "
+            + left
+            + " "
+            + op
+            + " "
+            + right,
         binary.span());
     return Column.absent();
   }

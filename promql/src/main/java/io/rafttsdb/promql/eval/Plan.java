@@ -231,7 +231,11 @@ public final class Plan {
     long count = Math.floorDiv(times.lastMs() - firstMs, stepMs) + 1;
     if (count > Integer.MAX_VALUE / 2) {
       throw new QueryLimitExceeded(
-          "subquery of " + count + " steps, expected at most " + Integer.MAX_VALUE / 2);
+          "subquery of "
+              + count
+              + " steps exceeds the limit of "
+              + Integer.MAX_VALUE / 2
+              + "; use a larger step or a shorter range");
     }
     return new Grid(firstMs, stepMs, (int) Math.max(0, count));
   }

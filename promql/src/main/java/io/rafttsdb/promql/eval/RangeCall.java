@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates a function over a range selector or subquery in one pass, with a sliding window. From
- * the step at which a series fills the window, it is read in parts through {@link RunningRanges}.
+ * the step at which a series fills the window, it is read in slices through {@link RunningRanges}.
  */
 final class RangeCall {
 
@@ -53,7 +53,7 @@ final class RangeCall {
   private final EndValues ends;
   private final WindowFunction compute;
   private final @Nullable HistogramWindowFunction ofHistograms;
-  private final @Nullable String running; // the function, if it can read its ranges in parts
+  private final @Nullable String running; // the function, if it can read its ranges in slices
   private final List<double[]> parameters = new ArrayList<>(); // a column for each scalar argument
   private final Columns own;
   private Span place; // the position that annotations point at
@@ -246,8 +246,8 @@ final class RangeCall {
   }
 
   private static boolean hasFloat(double[] column) {
-    for (double slot : column) {
-      if (!Column.isAbsent(slot) && !HistogramTable.isHistogram(slot)) {
+    for (double cell : column) {
+      if (!Column.isAbsent(cell) && !HistogramTable.isHistogram(cell)) {
         return true;
       }
     }
@@ -284,7 +284,7 @@ final class RangeCall {
         }
         if (running != null && window.isFull()) {
           Made made = new Made(column, found);
-          return makeInParts(running, step, made) ? made : null;
+          return makeInSlices(running, step, made) ? made : null;
         }
         int size = window.size();
         budget.ensure(size);
@@ -313,10 +313,10 @@ final class RangeCall {
     }
 
     /**
-     * Computes the steps from {@code first} on. Parts end wherever a range starts or ends, so that
+     * Computes the steps from {@code first} on. Slices end wherever a range starts or ends, so that
      * each belongs to all open ranges. Returns false if the series is declined.
      */
-    private boolean makeInParts(String function, int first, Made made) {
+    private boolean makeInSlices(String function, int first, Made made) {
       Kept ofRanges = new Kept(budget);
       RunningRanges ranges =
           RunningRanges.of(

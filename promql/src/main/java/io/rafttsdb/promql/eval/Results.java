@@ -73,8 +73,8 @@ final class Results {
   }
 
   private void addSamples(Labels labels, Window window, EndValues ends) {
-    int slotBytes = Long.BYTES + Double.BYTES + (window.histogramCount() > 0 ? Integer.BYTES : 0);
-    long bytes = Kept.ENTRY_BYTES + Kept.of(labels) + (long) slotBytes * window.size();
+    int cellBytes = Long.BYTES + Double.BYTES + (window.histogramCount() > 0 ? Integer.BYTES : 0);
+    long bytes = Kept.ENTRY_BYTES + Kept.of(labels) + (long) cellBytes * window.size();
     budget.keep(bytes);
     Points points = points(labels, window, ends);
     if (points == null) {
@@ -115,9 +115,9 @@ final class Results {
   void addSeries(Labels labels, double[] column) {
     int count = 0;
     boolean any = false;
-    for (double slot : column) {
-      count += Column.isAbsent(slot) ? 0 : 1;
-      any |= HistogramTable.isHistogram(slot);
+    for (double cell : column) {
+      count += Column.isAbsent(cell) ? 0 : 1;
+      any |= HistogramTable.isHistogram(cell);
     }
     if (count == 0) {
       return;
@@ -127,8 +127,8 @@ final class Results {
       budget.keep(Kept.of(labels, column));
       series.add(new Points(labels, allTimesMs(), column));
     } else {
-      int slotBytes = Long.BYTES + Double.BYTES + (any ? Integer.BYTES : 0);
-      budget.keep(Kept.ENTRY_BYTES + Kept.of(labels) + (long) slotBytes * count);
+      int cellBytes = Long.BYTES + Double.BYTES + (any ? Integer.BYTES : 0);
+      budget.keep(Kept.ENTRY_BYTES + Kept.of(labels) + (long) cellBytes * count);
       series.add(withGaps(labels, column, count, any));
     }
   }

@@ -141,11 +141,11 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
       return this.sample.apply(window, sample);
     }
 
-    /** Interpolates between two samples; {@code part} is between 0 and 1. */
-    T between(T before, T after, double part) {
+    /** Interpolates between two samples; {@code fraction} is between 0 and 1. */
+    T between(T before, T after, double fraction) {
       return isDrop.test(before, after)
-          ? times.apply(after, part)
-          : plus.apply(before, times.apply(minus.apply(after, before), part));
+          ? times.apply(after, fraction)
+          : plus.apply(before, times.apply(minus.apply(after, before), fraction));
     }
   }
 

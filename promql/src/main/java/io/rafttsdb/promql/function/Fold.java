@@ -7,13 +7,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running value of a function over the floats of one range, which may come in several parts.
- * The result does not depend on where the parts end, not even in its last bit.
+ * The running value of a function over the floats of one range, which may come in several slices.
+ * The result does not depend on where the slices end, not even in its last bit.
  */
 interface Fold {
 
   /** Adds the next samples, which are all floats. */
-  void add(Window part);
+  void add(Window slice);
 
   /** Needs at least one sample; may return Column.absent(). */
   double result();
@@ -47,9 +47,9 @@ interface Fold {
     private final KahanSum sum = new KahanSum();
 
     @Override
-    public void add(Window part) {
-      for (int i = 0; i < part.size(); i++) {
-        sum.add(part.value(i));
+    public void add(Window slice) {
+      for (int i = 0; i < slice.size(); i++) {
+        sum.add(slice.value(i));
       }
     }
 
@@ -63,9 +63,9 @@ interface Fold {
     private final Mean mean = new Mean();
 
     @Override
-    public void add(Window part) {
-      for (int i = 0; i < part.size(); i++) {
-        mean.add(part.value(i));
+    public void add(Window slice) {
+      for (int i = 0; i < slice.size(); i++) {
+        mean.add(slice.value(i));
       }
     }
 
@@ -85,9 +85,9 @@ interface Fold {
     }
 
     @Override
-    public void add(Window part) {
-      for (int i = 0; i < part.size(); i++) {
-        double value = part.value(i);
+    public void add(Window slice) {
+      for (int i = 0; i < slice.size(); i++) {
+        double value = slice.value(i);
         if ((greatest ? value > extreme : value < extreme) || Double.isNaN(extreme)) {
           extreme = value;
         }
@@ -111,12 +111,12 @@ interface Fold {
     }
 
     @Override
-    public void add(Window part) {
-      for (int i = 0; i < part.size(); i++) {
-        double value = part.value(i);
+    public void add(Window slice) {
+      for (int i = 0; i < slice.size(); i++) {
+        double value = slice.value(i);
         if (sign * value >= sign * extreme || Double.isNaN(extreme)) {
           extreme = value;
-          timeMs = part.timeMs(i);
+          timeMs = slice.timeMs(i);
         }
       }
     }
@@ -139,9 +139,9 @@ interface Fold {
     }
 
     @Override
-    public void add(Window part) {
-      for (int i = 0; i < part.size(); i++) {
-        double value = part.value(i);
+    public void add(Window slice) {
+      for (int i = 0; i < slice.size(); i++) {
+        double value = slice.value(i);
         double delta = value - mean.value();
         mean.add(delta / ++count);
         squares.add(delta * (value - mean.value()));
@@ -184,21 +184,21 @@ interface Fold {
     }
 
     @Override
-    public void add(Window part) {
-      if (count == 0 && part.size() > 0) {
-        first = part.first();
-        originMs = predicts ? originMs : part.firstMs();
+    public void add(Window slice) {
+      if (count == 0 && slice.size() > 0) {
+        first = slice.first();
+        originMs = predicts ? originMs : slice.firstMs();
       }
-      for (int i = 0; i < part.size(); i++) {
-        double value = part.value(i);
-        double seconds = (part.timeMs(i) - originMs) / 1000.0;
+      for (int i = 0; i < slice.size(); i++) {
+        double value = slice.value(i);
+        double seconds = (slice.timeMs(i) - originMs) / 1000.0;
         constant &= value == first;
         x.add(seconds);
         y.add(value);
         xy.add(seconds * value);
         xx.add(seconds * seconds);
       }
-      count += part.size();
+      count += slice.size();
     }
 
     @Override
@@ -237,9 +237,9 @@ interface Fold {
     }
 
     @Override
-    public void add(Window part) {
-      for (int i = 0; i < part.size(); i++) {
-        double value = part.value(i);
+    public void add(Window slice) {
+      for (int i = 0; i < slice.size(); i++) {
+        double value = slice.value(i);
         if (++count == 1) {
           level = value;
           continue;

@@ -49,18 +49,18 @@ final class FoldedRanges implements RunningRanges {
   }
 
   @Override
-  public void add(Window part) {
-    Window floats = part.histogramCount() == 0 ? part : part.floats();
-    int histograms = part.size() - floats.size();
+  public void add(Window slice) {
+    Window floats = slice.histogramCount() == 0 ? slice : slice.floats();
+    int histograms = slice.size() - floats.size();
     floatCount += floats.size();
     histogramCount += histograms;
     for (Range range : open) {
       costs.work(floats.size() + 1);
       range.ofFloats.add(floats);
       if (histograms > 0 && range.ofHistograms != null) {
-        // It grows by at most twice the part, which is charged, and only one range at a time does.
+        // It grows by at most twice the slice, which is charged, and only one range at a time does.
         long beforeBytes = range.ofHistograms.memoryBytes();
-        range.ofHistograms.add(part);
+        range.ofHistograms.add(slice);
         costs.add(range.ofHistograms.memoryBytes() - beforeBytes);
       }
     }

@@ -41,7 +41,7 @@ public sealed interface Function {
   @FunctionalInterface
   public interface HistogramWindowFunction {
 
-    /** May return Column.absent(), a float, or the slot of a histogram added to the table. */
+    /** May return Column.absent(), a float, or the cell of a histogram added to the table. */
     double apply(Window window, HistogramTable table, HistogramAnnotations annotations);
   }
 

@@ -90,7 +90,7 @@ public final class Functions {
   public static Function of(String name) {
     Function function = BY_NAME.get(name);
     if (function == null) {
-      throw new IllegalStateException("no function " + name);
+      throw new IllegalStateException("unknown function " + name);
     }
     return function;
   }

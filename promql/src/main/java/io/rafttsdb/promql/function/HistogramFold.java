@@ -36,16 +36,16 @@ final class HistogramFold {
   }
 
   /** Adds the next samples, of which it skips the floats. */
-  void add(Window part) {
-    for (int i = 0; i < part.size() && !isIncompatible; i++) {
-      Histogram next = part.histogram(i);
+  void add(Window slice) {
+    for (int i = 0; i < slice.size() && !isIncompatible; i++) {
+      Histogram next = slice.histogram(i);
       if (next != null) {
         if (folded == null) {
           folded = isMean ? HistogramSum.mean(next) : HistogramSum.sum(next);
         } else {
           addTo(folded, next);
         }
-        part.costs().work(folded.weight());
+        slice.costs().work(folded.weight());
       }
     }
   }

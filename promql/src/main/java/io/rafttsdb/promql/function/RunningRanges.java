@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 
 /**
  * Computes a function over ranges of one series without holding their samples. The samples come in
- * parts, in order of time, and each part belongs to all ranges that are open. Ranges are closed in
- * the order in which they were opened. Results and annotations are exactly those of the function
+ * slices, in order of time, and each slice belongs to all ranges that are open. Ranges are closed
+ * in the order in which they were opened. Results and annotations are exactly those of the function
  * over a whole {@link Window}. Not thread-safe.
  */
 public interface RunningRanges {
@@ -29,15 +29,15 @@ public interface RunningRanges {
   /** Where results and annotations go; untouched as long as there are only floats. */
   record Output(HistogramTable table, Supplier<HistogramAnnotations> annotations) {}
 
-  /** Opens a range that begins with the next part; the arguments are those of its step. */
+  /** Opens a range that begins with the next slice; the arguments are those of its step. */
   void open(long evaluationMs, double[] parameters);
 
-  /** Adds a part that is not empty. */
-  void add(Window part);
+  /** Adds a slice that is not empty. */
+  void add(Window slice);
 
   /** How many samples the oldest open range has so far. */
   long size();
 
-  /** Closes the oldest range, ({@code startMs}, {@code endMs}], and returns its column's slot. */
+  /** Closes the oldest range, ({@code startMs}, {@code endMs}], and returns its column's cell. */
   double close(long startMs, long endMs);
 }

@@ -59,7 +59,7 @@ final class SummarizedRanges implements RunningRanges {
   private final Deque<Reset> resets = new ArrayDeque<>();
 
   private final Deque<Sample> newest = new ArrayDeque<>();
-  private @Nullable Window window; // the one that the parts are in
+  private @Nullable Window window; // the one that the slices are in
 
   private long samples;
   private long histograms;
@@ -110,28 +110,28 @@ final class SummarizedRanges implements RunningRanges {
   }
 
   @Override
-  public void add(Window part) {
-    window = part;
+  public void add(Window slice) {
+    window = slice;
     if (comparesSamples && !newest.isEmpty()) {
-      compare(newest.getLast(), part.sample(0), samples);
+      compare(newest.getLast(), slice.sample(0), samples);
     }
-    addFirstSamples(part);
-    if (part.histogramCount() > 0) {
-      addMixed(part);
+    addFirstSamples(slice);
+    if (slice.histogramCount() > 0) {
+      addMixed(slice);
     } else if (comparesSamples) {
-      addFloats(part);
+      addFloats(slice);
     }
-    for (int i = Math.max(0, part.size() - EDGE); i < part.size(); i++) {
-      newest.add(part.sample(i));
+    for (int i = Math.max(0, slice.size() - EDGE); i < slice.size(); i++) {
+      newest.add(slice.sample(i));
     }
     while (newest.size() > EDGE) {
       newest.remove();
     }
-    samples += part.size();
+    samples += slice.size();
   }
 
   /** Only the youngest ranges can still lack their first samples. */
-  private void addFirstSamples(Window part) {
+  private void addFirstSamples(Window slice) {
     for (Iterator<Range> ranges = open.descendingIterator(); ranges.hasNext(); ) {
       Range range = ranges.next();
       if (range.edges.size() == EDGE) {
@@ -140,34 +140,34 @@ final class SummarizedRanges implements RunningRanges {
       if (range.edges.isEmpty()) {
         range.eventsBefore = events;
       }
-      for (int i = 0; i < part.size() && range.edges.size() < EDGE; i++) {
-        long bytes = bytesOf(part.histogram(i));
+      for (int i = 0; i < slice.size() && range.edges.size() < EDGE; i++) {
+        long bytes = bytesOf(slice.histogram(i));
         costs.add(bytes);
         range.bytes += bytes;
-        range.edges.add(part.sample(i));
+        range.edges.add(slice.sample(i));
       }
     }
   }
 
-  private void addFloats(Window part) {
-    for (int i = 1; i < part.size(); i++) {
-      double before = part.value(i - 1);
-      if (countsChanges ? Rates.isChange(before, part.value(i)) : part.value(i) < before) {
+  private void addFloats(Window slice) {
+    for (int i = 1; i < slice.size(); i++) {
+      double before = slice.value(i - 1);
+      if (countsChanges ? Rates.isChange(before, slice.value(i)) : slice.value(i) < before) {
         addEvent(samples + i, before, null);
       }
     }
   }
 
-  private void addMixed(Window part) {
-    for (int i = 0; i < part.size(); i++) {
-      Histogram histogram = part.histogram(i);
+  private void addMixed(Window slice) {
+    for (int i = 0; i < slice.size(); i++) {
+      Histogram histogram = slice.histogram(i);
       if (histogram != null) {
         histograms++;
         gauges += histogram.isGauge() ? 1 : 0;
         customs += histogram.isCustom() ? 1 : 0;
       }
       if (comparesSamples && i > 0) {
-        compare(part.sample(i - 1), part.sample(i), samples + i);
+        compare(slice.sample(i - 1), slice.sample(i), samples + i);
       }
     }
   }

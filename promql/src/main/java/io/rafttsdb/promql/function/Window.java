@@ -115,7 +115,7 @@ public final class Window {
     endMs = Long.MIN_VALUE;
   }
 
-  /** Lets the next slide end before the last one did, to read that range again in parts. */
+  /** Lets the next slide end before the last one did, to read that range again in slices. */
   public void rewind() {
     to = from;
     endMs = startMs;
@@ -124,7 +124,7 @@ public final class Window {
   }
 
   /**
-   * Moves to the range ({@code startMs}, {@code endMs}], or to its first part if {@link #isFull}.
+   * Moves to the range ({@code startMs}, {@code endMs}], or to its first slice if {@link #isFull}.
    * Neither end may move backwards. {@code evaluationMs} is the step's time, which differs from the
    * range's end if there is an offset.
    */
@@ -133,7 +133,7 @@ public final class Window {
       throw new IllegalArgumentException(
           String.format(
               Locale.ROOT,
-              "window (%s, %s] after (%s, %s]",
+              "the window cannot move to (%s, %s] from (%s, %s]",
               startMs,
               endMs,
               this.startMs,

@@ -67,7 +67,9 @@ public final class Parser {
   public static Expr parse(String query, Set<Feature> features, RequestBudget request) {
     if (query.length() > LENGTH_MAX) {
       throw new ParseError(
-          query, 0, "query of " + query.length() + " characters, at most " + LENGTH_MAX);
+          query,
+          0,
+          "query of " + query.length() + " characters exceeds the limit of " + LENGTH_MAX);
     }
     Tokens tokens = new Tokens(query, request);
     if (tokens.peek().kind() == Kind.END) {

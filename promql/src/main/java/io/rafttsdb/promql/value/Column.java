@@ -20,8 +20,8 @@ public final class Column {
     return ABSENT;
   }
 
-  public static boolean isAbsent(double slot) {
-    return Double.doubleToRawLongBits(slot) == Samples.STALE;
+  public static boolean isAbsent(double cell) {
+    return Double.doubleToRawLongBits(cell) == Samples.STALE;
   }
 
   public static double[] empty(int steps) {
@@ -31,8 +31,8 @@ public final class Column {
   }
 
   public static boolean isEmpty(double[] column) {
-    for (double slot : column) {
-      if (!isAbsent(slot)) {
+    for (double cell : column) {
+      if (!isAbsent(cell)) {
         return false;
       }
     }

@@ -189,7 +189,7 @@ public record Histogram(
 
   private Histogram plus(Histogram other, double factor) {
     if (fit(other) == Fit.CUSTOM_AND_EXPONENTIAL) {
-      throw new IllegalArgumentException("histograms with other buckets: " + fit(other));
+      throw new IllegalArgumentException("histograms have different bucket layouts: " + fit(other));
     }
     Histogram a = this;
     Histogram b = other;

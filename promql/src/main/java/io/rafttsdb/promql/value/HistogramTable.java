@@ -7,14 +7,14 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The native histograms that a query holds. A column's slot is a {@code double}; for a histogram it
+ * The native histograms that a query holds. A column's cell is a {@code double}; for a histogram it
  * holds a bit pattern that no float in a query has, which includes an index into this table. So
- * floats pay next to nothing for histogram support. Each slot belongs to exactly one column, and is
+ * floats pay next to nothing for histogram support. Each cell belongs to exactly one column, and is
  * released when that column is consumed. Code that only moves values need not know; code that
  * computes checks {@link #isHistogram} and releases with {@link #take}. Not thread-safe.
  *
- * <p>The pattern is a signalling NaN: accidental arithmetic on a slot gives another NaN, never
- * another slot. Samples with such bits become plain NaNs when they are read ({@link #clean}).
+ * <p>The pattern is a signalling NaN: accidental arithmetic on a cell gives another NaN, never
+ * another cell. Samples with such bits become plain NaNs when they are read ({@link #clean}).
  */
 public final class HistogramTable {
 
@@ -37,11 +37,11 @@ public final class HistogramTable {
     this.held = held;
   }
 
-  public static boolean isHistogram(double slot) {
-    return (int) (Double.doubleToRawLongBits(slot) >>> PLACE_BITS) == MARK;
+  public static boolean isHistogram(double cell) {
+    return (int) (Double.doubleToRawLongBits(cell) >>> PLACE_BITS) == MARK;
   }
 
-  /** Converts a stored float, making sure that it does not look like a histogram slot. */
+  /** Converts a stored float, making sure that it does not look like a histogram cell. */
   public static double clean(long bits) {
     return (int) (bits >>> PLACE_BITS) == MARK ? Double.NaN : Double.longBitsToDouble(bits);
   }
@@ -50,7 +50,7 @@ public final class HistogramTable {
     return BESIDE_BUCKETS + histogram.positive().size() + histogram.negative().size();
   }
 
-  /** Stores a histogram and returns its slot. */
+  /** Stores a histogram and returns its cell. */
   public double add(Histogram histogram) {
     held.accept(samples(histogram));
     costs.add(PLACE_BYTES + histogram.memoryBytes());
@@ -66,21 +66,21 @@ public final class HistogramTable {
     return Double.longBitsToDouble(((long) MARK << PLACE_BITS) | place);
   }
 
-  public Histogram get(double slot) {
-    Histogram histogram = histograms.get(place(slot));
+  public Histogram get(double cell) {
+    Histogram histogram = histograms.get(place(cell));
     if (histogram == null) {
-      throw new IllegalStateException("a histogram is used after it was given back");
+      throw new IllegalStateException("a histogram was used after it was released");
     }
     return histogram;
   }
 
-  /** Releases a slot and returns its histogram. */
-  public Histogram take(double slot) {
-    Histogram histogram = get(slot);
+  /** Releases a cell and returns its histogram. */
+  public Histogram take(double cell) {
+    Histogram histogram = get(cell);
     if (freeCount == free.length) {
       free = Arrays.copyOf(free, freeCount * 2);
     }
-    int place = place(slot);
+    int place = place(cell);
     histograms.set(place, null);
     free[freeCount++] = place;
     held.accept(-samples(histogram));
@@ -89,10 +89,10 @@ public final class HistogramTable {
     return histogram;
   }
 
-  private static int place(double slot) {
-    if (!isHistogram(slot)) {
-      throw new IllegalArgumentException("no histogram: " + slot);
+  private static int place(double cell) {
+    if (!isHistogram(cell)) {
+      throw new IllegalArgumentException("not a histogram reference: " + cell);
     }
-    return (int) Double.doubleToRawLongBits(slot);
+    return (int) Double.doubleToRawLongBits(cell);
   }
 }

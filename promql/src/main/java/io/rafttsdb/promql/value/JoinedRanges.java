@@ -39,7 +39,7 @@ public final class JoinedRanges {
       if (next < later.size() && later.get(next).labels().equals(labels)) {
         joined.add(joined(points, from, to, later.get(next++)));
       } else if (from < to) {
-        joined.add(part(points, from, to));
+        joined.add(slice(points, from, to));
       }
     }
     joined.addAll(later.subList(next, later.size()));
@@ -69,7 +69,7 @@ public final class JoinedRanges {
     return new Points(earlier.labels(), joinedMs, values);
   }
 
-  private static Points part(Points points, int from, int to) {
+  private static Points slice(Points points, int from, int to) {
     return from == 0 && to == points.count()
         ? points
         : new Points(

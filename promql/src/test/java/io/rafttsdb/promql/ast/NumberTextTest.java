@@ -28,7 +28,7 @@ class NumberTextTest {
     "-1.5e-7, -1.5e-07",
     "4.9e-324, 5e-324"
   })
-  void asGoWritesIt(double number, String text) {
+  void formatsNumbersLikeGo(double number, String text) {
     assertThat(NumberText.general(number)).isEqualTo(text);
   }
 }

@@ -19,7 +19,7 @@ class XxHash64Test {
     "abc, 44bc2cf5ad770999",
     "'Call me Ishmael. Some years ago--never mind how long precisely-', 02a2e85470d6fd96"
   })
-  void isAsTheSpecificationSays(String text, String hex) {
+  void matchesTheSpecification(String text, String hex) {
     assertThat(Long.toHexString(XxHash64.of(text.getBytes(UTF_8))))
         .isEqualTo(hex.replaceFirst("^0+", ""));
   }

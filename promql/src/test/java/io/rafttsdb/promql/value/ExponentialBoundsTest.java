@@ -10,7 +10,7 @@ class ExponentialBoundsTest {
   private static final long CHECKSUM = -5_983_382_464_228_829_601L;
 
   @Test
-  void theFinestOnesArePrometheuss() {
+  void boundsOfTheFinestSchemaMatchPrometheus() {
     long checksum = 0;
     for (int index = 0; index < 256; index++) {
       checksum = checksum * 31 + Double.doubleToRawLongBits(ExponentialBounds.bound(8, index));
@@ -19,7 +19,7 @@ class ExponentialBoundsTest {
   }
 
   @Test
-  void coarserOnesAreAmongThem() {
+  void boundsOfCoarserSchemasAreASubset() {
     for (int schema = 0; schema < 8; schema++) {
       for (int index = -300; index <= 300; index++) {
         assertThat(ExponentialBounds.bound(schema, index))

@@ -55,7 +55,8 @@ class VersionDutyTest {
     public CompletableFuture<CommandResult> propose(LogCommand command) {
       proposed.add(command);
       boolean isRaised =
-          command instanceof LogCommand.ClusterVersion(int number) && tsdb.raiseTo(number);
+          command instanceof LogCommand.ClusterVersion(int number)
+              && tsdb.raiseClusterVersion(number);
       tsdb.publish(++index);
       return CompletableFuture.completedFuture(
           isRaised ? new CommandResult.Done() : new CommandResult.Refused("not the next one"));
@@ -135,9 +136,9 @@ class VersionDutyTest {
 
   @Test
   void skippingAVersionIsRejected() {
-    assertThat(tsdb.raiseTo(2)).isFalse();
-    assertThat(tsdb.raiseTo(0)).isFalse();
-    assertThat(tsdb.raiseTo(1)).isTrue();
-    assertThat(tsdb.raiseTo(1)).isFalse();
+    assertThat(tsdb.raiseClusterVersion(2)).isFalse();
+    assertThat(tsdb.raiseClusterVersion(0)).isFalse();
+    assertThat(tsdb.raiseClusterVersion(1)).isTrue();
+    assertThat(tsdb.raiseClusterVersion(1)).isFalse();
   }
 }

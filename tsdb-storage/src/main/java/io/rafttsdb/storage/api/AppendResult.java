@@ -20,7 +20,7 @@ public sealed interface AppendResult {
    * @param attached the outcome for exemplars and metadata
    * @param duplicates samples that another {@link HaSender} has already written
    */
-  record Judged(
+  record Applied(
       int stored,
       int repeated,
       int refusedCount,
@@ -29,11 +29,11 @@ public sealed interface AppendResult {
       Attached attached,
       int duplicates)
       implements AppendResult {
-    public Judged {
+    public Applied {
       refused = List.copyOf(refused);
     }
 
-    public Judged(int stored, int repeated, int refusedCount, List<Refused> refused) {
+    public Applied(int stored, int repeated, int refusedCount, List<Refused> refused) {
       this(stored, repeated, refusedCount, 0, refused, Attached.NONE, 0);
     }
   }

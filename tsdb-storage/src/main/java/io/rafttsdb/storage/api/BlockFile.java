@@ -5,10 +5,11 @@ public record BlockFile(String name, long sizeBytes) {
   public BlockFile {
     if (!name.matches("meta\\.json|index|chunks/\\d{6}")) {
       throw new IllegalArgumentException(
-          "file \"" + name + "\" of a block, expected meta.json, index or chunks/NNNNNN");
+          "invalid block file name \"" + name + "\", expected meta.json, index or chunks/NNNNNN");
     }
     if (sizeBytes < 0) {
-      throw new IllegalArgumentException("file " + name + " of " + sizeBytes + " bytes");
+      throw new IllegalArgumentException(
+          "invalid size of block file " + name + ": " + sizeBytes + " bytes");
     }
   }
 

@@ -17,7 +17,7 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
   /** As in Prometheus: 31 days. */
   public static final long LONGEST_MS = 31L * 24 * 60 * 60 * 1000;
 
-  private static final int RETENTION_PARTS = 10;
+  private static final int RETENTION_DIVISOR = 10;
 
   public BlockLimits {
     if (blockRangeMs <= 0 || rangeFactor < 2 || longestMs < blockRangeMs || largestBytes < 0) {
@@ -28,19 +28,19 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
 
   /** The limits in each of the given number of shards, which share the retention size evenly. */
   public static BlockLimits of(Settings settings, int shards) {
-    long longestMs = Math.min(LONGEST_MS, settings.retentionMs() / RETENTION_PARTS);
+    long longestMs = Math.min(LONGEST_MS, settings.retentionMs() / RETENTION_DIVISOR);
     long bytes = settings.retentionBytes();
     return new BlockLimits(
         settings.blockRangeMs(),
         settings.rangeFactor(),
         Math.max(settings.blockRangeMs(), longestMs),
-        bytes == Settings.UNLIMITED ? bytes : bytes / shards / RETENTION_PARTS);
+        bytes == Settings.UNLIMITED ? bytes : bytes / shards / RETENTION_DIVISOR);
   }
 
   /** Whether blocks of this total size are sure to fit the shard's share of the retention size. */
   public boolean retains(double totalBytes) {
     return largestBytes == Settings.UNLIMITED
-        || totalBytes <= (double) largestBytes * RETENTION_PARTS;
+        || totalBytes <= (double) largestBytes * RETENTION_DIVISOR;
   }
 
   /** The lengths that compaction aims at, ascending from the block range. */

@@ -11,7 +11,7 @@ public record BlockPolicy(long bytesPerSecond, int shards) {
   public BlockPolicy {
     if (bytesPerSecond <= 0 || shards < 1) {
       throw new IllegalArgumentException(
-          "block policy of " + bytesPerSecond + " bytes a second, " + shards + " shards");
+          "invalid block policy: " + bytesPerSecond + " bytes a second, " + shards + " shards");
     }
   }
 

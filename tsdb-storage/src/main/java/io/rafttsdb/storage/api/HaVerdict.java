@@ -7,12 +7,12 @@ import io.rafttsdb.storage.model.HaSender;
 public enum HaVerdict {
   /** The usual append rules apply. */
   TAKEN,
-  /** The series already has this scrape from another replica. */
+  /** The series already has this scrape from another sender. */
   DUPLICATE,
-  /** The owner is late: the replica becomes the owner with this sample. */
+  /** The owner is late: the sender becomes the owner with this sample. */
   TAKES_OVER;
 
-  /** Why another replica became the owner of a series. */
+  /** Why another sender became the owner of a series. */
   public enum Takeover {
     LATE,
     /** The owner lost the target, and the other one still has it. */

@@ -81,20 +81,20 @@ public record IngestSettings(
     Texts.checkEncodable(relabelConfigs, RELABEL_CONFIGS);
     check(
         failoverTimeoutMs >= 1 && failoverTimeoutMs <= Integer.MAX_VALUE / 4,
-        "a timeout",
+        "a valid HA failover timeout",
         failoverTimeoutMs + " ms");
-    check(clustersMax >= 0, "0 or more clusters", clustersMax);
+    check(clustersMax >= 0, "a limit of 0 or more HA clusters", clustersMax);
     check(
         preferences.size() <= PREFERENCES_MAX,
-        "at most 100 preferred replicas",
+        "at most 100 preferred HA senders",
         preferences.size());
     check(
         relabelConfigs.length() <= RELABEL_CONFIGS_MAX,
-        "at most 64 KiB of rules",
+        "at most 64 KiB of relabeling rules",
         relabelConfigs.length());
     check(
         seriesMax >= 0 && seriesOfMetricMax >= 0,
-        "limits of series from 0 on",
+        "series limits of 0 or more",
         seriesMax + " and " + seriesOfMetricMax);
   }
 

@@ -29,7 +29,7 @@ public abstract sealed class QueryFailure extends RuntimeException {
 
     public QueryOvertaken(int tries) {
       super(
-          "expected to capture one state of the storage, was overtaken by writes "
+          "failed to get a consistent view of the storage: concurrent writes invalidated it "
               + tries
               + " times; try again");
     }
@@ -39,7 +39,7 @@ public abstract sealed class QueryFailure extends RuntimeException {
   public static final class ReadCanceled extends QueryFailure {
 
     public ReadCanceled() {
-      super("the read was canceled: nobody waits for it any more");
+      super("the read was canceled: its caller is no longer waiting");
     }
   }
 
@@ -49,7 +49,7 @@ public abstract sealed class QueryFailure extends RuntimeException {
   public static final class EngineClosed extends QueryFailure {
 
     public EngineClosed(Throwable cause) {
-      super("the storage engine was just replaced; ask again", cause);
+      super("the storage engine was just replaced; retry the query", cause);
     }
   }
 
@@ -62,7 +62,7 @@ public abstract sealed class QueryFailure extends RuntimeException {
     /** The reason names the file. */
     public UnreadableChunks(String reason, Throwable cause) {
       super(
-          "full chunks can't be read on this node: " + reason + "; another node can answer", cause);
+          "head chunks can't be read on this node: " + reason + "; another node can answer", cause);
     }
   }
 
@@ -81,7 +81,8 @@ public abstract sealed class QueryFailure extends RuntimeException {
               + ulid
               + " can't be read on this node: "
               + reason
-              + "; this node gets it again by itself, and another one can answer. If no node has"
+              + "; this node restores it automatically; query another node meanwhile. If no"
+              + " node has"
               + " it, see `raft-tsdb drop-block --help`");
       this.ulid = ulid;
     }

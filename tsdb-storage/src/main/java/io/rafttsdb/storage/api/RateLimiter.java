@@ -28,7 +28,7 @@ public final class RateLimiter {
     for (long left = untilNanos - now; left > 0; left = untilNanos - nanoTime.getAsLong()) {
       LockSupport.parkNanos(this, left);
       if (Thread.interrupted()) {
-        throw new InterruptedException("while waiting for a rate of bytes");
+        throw new InterruptedException("interrupted while waiting for the I/O rate limiter");
       }
     }
   }

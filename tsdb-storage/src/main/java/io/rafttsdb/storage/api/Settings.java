@@ -49,15 +49,15 @@ public record Settings(
   public Settings {
     if (blockRangeMs < BLOCK_RANGE_MIN_MS || blockRangeMs > BLOCK_RANGE_MAX_MS) {
       throw new IllegalArgumentException(
-          "block range of " + blockRangeMs + " ms, expected 1 s to 31 d");
+          "invalid block range of " + blockRangeMs + " ms, expected 1 s to 31 d");
     }
     if (outOfOrderWindowMs < 0) {
       throw new IllegalArgumentException(
-          "out-of-order window of " + outOfOrderWindowMs + " ms, expected 0 or more");
+          "invalid out-of-order window of " + outOfOrderWindowMs + " ms, expected 0 or more");
     }
     if (retentionMs <= 0 || retentionBytes <= 0) {
       throw new IllegalArgumentException(
-          "retention of "
+          "invalid retention of "
               + retentionMs
               + " ms and "
               + retentionBytes
@@ -65,7 +65,7 @@ public record Settings(
     }
     if (rangeFactor < RANGE_FACTOR_MIN || rangeFactor > RANGE_FACTOR_MAX) {
       throw new IllegalArgumentException(
-          "block range factor of " + rangeFactor + ", expected 2 to 16");
+          "invalid block range factor of " + rangeFactor + ", expected 2 to 16");
     }
   }
 

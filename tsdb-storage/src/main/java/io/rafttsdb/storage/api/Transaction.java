@@ -19,7 +19,7 @@ public record Transaction(
     changes = List.copyOf(changes);
     for (int row = 0; samples != null && row < samples.rowCount(); row++) {
       if (samples.ref(row) != SampleBatch.NO_REF) {
-        throw new IllegalArgumentException("row " + row + " without labels");
+        throw new IllegalArgumentException("row " + row + " of the transaction has no labels");
       }
     }
   }

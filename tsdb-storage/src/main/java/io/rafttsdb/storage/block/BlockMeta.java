@@ -91,7 +91,7 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
       parents = List.copyOf(parents);
       hints = List.copyOf(hints);
       if (level < 0) {
-        throw new IllegalArgumentException("compaction level " + level);
+        throw new IllegalArgumentException("invalid compaction level " + level);
       }
     }
 
@@ -233,7 +233,7 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
     } catch (JsonProcessingException e) {
       throw new CorruptFile(file, e.getLocation().getByteOffset(), "JSON", e.getOriginalMessage());
     } catch (IllegalArgumentException | ArithmeticException e) {
-      throw new CorruptFile(file, 0, "the description of a block", e.toString());
+      throw new CorruptFile(file, 0, "valid block metadata", e.toString());
     }
   }
 

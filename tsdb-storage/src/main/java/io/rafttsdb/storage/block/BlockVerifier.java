@@ -125,7 +125,7 @@ public final class BlockVerifier {
           directory.resolve(Block.CHUNKS),
           offset,
           "the end of " + files.size() + " segments after the last chunk",
-          "more behind offset " + offset + " of segment " + (segment + 1));
+          "more data after offset " + offset + " of segment " + (segment + 1));
     }
     if (!tombstoneIds.isEmpty()) {
       throw new CorruptFile(

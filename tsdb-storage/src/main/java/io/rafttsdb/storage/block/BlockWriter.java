@@ -72,7 +72,10 @@ public final class BlockWriter implements Closeable {
   public BlockWriter(Disk disk, Path blocks, Ulid ulid, long segmentBytesMax) throws IOException {
     if (segmentBytesMax < 1 || segmentBytesMax > SEGMENT_BYTES_MAX) {
       throw new IllegalArgumentException(
-          "segments of " + segmentBytesMax + " bytes, expected 1 to " + SEGMENT_BYTES_MAX);
+          "invalid segment size of "
+              + segmentBytesMax
+              + " bytes, expected 1 to "
+              + SEGMENT_BYTES_MAX);
     }
     if (Files.exists(blocks.resolve(ulid.toString()))) {
       throw new FileAlreadyExistsException(blocks.resolve(ulid.toString()).toString());
@@ -135,7 +138,7 @@ public final class BlockWriter implements Closeable {
   private void begin() {
     if (ended || broken) {
       throw new IllegalStateException(
-          "block " + ulid + (ended ? " was finished or closed" : ": a call before failed"));
+          "block " + ulid + (ended ? " was finished or closed" : ": an earlier write failed"));
     }
     broken = true;
   }
@@ -152,7 +155,14 @@ public final class BlockWriter implements Closeable {
     if (minMs < startMs || maxMs >= endMs) {
       Interval samples = new Interval(minMs, maxMs);
       throw new IllegalArgumentException(
-          "block " + ulid + " of [" + startMs + ", " + endMs + ") with samples in " + samples);
+          "block "
+              + ulid
+              + " of ["
+              + startMs
+              + ", "
+              + endMs
+              + ") has samples outside that range, in "
+              + samples);
     }
     BlockMeta meta = new BlockMeta(ulid, startMs, endMs, stats, compaction);
     finishSegment();

@@ -89,7 +89,7 @@ final class SegmentReader {
       throw new CorruptFile(file.path(), offset, "a chunk", e.toString());
     }
     if (chunk.sampleCount() == 0) {
-      throw new CorruptFile(file.path(), offset, "a chunk with samples", "one without");
+      throw new CorruptFile(file.path(), offset, "a chunk with samples", "an empty chunk");
     }
     return chunk;
   }

@@ -143,7 +143,7 @@ public final class Tombstones {
       long minMs = in.zigzag();
       long maxMs = in.zigzag();
       if (id < 0 || minMs > maxMs) {
-        throw in.corrupt("a range of a series", "[" + minMs + ", " + maxMs + "] of series " + id);
+        throw in.corrupt("a valid deleted range", "[" + minMs + ", " + maxMs + "] of series " + id);
       }
       found.computeIfAbsent(id, none -> new ArrayList<>()).add(new Interval(minMs, maxMs));
     }

@@ -86,10 +86,16 @@ class BitReader {
     if (read == 0 || read < count || size != bytes.length) {
       throw new CorruptChunk(
           "expected the end of "
-              + (read + " samples of " + count + " in byte " + size + ", found " + bytes.length));
+              + read
+              + " samples of "
+              + count
+              + " in byte "
+              + size
+              + ", found "
+              + bytes.length);
     }
     if ((bytes[size - 1] & (1 << unused) - 1) != 0) {
-      throw new CorruptChunk("expected no bits behind the last sample, found some that are set");
+      throw new CorruptChunk("expected zero padding after the last sample, found non-zero bits");
     }
   }
 

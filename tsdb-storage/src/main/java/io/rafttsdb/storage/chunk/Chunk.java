@@ -12,7 +12,7 @@ public record Chunk(Encoding encoding, long minMs, long maxMs, byte[] data)
 
   public Chunk {
     if (minMs > maxMs) {
-      throw new IllegalArgumentException("chunk from " + minMs + " to " + maxMs);
+      throw new IllegalArgumentException("invalid chunk time range from " + minMs + " to " + maxMs);
     }
     if (data.length < 2) {
       throw new IllegalArgumentException("chunk of " + data.length + " bytes, expected 2 or more");

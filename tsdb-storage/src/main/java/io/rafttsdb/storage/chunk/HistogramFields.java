@@ -22,7 +22,8 @@ sealed interface HistogramFields {
     return switch (kind) {
       case HISTOGRAM -> new IntegerFields(layout);
       case FLOAT_HISTOGRAM -> new FloatFields(layout);
-      case FLOAT -> throw new IllegalArgumentException("expected a kind of histogram, got " + kind);
+      case FLOAT ->
+          throw new IllegalArgumentException("expected a histogram sample type, got " + kind);
     };
   }
 
@@ -331,7 +332,7 @@ sealed interface HistogramFields {
           throw new CorruptChunk(
               String.format(
                   Locale.ROOT,
-                  "expected the first change of a value at bit %s, found a later one",
+                  "invalid XOR value at bit %s: it reuses a bit window that was never set",
                   in.bitLength()));
         }
       } else {
@@ -341,7 +342,11 @@ sealed interface HistogramFields {
         if (newTrailing < 0) {
           throw new CorruptChunk(
               "expected at most 64 bits of a value at bit "
-                  + (in.bitLength() + (", found " + newLeading + " leading and " + significant)));
+                  + in.bitLength()
+                  + ", found "
+                  + newLeading
+                  + " leading and "
+                  + significant);
         }
         leading[field] = (byte) newLeading;
         trailing[field] = (byte) newTrailing;

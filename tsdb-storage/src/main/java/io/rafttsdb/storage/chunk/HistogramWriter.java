@@ -41,7 +41,10 @@ public final class HistogramWriter {
   public HistogramWriter(CounterState state, long firstMs, NativeHistogram histogram) {
     if ((state == CounterState.GAUGE) != (histogram.hint() == CounterResetHint.GAUGE)) {
       throw new IllegalArgumentException(
-          "a chunk that says " + state + " for a histogram that says " + histogram.hint());
+          "chunk counter reset header "
+              + state
+              + " conflicts with the histogram's hint "
+              + histogram.hint());
     }
     NativeHistogram first = histogram.stripped();
     this.kind = first.kind();
@@ -84,7 +87,7 @@ public final class HistogramWriter {
   /** Appends a histogram that fits according to its {@link #continuation}. Order is not checked. */
   public void append(long nextMs, NativeHistogram next, Continuation continuation) {
     if (!continuation.fits()) {
-      throw new IllegalArgumentException("a histogram that does not fit: " + next);
+      throw new IllegalArgumentException("histogram cannot be appended to this chunk: " + next);
     }
     if (!continuation.layout().equals(layout)) {
       rewrite(continuation.layout());

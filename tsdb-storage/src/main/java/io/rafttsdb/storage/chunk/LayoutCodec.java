@@ -119,7 +119,10 @@ final class LayoutCodec {
       throw new CorruptChunk(
           "expected "
               + what
-              + (" in " + in.remaining() + " bits, found " + Long.toUnsignedString(count)));
+              + " in "
+              + in.remaining()
+              + " bits, found "
+              + Long.toUnsignedString(count));
     }
     return (int) count;
   }

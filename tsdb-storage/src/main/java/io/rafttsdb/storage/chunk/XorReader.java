@@ -211,7 +211,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
     }
     if ((ahead & 1L << 62) == 0) {
       if (leading == XorWriter.NO_WINDOW) {
-        throw corrupt("a value with the leading zeros of the one before, the first to have any");
+        throw corrupt("an XOR value that reuses a bit window that was never set");
       }
       skip(2);
     } else {
@@ -220,7 +220,8 @@ public final class XorReader extends BitReader implements SequentialCursor {
       int significant = (int) (ahead >>> 51) & 0x3f;
       trailing = 64 - leading - (significant == 0 ? 64 : significant);
       if (trailing < 0) {
-        throw corrupt("a value with " + leading + " leading and " + significant + " other bits");
+        throw corrupt(
+            "a value with " + leading + " leading and " + significant + " significant bits");
       }
     }
     valueBits ^= take(64 - leading - trailing) << trailing;
@@ -235,7 +236,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
         return value;
       }
     }
-    throw corrupt("a number of more than 10 bytes");
+    throw corrupt("a varint longer than 10 bytes");
   }
 
   @Override

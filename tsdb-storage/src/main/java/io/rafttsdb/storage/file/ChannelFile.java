@@ -35,7 +35,7 @@ public record ChannelFile(Path path, FileChannel channel, long sizeBytes, LongCo
       if (count < 0) {
         throw new EOFException(
             path
-                + " was cut while it was read: expected "
+                + " was truncated while being read: expected "
                 + sizeBytes
                 + " bytes, found "
                 + position);

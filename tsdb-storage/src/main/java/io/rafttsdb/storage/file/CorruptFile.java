@@ -47,7 +47,10 @@ public sealed class CorruptFile extends IOException {
      */
     public FormatTooNew(Path path, long offset, long newest, long found) {
       super(
-          path, offset, "format version " + newest + " or older", "version " + found + ": upgrade");
+          path,
+          offset,
+          "format version " + newest + " or older",
+          "version " + found + ": upgrade this node");
     }
   }
 

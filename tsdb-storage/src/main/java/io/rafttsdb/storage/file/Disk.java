@@ -54,7 +54,8 @@ public interface Disk {
   /** Moves something damaged to {@link #QUARANTINE} beside it, for inspection. */
   default Path quarantine(Path damaged, String reason) throws IOException {
     if (!reason.matches("[a-z0-9-]+")) {
-      throw new IllegalArgumentException("expected a word of small letters, got " + reason);
+      throw new IllegalArgumentException(
+          "expected a lowercase word as the quarantine reason, got " + reason);
     }
     Path parent = damaged.resolveSibling("");
     Path quarantine = damaged.resolveSibling(QUARANTINE);

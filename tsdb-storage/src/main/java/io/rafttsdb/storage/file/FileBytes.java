@@ -106,7 +106,7 @@ public final class FileBytes {
         return value;
       }
     }
-    throw corrupt("a number of 64 bits", "a longer one");
+    throw corrupt("a 64-bit varint", "a longer one");
   }
 
   public int uvarint(int max, String what) throws CorruptFile {

@@ -53,7 +53,7 @@ public final class FileScanner {
     summed = 0;
     limit = (int) Math.min(window.length, end - windowOffset);
     if (limit == 0) {
-      throw corrupt("more bytes", "the end of this part of the file");
+      throw corrupt("more bytes", "the end of this file section");
     }
     try {
       file.read(windowOffset, window, 0, limit);
@@ -94,12 +94,12 @@ public final class FileScanner {
       value |= (long) (b & 0x7f) << shift;
       if (b < 0x80) {
         if ((b == 0 && shift > 0) || (shift == 63 && b > 1)) {
-          throw corrupt("a number of 64 bits in its shortest form", "another form");
+          throw corrupt("a 64-bit varint in its shortest form", "an overlong encoding");
         }
         return value;
       }
     }
-    throw corrupt("a number of 64 bits", "a longer one");
+    throw corrupt("a 64-bit varint", "a longer one");
   }
 
   public long zigzag() throws IOException {

@@ -67,6 +67,7 @@ public final class MappedFile implements ReadableFile {
    * boundary.
    */
   public static IOException unreadable(Path path, InternalError fault) {
-    return new IOException(path + " can't be read: the disk failed or the file was cut", fault);
+    return new IOException(
+        path + " can't be read: the disk failed or the file was truncated", fault);
   }
 }

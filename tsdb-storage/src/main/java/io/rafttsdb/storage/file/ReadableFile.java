@@ -121,7 +121,9 @@ public interface ReadableFile {
           throw new CorruptFile(
               path(),
               pageOffset,
-              "bytes of checksum " + hex.toHexDigits(checksums[number]) + ", as when it was opened",
+              "data with checksum "
+                  + hex.toHexDigits(checksums[number])
+                  + ", as when it was opened",
               hex.toHexDigits(found));
         }
         int from = (int) (offset + done - pageOffset);

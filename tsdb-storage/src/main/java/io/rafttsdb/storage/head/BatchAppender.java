@@ -44,7 +44,7 @@ final class BatchAppender {
   /** Start of the out-of-order window, fixed likewise; meaningless without a window. */
   private final long windowStartMs;
 
-  /** An older sample of an HA replica can't take a series over. */
+  /** An older sample of an HA sender can't take a series over. */
   private final long takeoverFromMs;
 
   private int stored;
@@ -67,7 +67,7 @@ final class BatchAppender {
             : minValidMs;
     deduplicator =
         new Deduplicator(
-            contents.replicas,
+            contents.senders,
             settings.ingest(),
             contents.immutableHeads.cutUpToMs(),
             contents.clusterVersion);
@@ -88,7 +88,7 @@ final class BatchAppender {
       }
     }
     Attached attached = batch.hasAttachments() ? appendAttachments() : Attached.NONE;
-    return new AppendResult.Judged(
+    return new AppendResult.Applied(
         stored, repeated, refusedCount, refusedHistograms, refused, attached, duplicates);
   }
 
@@ -214,7 +214,7 @@ final class BatchAppender {
       }
     }
     if (shortestMs < present.guessedIntervalMs()) {
-      series.ownership(present.corrected(shortestMs));
+      series.setOwnership(present.corrected(shortestMs));
       contents.changedWithoutSamples();
     }
   }

@@ -54,7 +54,7 @@ final class ChunkInput {
           new ImmutableHeadRange(ulid, ImmutableHeadRange.Kind.IN_ORDER, startMs, endMs);
       case ImageFormat.KIND_OUT_OF_ORDER ->
           new ImmutableHeadRange(ulid, ImmutableHeadRange.Kind.OUT_OF_ORDER, startMs, endMs);
-      default -> throw input.corrupt("a kind of range, 0 or 1", Integer.toString(kind));
+      default -> throw input.corrupt("range type 0 or 1", Integer.toString(kind));
     };
   }
 
@@ -68,7 +68,8 @@ final class ChunkInput {
     try {
       return Encoding.of(input.uint8());
     } catch (CorruptChunk e) {
-      throw input.corrupt("a chunk's encoding before", String.valueOf(e.getMessage()));
+      throw input.corrupt(
+          "a valid chunk encoding before this offset", String.valueOf(e.getMessage()));
     }
   }
 
@@ -106,7 +107,7 @@ final class ChunkInput {
       throws IOException {
     Times times = times();
     if (times.minMs < fromMs || (previous != null && times.minMs <= previous.closedMaxMs())) {
-      throw input.corrupt("chunks in order of time from " + fromMs + " on", "one of " + times);
+      throw input.corrupt("chunks in time order from " + fromMs + " on", "one of " + times);
     }
     long count = input.uvarint();
     checkCount(times.encoding, count);
@@ -156,12 +157,14 @@ final class ChunkInput {
 
   private void checkNamed(long place, long length) throws CorruptFile {
     if (!head.chunks.hasFiles()) {
-      throw input.corrupt("all chunks, as no files are beside it", "the place of one");
+      throw input.corrupt(
+          "inline chunks only, as the image has no head chunk files",
+          "a reference to a chunk file");
     }
     if (place < 0 || !HeadChunkPlace.isPossible(place) || length > HeadChunkFiles.CHUNK_BYTES_MAX) {
       throw input.corrupt(
-          "a place of a chunk of at most " + HeadChunkFiles.CHUNK_BYTES_MAX + " bytes",
-          "place " + Long.toUnsignedString(place) + " of " + length + " bytes");
+          "a reference to a chunk of at most " + HeadChunkFiles.CHUNK_BYTES_MAX + " bytes",
+          "position " + Long.toUnsignedString(place) + " of " + length + " bytes");
     }
   }
 
@@ -173,7 +176,7 @@ final class ChunkInput {
     byte[] bytes = input.bytes(expected.lengthBytes());
     ChunkFacts found = ChunkFacts.of(bytes);
     if (!found.equals(expected)) {
-      throw input.corrupt(expected + " before", found.toString());
+      throw input.corrupt(expected + " before this offset", found.toString());
     }
     return bytes;
   }
@@ -195,7 +198,7 @@ final class ChunkInput {
     long spanMs = input.uvarint();
     long maxMs = minMs + spanMs;
     if (maxMs < minMs || spanMs < 0 || spanMs > ImageFormat.CHUNK_SPAN_MAX_MS) {
-      throw input.corrupt("a chunk's times", "from " + minMs + " to " + maxMs);
+      throw input.corrupt("a valid chunk time range", "from " + minMs + " to " + maxMs);
     }
     return new Times(encoding, minMs, maxMs);
   }
@@ -224,7 +227,7 @@ final class ChunkInput {
     for (int i = 0; i < count; i++) {
       long timestampMs = input.int64();
       if (i > 0 && timestampMs <= lastMs) {
-        throw input.corrupt("a buffer in order of time", timestampMs + " after " + lastMs);
+        throw input.corrupt("a buffer in time order", timestampMs + " after " + lastMs);
       }
       int length = input.length(ImageFormat.HISTOGRAMS_BYTES_MAX, "a histogram");
       if (length == ImageFormat.FLOAT) {
@@ -241,7 +244,7 @@ final class ChunkInput {
     try {
       return HistogramEncoding.decode(input.bytes(length));
     } catch (IllegalArgumentException e) {
-      throw input.corrupt("a histogram before", String.valueOf(e.getMessage()));
+      throw input.corrupt("a valid histogram before this offset", String.valueOf(e.getMessage()));
     }
   }
 
@@ -271,10 +274,11 @@ final class ChunkInput {
       }
       if (!isValid || lastMs != chunk.maxMs()) {
         throw input.corrupt(
-            "samples from " + chunk.minMs() + " to " + chunk.maxMs(), "others in the chunk before");
+            "samples from " + chunk.minMs() + " to " + chunk.maxMs(),
+            "a different time range in the preceding chunk");
       }
     } catch (CorruptChunk e) {
-      throw input.corrupt("a chunk before", String.valueOf(e.getMessage()));
+      throw input.corrupt("a valid chunk before this offset", String.valueOf(e.getMessage()));
     }
   }
 
@@ -294,7 +298,7 @@ final class ChunkInput {
     try {
       resume(series, closed, samples);
     } catch (CorruptChunk e) {
-      throw input.corrupt("an open chunk before", String.valueOf(e.getMessage()));
+      throw input.corrupt("a valid open chunk before this offset", String.valueOf(e.getMessage()));
     }
     return series;
   }
@@ -329,7 +333,7 @@ final class ChunkInput {
   private OpenHistograms openHistograms(HistogramReader samples, long minMs) throws IOException {
     int planned = input.uint8();
     if (planned != ImageFormat.END_PLANNED && planned != ImageFormat.END_OF_RANGE) {
-      throw input.corrupt("whether an end is planned, 0 or 1", "" + planned);
+      throw input.corrupt("0 or 1 for the flag of a planned chunk end", "" + planned);
     }
     boolean isPlanned = planned == ImageFormat.END_PLANNED;
     long endMs = isPlanned ? input.int64() : ChunkCut.rangeEndMs(minMs, head.totals.rangeMs());
@@ -338,7 +342,7 @@ final class ChunkInput {
 
   private long laterMs(SampleCursor samples, long afterMs) throws IOException {
     if (samples.timestampMs() <= afterMs) {
-      throw input.corrupt("samples in order of time", "one at " + samples.timestampMs());
+      throw input.corrupt("samples in time order", "one at " + samples.timestampMs());
     }
     return samples.timestampMs();
   }

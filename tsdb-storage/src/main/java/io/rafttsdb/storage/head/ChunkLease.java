@@ -32,7 +32,8 @@ public final class ChunkLease implements AutoCloseable {
 
   private byte[] read(long ref, DiskChunk chunk) throws IOException {
     if (files == null) {
-      throw new IllegalStateException("a chunk of series " + ref + " is on disk, without files");
+      throw new IllegalStateException(
+          "a chunk of series " + ref + " is on disk, but no head chunk files are open");
     }
     FlushedChunk found = files.read(chunk.place);
     byte[] data = found.chunk().data();

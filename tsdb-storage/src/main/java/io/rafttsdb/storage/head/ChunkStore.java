@@ -122,7 +122,7 @@ public final class ChunkStore implements Closeable {
   /** Flushes closed chunks up to {@code last}, which an image has inline before a chunk on disk. */
   DiskChunk append(long ref, MemoryChunk last) throws IOException {
     if (files == null) {
-      throw new IllegalStateException("no files for the chunks of series " + ref);
+      throw new IllegalStateException("no head chunk files are open for series " + ref);
     }
     List<MemoryChunk> closed = last.closedBefore();
     closed.add(last);
@@ -146,7 +146,7 @@ public final class ChunkStore implements Closeable {
       throw new CorruptFile(
           image,
           0,
-          namedCount + " chunks in files beside it, as it names them",
+          namedCount + " chunks in the head chunk files, as referenced by the image",
           Long.toString(named.foundCount));
     }
     deleteUnneeded(files, Long.MIN_VALUE);

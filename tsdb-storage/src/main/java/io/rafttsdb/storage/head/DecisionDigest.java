@@ -82,7 +82,7 @@ final class DecisionDigest {
   /** Adds the outcome of a request, and the series from {@code firstNewRef} on that it created. */
   void add(AppendResult result, long firstNewRef) {
     switch (result) {
-      case AppendResult.Judged judged -> addSamples(judged);
+      case AppendResult.Applied applied -> addSamples(applied);
       case AppendResult.UnknownRef(long ref) -> add(Kind.UNKNOWN_REF, ref);
       case AppendResult.WrongLabels _ -> add(Kind.WRONG_LABELS);
       case AppendResult.NoSettings _ -> {}
@@ -92,14 +92,14 @@ final class DecisionDigest {
     }
   }
 
-  private void addSamples(AppendResult.Judged judged) {
-    Attached attached = judged.attached();
+  private void addSamples(AppendResult.Applied applied) {
+    Attached attached = applied.attached();
     add(
         Kind.SAMPLES,
-        judged.stored(),
-        judged.repeated(),
-        judged.refusedCount(),
-        judged.duplicates(),
+        applied.stored(),
+        applied.repeated(),
+        applied.refusedCount(),
+        applied.duplicates(),
         attached.exemplarsStored(),
         attached.metadataRefused());
   }

@@ -27,13 +27,13 @@ final class Deduplicator {
   /** Value of {@code up} after a failed scrape. */
   private static final long DOWN = Double.doubleToRawLongBits(0);
 
-  private final HaSenders replicas;
+  private final HaSenders senders;
   private final IngestSettings settings;
   private final long cutUpToMs;
   private final boolean isLegacy;
 
-  Deduplicator(HaSenders replicas, IngestSettings settings, long cutUpToMs, int clusterVersion) {
-    this.replicas = replicas;
+  Deduplicator(HaSenders senders, IngestSettings settings, long cutUpToMs, int clusterVersion) {
+    this.senders = senders;
     this.settings = settings;
     this.cutUpToMs = cutUpToMs;
     this.isLegacy = clusterVersion < ClusterVersions.HA_ANY_INTERVAL;
@@ -57,8 +57,8 @@ final class Deduplicator {
     return inOrderMs == Long.MAX_VALUE && others != null ? others.oldestMs() : inOrderMs;
   }
 
-  /** Decides what happens to a replica's sample of an existing series. */
-  HaVerdict judge(MemSeries series, HaSender replica, long timestampMs) {
+  /** Decides what happens to a sender's sample of an existing series. */
+  HaVerdict judge(MemSeries series, HaSender sender, long timestampMs) {
     Ownership present = series.ownership();
     if (present == null) {
       return HaVerdict.TAKEN;
@@ -68,8 +68,8 @@ final class Deduplicator {
       return HaVerdict.TAKEN; // the series was dropped just now, so nothing is a duplicate
     }
     return present.judge(
-        id -> replicas.isSame(id, replica),
-        settings.prefers(replica, timestampMs),
+        id -> senders.isSame(id, sender),
+        settings.prefers(sender, timestampMs),
         newestMs,
         () -> oldestMs(series),
         timestampMs,
@@ -79,17 +79,17 @@ final class Deduplicator {
   /**
    * Whether a sample is the owner's report that it lost the target: a stale marker, or {@code up}
    * as 0. That is stored however soon after a takeover it comes, since the previous owner's report
-   * may have been dropped in favor of this replica.
+   * may have been dropped in favor of this sender.
    *
    * @param histogram null for a float
    */
   boolean isOwnersLoss(
       MemSeries series,
-      HaSender replica,
+      HaSender sender,
       long timestampMs,
       long valueBits,
       @Nullable NativeHistogram histogram) {
-    if (isLegacy || isOwnedByOther(series, replica) || timestampMs <= newestMs(series)) {
+    if (isLegacy || isOwnedByOther(series, sender) || timestampMs <= newestMs(series)) {
       return false;
     }
     return histogram == null
@@ -97,10 +97,10 @@ final class Deduplicator {
         : histogram.isStale();
   }
 
-  /** Whether a series is owned by another replica. */
-  boolean isOwnedByOther(MemSeries series, HaSender replica) {
+  /** Whether a series is owned by another sender. */
+  boolean isOwnedByOther(MemSeries series, HaSender sender) {
     Ownership present = series.ownership();
-    return present != null && !replicas.isSame(present.owner(), replica);
+    return present != null && !senders.isSame(present.owner(), sender);
   }
 
   /**
@@ -111,7 +111,7 @@ final class Deduplicator {
    */
   boolean takeOver(MemSeries series, Sender sender, long timestampMs, boolean isOne) {
     Ownership present = series.ownership();
-    if (present == null || replicas.isSame(present.owner(), sender.replica())) {
+    if (present == null || senders.isSame(present.owner(), sender.replica())) {
       return false;
     }
     long newestMs = newestMs(series);
@@ -125,20 +125,20 @@ final class Deduplicator {
     } else {
       return false;
     }
-    int id = replicas.enter(sender.replica());
+    int id = senders.enter(sender.replica());
     if (id == HaSenders.NOBODY && !isLegacy) {
-      series.ownership(null); // no free id: store its samples as if they had no replica
+      series.setOwnership(null); // no free id: store its samples as if they had no sender
       return true;
     }
     Ownership changed =
         reason == Takeover.DOWN
             ? present.takenOverAtOnce(id, newestMs)
             : present.takenOver(id, newestMs);
-    series.ownership(
+    series.setOwnership(
         reason == Takeover.LATE && !isLegacy
             ? changed.afterLate(timestampMs - newestMs, endsWithMarker(series))
             : changed);
-    replicas.takenOver(id, reason);
+    senders.takenOver(id, reason);
     return true;
   }
 
@@ -169,32 +169,32 @@ final class Deduplicator {
   }
 
   /**
-   * Updates the series' ownership before a sample of the replica is stored.
+   * Updates the series' ownership before a sample of the sender is stored.
    *
    * @param isRegular whether the sample is neither a stale marker nor a start sample
    */
-  void own(MemSeries series, HaSender replica, long timestampMs, boolean isRegular) {
+  void own(MemSeries series, HaSender sender, long timestampMs, boolean isRegular) {
     Ownership present = series.ownership();
     if (present == null) {
-      int id = replicas.enter(replica);
+      int id = senders.enter(sender);
       if (id == HaSenders.NOBODY) {
-        return; // no free id: store it as if it had no replica
+        return; // no free id: store it as if it had no sender
       }
       int assumedMs = (int) settings.failoverTimeoutMs();
       present = Ownership.begun(id, assumedMs, isLegacy ? Doubt.NONE : Doubt.TOO_LONG);
     }
     long newestMs = newestMs(series);
     if (timestampMs <= newestMs) {
-      series.ownership(
+      series.setOwnership(
           present.storedOutOfOrder(
-              id -> replicas.isSame(id, replica),
-              replicas.enter(replica),
+              id -> senders.isSame(id, sender),
+              senders.enter(sender),
               () -> oldestMs(series),
               timestampMs));
     } else if (isLegacy) {
-      series.ownership(present.storedLegacy(newestMs, timestampMs, isRegular));
+      series.setOwnership(present.storedLegacy(newestMs, timestampMs, isRegular));
     } else {
-      series.ownership(present.stored(newestMs, timestampMs, isRegular));
+      series.setOwnership(present.stored(newestMs, timestampMs, isRegular));
     }
   }
 }

@@ -124,7 +124,7 @@ final class ExemplarBuffer {
   private void dropOldest() {
     SeriesExemplar oldest = blocks[0][start];
     if (oldest == null) {
-      throw new IllegalStateException("no exemplar at place " + start + " of up to " + end);
+      throw new IllegalStateException("no exemplar at position " + start + " of up to " + end);
     }
     bytes -= exemplarBytes(oldest.exemplar());
     SeriesEntry kept = series.get(oldest.series());
@@ -166,7 +166,7 @@ final class ExemplarBuffer {
       long number = input.uvarint();
       if (number < NEW_SERIES || number > known.size()) {
         throw input.corrupt(
-            "one of " + known.size() + " series before", Long.toUnsignedString(number));
+            "one of " + known.size() + " previously listed series", Long.toUnsignedString(number));
       }
       if (number == NEW_SERIES) {
         known.add(ImageFormat.labels(input));

@@ -23,14 +23,14 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HA replicas that own series, by two-byte id. A cut of the Head frees the ids that no series
+ * The HA senders that own series, by two-byte id. A cut of the Head frees the ids that no series
  * uses any more.
  *
  * <p>Owned by the apply thread; {@link #isSame} is thread-safe.
  */
 final class HaSenders {
 
-  /** The id of no replica. */
+  /** The id of no sender. */
   static final int NOBODY = 0;
 
   static final int ID_MAX = 0xffff;
@@ -45,7 +45,7 @@ final class HaSenders {
   private Map<HaSender, Integer> ids = new HashMap<>();
   private final ConcurrentMap<TakeoverKind, LongAdder> takeovers = new ConcurrentHashMap<>();
 
-  private record TakeoverKind(HaSender replica, Takeover reason) {}
+  private record TakeoverKind(HaSender sender, Takeover reason) {}
 
   /**
    * By id, with spare room at the end. A free slot is filled in place: whoever learns its id does
@@ -58,9 +58,9 @@ final class HaSenders {
   /** What {@link #all} returns; null after a change. */
   private @Nullable List<HaSender> listed;
 
-  /** Returns a replica's id, assigning one if needed; {@link #NOBODY} if none is free. */
-  int enter(HaSender replica) {
-    Integer known = ids.get(replica);
+  /** Returns a sender's id, assigning one if needed; {@link #NOBODY} if none is free. */
+  int enter(HaSender sender) {
+    Integer known = ids.get(sender);
     if (known != null) {
       return known;
     }
@@ -73,18 +73,18 @@ final class HaSenders {
       present = Arrays.copyOf(present, 2 * id);
       Arrays.fill(present, id, present.length, FREE);
     }
-    present[id] = replica;
+    present[id] = sender;
     byId = present;
     used.set(id);
-    ids.put(replica, id);
+    ids.put(sender, id);
     listed = null;
     return id;
   }
 
-  /** Whether an id denotes the same sender as the replica. Thread-safe. */
-  boolean isSame(int id, HaSender replica) {
+  /** Whether an id denotes the same sender as the sender. Thread-safe. */
+  boolean isSame(int id, HaSender sender) {
     HaSender[] present = byId;
-    return id != NOBODY && id < present.length && present[id].isSame(replica);
+    return id != NOBODY && id < present.length && present[id].isSame(sender);
   }
 
   /** Indexed by id, up to the last one in use; id 0 and unused ids are {@link #FREE}. */
@@ -95,21 +95,21 @@ final class HaSenders {
     return listed;
   }
 
-  /** Replaces all replicas, indexed by id. */
-  private void restore(List<HaSender> replicas) {
-    byId = replicas.toArray(HaSender[]::new);
+  /** Replaces all senders, indexed by id. */
+  private void restore(List<HaSender> senders) {
+    byId = senders.toArray(HaSender[]::new);
     listed = null;
     ids = new HashMap<>();
     used.clear();
-    for (int id = 1; id < replicas.size(); id++) {
-      if (!replicas.get(id).equals(FREE)) {
-        ids.put(replicas.get(id), id);
+    for (int id = 1; id < senders.size(); id++) {
+      if (!senders.get(id).equals(FREE)) {
+        ids.put(senders.get(id), id);
         used.set(id);
       }
     }
   }
 
-  /** Counts owned series and takeovers per replica. Thread-safe; scans all series. */
+  /** Counts owned series and takeovers per sender. Thread-safe; scans all series. */
   List<HaSenderStats> stats(SeriesTable table, long nextRef) {
     HaSender[] present = byId;
     if (present.length == 1) {
@@ -127,25 +127,25 @@ final class HaSenders {
         });
     List<HaSenderStats> stats = new ArrayList<>();
     for (int id = 1; id < present.length; id++) {
-      HaSender replica = present[id];
-      if (!replica.equals(FREE)) {
+      HaSender sender = present[id];
+      if (!sender.equals(FREE)) {
         Map<Takeover, Long> counts = new EnumMap<>(Takeover.class);
         for (Takeover reason : Takeover.values()) {
-          LongAdder count = takeovers.get(new TakeoverKind(replica, reason));
+          LongAdder count = takeovers.get(new TakeoverKind(sender, reason));
           if (count != null) {
             counts.put(reason, count.sum());
           }
         }
-        stats.add(new HaSenderStats(replica, owned[id], counts));
+        stats.add(new HaSenderStats(sender, owned[id], counts));
       }
     }
     return stats;
   }
 
   /** Counts a takeover. The count is node-local. */
-  void takenOver(int replica, Takeover reason) {
+  void takenOver(int sender, Takeover reason) {
     takeovers
-        .computeIfAbsent(new TakeoverKind(byId[replica], reason), _ -> new LongAdder())
+        .computeIfAbsent(new TakeoverKind(byId[sender], reason), _ -> new LongAdder())
         .increment();
   }
 
@@ -159,7 +159,7 @@ final class HaSenders {
       Ownership present = series.ownership();
       if (present != null && series.page.isLive(series.ref)) {
         Ownership left = present.after(cutUpToMs);
-        series.ownership(left);
+        series.setOwnership(left);
         owners.set(left.owner());
         left.holes().forEach(hole -> owners.set(hole.owner()));
       }
@@ -178,17 +178,17 @@ final class HaSenders {
       present.removeLast();
     }
     restore(present);
-    takeovers.keySet().removeIf(kind -> !ids.containsKey(kind.replica));
+    takeovers.keySet().removeIf(kind -> !ids.containsKey(kind.sender));
   }
 
-  /** Writes the replicas and what they own, in the format of docs/format/head-image.md. */
+  /** Writes the senders and what they own, in the format of docs/format/head-image.md. */
   static void write(HeadSnapshot snapshot, DiskOutput output) throws IOException {
-    List<HaSender> replicas = snapshot.state().replicas();
-    output.putUvarint(replicas.size() - 1L);
-    for (HaSender each : replicas.subList(1, replicas.size())) {
+    List<HaSender> senders = snapshot.state().senders();
+    output.putUvarint(senders.size() - 1L);
+    for (HaSender each : senders.subList(1, senders.size())) {
       for (String text : List.of(each.cluster(), each.name())) {
         byte[] bytes = text.getBytes(UTF_8);
-        ImageFormat.checkWritable("a replica's name", bytes.length, HaSender.TEXT_BYTES_MAX);
+        ImageFormat.checkWritable("an HA sender's name", bytes.length, HaSender.TEXT_BYTES_MAX);
         output.putSized(bytes);
       }
     }
@@ -219,13 +219,13 @@ final class HaSenders {
   }
 
   void read(FileScanner input, SeriesTable table) throws IOException {
-    int count = input.length(ID_MAX, "replicas");
-    List<HaSender> replicas = new ArrayList<>();
-    replicas.add(FREE);
+    int count = input.length(ID_MAX, "HA senders");
+    List<HaSender> senders = new ArrayList<>();
+    senders.add(FREE);
     for (int i = 0; i < count; i++) {
-      replicas.add(new HaSender(text(input), text(input)));
+      senders.add(new HaSender(text(input), text(input)));
     }
-    restore(replicas);
+    restore(senders);
     long ref = 0;
     for (long step = input.uvarint(); step != 0; step = input.uvarint()) {
       ref += step;
@@ -233,34 +233,34 @@ final class HaSenders {
       if (series == null) {
         throw input.corrupt("the ref of a series", Long.toUnsignedString(ref));
       }
-      series.ownership(ownership(input, count));
+      series.setOwnership(ownership(input, count));
     }
   }
 
   private static String text(FileScanner input) throws IOException {
-    return new String(input.bytes(input.length(HaSender.TEXT_BYTES_MAX, "a replica")), UTF_8);
+    return new String(input.bytes(input.length(HaSender.TEXT_BYTES_MAX, "an HA sender")), UTF_8);
   }
 
   /** An id is no length, so it may be above the number of bytes that remain. */
-  private static int id(FileScanner input, int replicas) throws IOException {
+  private static int id(FileScanner input, int senders) throws IOException {
     long id = input.uvarint();
-    if (id < 0 || id > replicas) {
-      throw input.corrupt("an owner among " + replicas + " replicas", Long.toUnsignedString(id));
+    if (id < 0 || id > senders) {
+      throw input.corrupt("an owner among " + senders + " HA senders", Long.toUnsignedString(id));
     }
     return (int) id;
   }
 
-  private static Ownership ownership(FileScanner input, int replicas) throws IOException {
-    int owner = id(input, replicas);
+  private static Ownership ownership(FileScanner input, int senders) throws IOException {
+    int owner = id(input, senders);
     int intervalMs = input.int32();
     int flags = input.uint8();
     if (flags >> 1 >= DOUBTS.size()) {
-      throw input.corrupt("the state of an interval's estimate", Integer.toString(flags));
+      throw input.corrupt("valid flags of a scrape interval estimate", Integer.toString(flags));
     }
     long startMs = input.int64();
     List<Hole> holes = new ArrayList<>();
     for (int left = input.length(Ownership.HOLES_MAX, "holes"); left > 0; left--) {
-      holes.add(new Hole(input.int64(), input.int64(), input.int64(), id(input, replicas)));
+      holes.add(new Hole(input.int64(), input.int64(), input.int64(), id(input, senders)));
     }
     return new Ownership(
         owner, intervalMs, (flags & 1) != 0, DOUBTS.get(flags >> 1), startMs, holes);

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.HaVerdict;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Outcome;
@@ -26,6 +27,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,7 +79,7 @@ public final class Head implements Closeable {
   }
 
   /** Raises the cluster version; returns false unless it is the next one. */
-  public boolean raiseTo(int clusterVersion) {
+  public boolean raiseClusterVersion(int clusterVersion) {
     if (clusterVersion != contents.clusterVersion + 1) {
       return false;
     }
@@ -152,15 +154,15 @@ public final class Head implements Closeable {
   /** Applies all of a transaction, or nothing if a condition fails. */
   public Outcome commit(Transaction transaction) {
     if (contents.clusterVersion < ClusterVersions.KEY_VALUES) {
-      return new Outcome.Refused("not all members know transactions: upgrade them");
+      return new Outcome.Refused("not all members support transactions: upgrade them");
     }
-    String overtaken = contents.keyValues.overtaken(transaction.conditions());
+    String overtaken = contents.keyValues.firstConflictingKey(transaction.conditions());
     if (overtaken != null) {
       return new Outcome.Overtaken(overtaken);
     }
     SampleBatch samples = transaction.samples();
     if (samples != null && contents.settings() == null) {
-      return new Outcome.Refused("expected settings before samples, found none");
+      return new Outcome.Refused("cannot append samples: the shard has no settings yet");
     }
     try {
       KeyValueTable changed = contents.keyValues.with(transaction.changes());
@@ -212,8 +214,8 @@ public final class Head implements Closeable {
     return contents.immutableHeads.cutUpToMs();
   }
 
-  /** Cuts off an empty past to make room for a backup's blocks. Returns the refusal, or null. */
-  public @Nullable String cutEmpty(long upToMs, long newestMs) {
+  /** Cuts off an empty past to make room for a backup's blocks. */
+  public Optional<Refusal> cutEmpty(long upToMs, long newestMs) {
     return contents.cutEmpty(upToMs, newestMs);
   }
 
@@ -225,13 +227,13 @@ public final class Head implements Closeable {
     return contents.manifest;
   }
 
-  public void manifest(Manifest changed) {
+  public void setManifest(Manifest changed) {
     contents.changed();
-    rearranged(changed);
+    setManifestWithSameSamples(changed);
   }
 
   /** Installs a manifest that has the same samples in different parts. */
-  public void rearranged(Manifest changed) {
+  public void setManifestWithSameSamples(Manifest changed) {
     contents.changedWithoutSamples();
     contents.manifest = changed;
     contents.digest.add(Kind.MANIFEST, changed.parts().size(), changed.compactions().size());
@@ -305,7 +307,8 @@ public final class Head implements Closeable {
   public HeadSnapshot snapshot() {
     if (contents.isChanged()) {
       throw new IllegalStateException(
-          "expected a snapshot between entries, found changes after " + published.index());
+          "cannot take a snapshot: there are unpublished changes after log index "
+              + published.index());
     }
     ChunkLease lease = contents.chunks.lease();
     return new HeadSnapshot(
@@ -345,10 +348,8 @@ public final class Head implements Closeable {
     return page == null || !page.isLive(ref) ? Long.MIN_VALUE : page.newestMs(ref);
   }
 
-  /**
-   * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
-   */
-  public HaVerdict judge(long ref, HaSender replica, long timestampMs) {
+  /** Predicts the verdict on an HA sender's sample of an existing series; apply decides finally. */
+  public HaVerdict judge(long ref, HaSender sender, long timestampMs) {
     MemSeries series = contents.table.series(ref);
     HeadState state = published;
     Settings settings = state.settings();
@@ -356,8 +357,8 @@ public final class Head implements Closeable {
       return HaVerdict.TAKEN;
     }
     return new Deduplicator(
-            contents.replicas, settings.ingest(), state.cutUpToMs(), state.clusterVersion())
-        .judge(series, replica, timestampMs);
+            contents.senders, settings.ingest(), state.cutUpToMs(), state.clusterVersion())
+        .judge(series, sender, timestampMs);
   }
 
   /**
@@ -383,9 +384,9 @@ public final class Head implements Closeable {
     return series != null && series.endsWith(0, null);
   }
 
-  /** Counts owned series, and the takeovers that this node applied, per HA replica. Thread-safe. */
-  public List<HaSenderStats> replicaStats() {
-    return contents.replicas.stats(contents.table, published.nextRef());
+  /** Counts owned series, and the takeovers that this node applied, per HA sender. Thread-safe. */
+  public List<HaSenderStats> haSenderStats() {
+    return contents.senders.stats(contents.table, published.nextRef());
   }
 
   /** Returns the labels of a published, live series, or null. Thread-safe. */

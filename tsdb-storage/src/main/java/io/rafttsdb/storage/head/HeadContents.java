@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.HeadTotals.RangeTotals;
@@ -13,6 +14,7 @@ import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +35,7 @@ final class HeadContents {
   final OutOfOrderSeries outOfOrder;
   final StartZeroSeries startZeros = new StartZeroSeries(totals);
   final ExemplarBuffer exemplars = new ExemplarBuffer();
-  final HaSenders replicas = new HaSenders();
+  final HaSenders senders = new HaSenders();
   final SeriesLimits limits = new SeriesLimits(table, immutableHeads, () -> this.clusterVersion);
   final DecisionDigest digest = new DecisionDigest(table);
 
@@ -83,7 +85,7 @@ final class HeadContents {
     }
     settings = wanted;
     limits.changed();
-    totals.rangeMs(wanted.blockRangeMs());
+    totals.setRangeMs(wanted.blockRangeMs());
     changed();
     return true;
   }
@@ -200,9 +202,9 @@ final class HeadContents {
   }
 
   CutResult cut(long upToMs, Ulid ulid) {
-    String refusal = refusal(upToMs, ulid);
-    if (refusal != null) {
-      return new CutResult.Refused(refusal);
+    Optional<Refusal> refusal = refusal(upToMs, ulid);
+    if (refusal.isPresent()) {
+      return new CutResult.Refused(refusal.get().reason());
     }
     changedWithoutSamples();
     RangeTotals taken = totals.cut(upToMs);
@@ -224,7 +226,7 @@ final class HeadContents {
             taken.bytes,
             immutableHeads.deletes()));
     table.forEachPage(page -> page.dropBefore(upToMs));
-    replicas.collect(table, upToMs);
+    senders.collect(table, upToMs);
     limits.changed();
     return new CutResult.Done(List.of(range));
   }
@@ -232,17 +234,19 @@ final class HeadContents {
   CutResult cutOutOfOrder(List<ImmutableHeadRange> wanted) {
     Settings present = settings;
     if (present == null) {
-      return new CutResult.Refused("expected samples to cut off, found none");
+      return new CutResult.Refused("the Head has no samples to cut");
     }
     long lastMs = Long.MIN_VALUE;
     for (ImmutableHeadRange range : wanted) {
-      String refusal = immutableHeads.refusal(range, present.blockRangeMs());
-      if (refusal == null
+      Optional<Refusal> refusal = immutableHeads.refusal(range, present.blockRangeMs());
+      if (refusal.isEmpty()
           && (range.fromMs() < lastMs || !totals.outOfOrderRanges().contains(range.fromMs()))) {
-        refusal = "expected ranges of " + totals.outOfOrderRanges() + ", ascending, got " + wanted;
+        refusal =
+            Refusal.because(
+                "expected ranges of " + totals.outOfOrderRanges() + ", ascending, got " + wanted);
       }
-      if (refusal != null) {
-        return new CutResult.Refused(refusal);
+      if (refusal.isPresent()) {
+        return new CutResult.Refused(refusal.get().reason());
       }
       lastMs = range.upToMs();
     }
@@ -258,25 +262,26 @@ final class HeadContents {
    * Cuts off an empty past: older samples are then rejected, except for the senders' backlog.
    * Existing samples stay. Idempotent until the next cut.
    */
-  @Nullable String cutEmpty(long upToMs, long newestMs) {
+  Optional<Refusal> cutEmpty(long upToMs, long newestMs) {
     long cutUpToMs = immutableHeads.cutUpToMs();
     Settings present = settings;
     if (present == null) {
-      return "expected settings, found none";
+      return Refusal.because("it has no settings yet");
     }
     if (newestMs >= upToMs) {
-      return "expected a newest sample before " + upToMs + ", got one at " + newestMs;
+      return Refusal.because(
+          "expected a newest sample before " + upToMs + ", got one at " + newestMs);
     }
     if (cutUpToMs == upToMs || (acceptsBacklog() && isCutEmpty(cutUpToMs, upToMs))) {
-      return null;
+      return Optional.empty();
     }
     if (cutUpToMs != Long.MIN_VALUE) {
-      return "expected that nothing was cut off, but what is before " + cutUpToMs + " was";
+      return Refusal.because("its Head was already cut at " + cutUpToMs);
     }
     List<Long> ranges = totals.outOfOrderRanges();
     long oldestMs = Math.min(totals.minMs(), ranges.isEmpty() ? Long.MAX_VALUE : ranges.getFirst());
     if (oldestMs < upToMs && !acceptsBacklog()) {
-      return "expected no sample before " + upToMs + ", but there are some";
+      return Refusal.because("it already has samples before " + upToMs);
     }
     changed();
     maxMs = Math.max(maxMs, newestMs);
@@ -286,7 +291,7 @@ final class HeadContents {
     long backlogMs = Math.min(oldestMs, behindNewest(present.backlogMaxMs()));
     immutableHeads.moveTo(
         acceptsBacklog() ? offRangeBoundary(Math.min(upToMs, backlogMs)) : upToMs);
-    return null;
+    return Optional.empty();
   }
 
   /** Moves a time off a block range boundary, which distinguishes it from a regular cut. */
@@ -300,16 +305,18 @@ final class HeadContents {
         && cutUpToMs != totals.rangeStartMs(cutUpToMs);
   }
 
-  private @Nullable String refusal(long upToMs, Ulid ulid) {
+  private Optional<Refusal> refusal(long upToMs, Ulid ulid) {
     Settings present = settings;
     if (present == null || table.nextRef() == 1) {
-      return "expected samples to cut off, found none";
+      return Refusal.because("the Head has no samples to cut");
     }
     if (upToMs % present.blockRangeMs() != 0) {
-      return "expected a multiple of " + present.blockRangeMs() + " ms, got " + upToMs;
+      return Refusal.because(
+          "expected a multiple of " + present.blockRangeMs() + " ms, got " + upToMs);
     }
     if (upToMs > halfRangeBehind(present)) {
-      return "expected a cut at most at " + halfRangeBehind(present) + ", got one at " + upToMs;
+      return Refusal.because(
+          "expected a cut no later than " + halfRangeBehind(present) + ", got one at " + upToMs);
     }
     return immutableHeads.refusal(upToMs, ulid);
   }
@@ -343,7 +350,7 @@ final class HeadContents {
         immutableHeads.deletes(),
         exemplars.slice(),
         metadata,
-        replicas.all(),
+        senders.all(),
         keyValues);
   }
 }

@@ -50,7 +50,7 @@ public final class HeadSnapshot implements AutoCloseable {
   /** Null for series whose open chunk has floats; the column is null if all have. */
   private @Nullable OpenHistogramChunk @Nullable [] histograms;
 
-  /** Null for series that no HA replica wrote; the column is null if none did. */
+  /** Null for series that no HA sender wrote; the column is null if none did. */
   private @Nullable Ownership @Nullable [] ownerships;
 
   /** Null for series without start zeros; the column is null if no series has any. */

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param outOfOrderParts out-of-order immutable heads, in cut order
  * @param outOfOrderRanges starts of the block ranges in which the Head has out-of-order samples
  * @param deletes tombstones of in-order samples
- * @param replicas indexed by the ids that {@link Ownership} uses
+ * @param senders indexed by the ids that {@link Ownership} uses
  */
 record HeadState(
     long index,
@@ -56,7 +56,7 @@ record HeadState(
     HeadDeletes deletes,
     ExemplarSlice exemplars,
     MetadataTable metadata,
-    List<HaSender> replicas,
+    List<HaSender> senders,
     KeyValueTable keyValues) {
 
   /** The block range; meaningful once the state has samples. */

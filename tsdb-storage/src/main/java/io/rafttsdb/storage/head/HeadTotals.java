@@ -28,7 +28,7 @@ final class HeadTotals {
   private RangeTotals current = NONE;
 
   /** Sets the block range. Call before counting anything. */
-  void rangeMs(long lengthMs) {
+  void setRangeMs(long lengthMs) {
     rangeMs = lengthMs;
   }
 
@@ -71,7 +71,7 @@ final class HeadTotals {
   }
 
   /** Counts the memory of {@link StartZeros}, which belongs to no range. */
-  void startZeros(long grownBytes) {
+  void setStartZeros(long grownBytes) {
     all.add(0, 0, 0, grownBytes);
   }
 

@@ -18,7 +18,7 @@ final class ImageFormat {
   /** Each later version appends one section to the hashed part. */
   static final int VERSION_FIRST = 5;
 
-  static final int VERSION_OF_REPLICAS = 6;
+  static final int VERSION_OF_HA_SENDERS = 6;
   static final int VERSION_OF_KEY_VALUES = 7;
   static final int VERSION_OF_DIGESTS = 8;
   static final int VERSION_OF_START_ZEROS = 9;
@@ -73,7 +73,7 @@ final class ImageFormat {
     if (clusterVersion >= ClusterVersions.KEY_VALUES) {
       return VERSION_OF_KEY_VALUES;
     }
-    return clusterVersion >= ClusterVersions.REPLICAS ? VERSION_OF_REPLICAS : VERSION_FIRST;
+    return clusterVersion >= ClusterVersions.REPLICAS ? VERSION_OF_HA_SENDERS : VERSION_FIRST;
   }
 
   /** An image that can't be read must not be written, since the log before it is purged. */
@@ -85,11 +85,12 @@ final class ImageFormat {
   }
 
   static String text(FileScanner input, int bytesMax) throws IOException {
-    byte[] bytes = input.bytes(input.length(bytesMax, "a text"));
+    byte[] bytes = input.bytes(input.length(bytesMax, "a string"));
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException e) {
-      throw input.corrupt("a text in UTF-8 before", String.valueOf(e.getMessage()));
+      throw input.corrupt(
+          "a valid UTF-8 string before this offset", String.valueOf(e.getMessage()));
     }
   }
 
@@ -101,7 +102,7 @@ final class ImageFormat {
     try {
       return Labels.fromCanonical(input.bytes(lengthBytes));
     } catch (IllegalArgumentException e) {
-      throw input.corrupt("canonical labels before", String.valueOf(e.getMessage()));
+      throw input.corrupt("canonical labels before this offset", String.valueOf(e.getMessage()));
     }
   }
 }

@@ -113,9 +113,11 @@ public final class ImageReader {
     int version = input.int32();
     if (version < ImageFormat.VERSION_FIRST || version > ImageFormat.VERSION_OF_START_ZEROS) {
       throw input.corrupt(
-          ("format version " + ImageFormat.VERSION_FIRST)
-              + (" to " + ImageFormat.VERSION_OF_START_ZEROS),
-          "version " + version + ": upgrade this node, or take an image of its version");
+          "format version "
+              + ImageFormat.VERSION_FIRST
+              + " to "
+              + ImageFormat.VERSION_OF_START_ZEROS,
+          "version " + version + ": upgrade this node, or use a snapshot written by its release");
     }
     long index = input.int64();
     if (index < Head.NOTHING_PUBLISHED) {
@@ -134,7 +136,7 @@ public final class ImageReader {
       waiting.add(chunks.range(cutUpToMs));
     }
     readManifest();
-    head.table.nextRef(nextRef);
+    head.table.setNextRef(nextRef);
     head.immutableHeads.restore(cutUpToMs, waiting);
     readSeries(this::readHeadSeries);
     if (head.maxMs > maxMs) {
@@ -155,9 +157,9 @@ public final class ImageReader {
 
   /** Reads what each version after the first has added. */
   private void readLaterSections(int version) throws IOException {
-    if (version >= ImageFormat.VERSION_OF_REPLICAS) {
+    if (version >= ImageFormat.VERSION_OF_HA_SENDERS) {
       readIngestSettings();
-      head.replicas.read(input, head.table);
+      head.senders.read(input, head.table);
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
       head.keyValues = KeyValueTable.read(input);
@@ -218,11 +220,12 @@ public final class ImageReader {
             head.configure(
                 new Settings(blockRangeMs, windowMs, retentionMs, retentionBytes, rangeFactor));
       } catch (IllegalArgumentException e) {
-        throw input.corrupt("settings before", String.valueOf(e.getMessage()));
+        throw input.corrupt("valid settings before this offset", String.valueOf(e.getMessage()));
       }
     } else if (presence != ImageFormat.SETTINGS_ABSENT
         || (blockRangeMs | windowMs | retentionMs | retentionBytes | rangeFactor) != 0) {
-      throw input.corrupt("settings, or zeros", "presence " + presence + " and others");
+      throw input.corrupt(
+          "settings, or zeros", "presence flag " + presence + " with unexpected values");
     }
   }
 
@@ -233,7 +236,8 @@ public final class ImageReader {
       try {
         boolean _ = head.configure(settings.with(IngestSettings.of(texts)));
       } catch (IllegalArgumentException e) {
-        throw input.corrupt("settings of ingestion before", String.valueOf(e.getMessage()));
+        throw input.corrupt(
+            "valid ingestion settings before this offset", String.valueOf(e.getMessage()));
       }
     }
   }
@@ -323,7 +327,8 @@ public final class ImageReader {
       return known;
     }
     if (labels == null || known != null) {
-      throw input.corrupt("labels at the first place of series " + ref, "otherwise");
+      throw input.corrupt(
+          "labels only at the first occurrence of series " + ref, "missing or repeated labels");
     }
     MemSeries dropped = new MemSeries(head.table.pageFor(ref), ref, head.index.share(labels));
     head.table.put(dropped);
@@ -367,7 +372,7 @@ public final class ImageReader {
         series.add(knownOrDropped(ref, chunks.labels()));
         OutOfOrder read = chunks.outOfOrder();
         if (read.isEmpty() || !read.outside(range.fromMs(), range.upToMs()).isEmpty()) {
-          throw input.corrupt("samples in " + range, "none, or others");
+          throw input.corrupt("samples in " + range, "none, or samples outside that range");
         }
         samples.add(read);
         readIntervals(ref, later, Intervals.NONE);

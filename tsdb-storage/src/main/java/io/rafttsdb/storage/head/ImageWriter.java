@@ -89,7 +89,7 @@ public final class ImageWriter {
       DiskOutput output = new DiskOutput(new DiscardingFile());
       return new ImageWriter(snapshot, output, Set.of(), What.HASH).write();
     } catch (IOException e) {
-      throw new UncheckedIOException("no file is written", e);
+      throw new UncheckedIOException("unexpected I/O error while encoding the image in memory", e);
     }
   }
 
@@ -135,7 +135,7 @@ public final class ImageWriter {
 
   /** Writes what each version after the first has added. */
   private void writeLaterSections(int version) throws IOException {
-    if (version >= ImageFormat.VERSION_OF_REPLICAS) {
+    if (version >= ImageFormat.VERSION_OF_HA_SENDERS) {
       Settings settings = state.settings();
       output.putSized(settings == null ? new byte[0] : settings.ingest().texts().canonical());
       HaSenders.write(snapshot, output);

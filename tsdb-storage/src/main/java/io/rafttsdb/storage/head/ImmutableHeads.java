@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.head.HeadGc.UnlinkedChunks;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.index.Refs;
@@ -8,6 +9,7 @@ import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Predicate;
@@ -100,40 +102,44 @@ final class ImmutableHeads {
         outOfOrderParts.stream().map(part -> part.delete(unwanted, minMs, maxMs)).toList();
   }
 
-  /** Returns why a cut up to an aligned time is refused, or null. */
-  @Nullable String refusal(long upToMs, Ulid ulid) {
+  /** Returns why a cut up to an aligned time is refused, if it is. */
+  Optional<Refusal> refusal(long upToMs, Ulid ulid) {
     if (upToMs <= cutUpToMs) {
-      return "expected a cut after " + cutUpToMs + ", the last one, got one at " + upToMs;
+      return Refusal.because(
+          "expected a cut after " + cutUpToMs + ", the last one, got one at " + upToMs);
     }
     if (waiting.stream().filter(ImmutableHeads::isInOrder).count() >= WAITING_MAX) {
-      return "expected at most " + (WAITING_MAX - 1) + " waiting parts, found " + waiting;
+      return Refusal.because(
+          "expected at most " + (WAITING_MAX - 1) + " waiting parts, found " + waiting);
     }
     if (isKnown(ulid)) {
-      return "expected a new name, but part " + ulid + " is there";
+      return Refusal.because("ULID " + ulid + " is already in use");
     }
-    return null;
+    return Optional.empty();
   }
 
   /**
-   * Returns why an out-of-order cut is refused, or null. The range's in-order part must be built
+   * Returns why an out-of-order cut is refused, if it is. The range's in-order part must be built
    * first, so that its samples win on equal timestamps; so must all earlier out-of-order parts.
    */
-  @Nullable String refusal(ImmutableHeadRange wanted, long rangeMs) {
+  Optional<Refusal> refusal(ImmutableHeadRange wanted, long rangeMs) {
     if (isInOrder(wanted)
         || Math.floorMod(wanted.fromMs(), rangeMs) != 0
         || wanted.upToMs() - wanted.fromMs() != rangeMs) {
-      return "expected a block range of samples out of order, got " + wanted;
+      return Refusal.because(
+          "expected one aligned block range of out-of-order samples, got " + wanted);
     }
     if (wanted.upToMs() > cutUpToMs) {
-      return "expected a range cut off before " + cutUpToMs + ", got " + wanted;
+      return Refusal.because("expected a range cut off before " + cutUpToMs + ", got " + wanted);
     }
     for (ImmutableHeadRange range : waiting) {
       if (!isInOrder(range)
           || (range.fromMs() < wanted.upToMs() && wanted.fromMs() < range.upToMs())) {
-        return "expected no part in the way of " + wanted + ", but " + range + " waits";
+        return Refusal.because(
+            "cannot cut " + wanted + " until the block of " + range + " is built");
       }
     }
-    return null;
+    return Optional.empty();
   }
 
   private static boolean isInOrder(ImmutableHeadRange range) {
@@ -230,7 +236,7 @@ final class ImmutableHeads {
     for (Iterator<ImmutableInOrderHead> each = forgotten.iterator(); each.hasNext(); ) {
       ImmutableInOrderHead part = each.next();
       if (part.range().upToMs() <= floorMs) {
-        part.forgotten(unlinked);
+        part.setForgotten(unlinked);
         each.remove();
       }
     }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * continue in the Head. The chunks stay linked below the Head's, so a cut moves nothing. This
  * object identifies them, and still finds them after it was forgotten and they were unlinked.
  *
- * <p>Immutable except for {@link #forgotten}. Readable on any thread, concurrently with the apply
- * thread.
+ * <p>Immutable except for {@link #setForgotten}. Readable on any thread, concurrently with the
+ * apply thread.
  */
 public final class ImmutableInOrderHead implements ImmutableHead {
 
@@ -189,7 +189,7 @@ public final class ImmutableInOrderHead implements ImmutableHead {
   }
 
   /** Sets where the part's chunks will be found, before they are unlinked. */
-  void forgotten(UnlinkedChunks chunks) {
+  void setForgotten(UnlinkedChunks chunks) {
     unlinked = chunks;
   }
 }

@@ -68,7 +68,8 @@ final class Isolation {
   /** The capacity is in notes and must be a power of two. */
   Isolation(int capacity) {
     if (Integer.bitCount(capacity) != 1) {
-      throw new IllegalArgumentException("ring of " + capacity + " notes, expected a power of two");
+      throw new IllegalArgumentException(
+          "invalid ring buffer capacity " + capacity + ", expected a power of two");
     }
     this.capacity = capacity;
     this.words = new long[capacity * NOTE_WORDS];

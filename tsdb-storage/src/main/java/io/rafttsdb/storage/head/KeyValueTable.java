@@ -38,7 +38,7 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
       new KeyValueTable(new TreeMap<>(Bytewise.ORDER), KeyValue.ABSENT, 0);
 
   /** Returns the first key whose revision differs from its condition, or null. */
-  @Nullable String overtaken(List<Condition> conditions) {
+  @Nullable String firstConflictingKey(List<Condition> conditions) {
     for (Condition each : conditions) {
       if (revisionOf(each.key()) != each.revision()) {
         return each.key();
@@ -124,7 +124,7 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
       boolean isNext = values.isEmpty() || Bytewise.ORDER.compare(values.lastKey(), key) < 0;
       sum += lengthOf(key, value);
       if (revision < 1 || revision > last || !isNext || sum > LENGTH_MAX) {
-        throw input.corrupt("keys in order that have room", key + " of revision " + revision);
+        throw input.corrupt("sorted keys within the size limits", key + " of revision " + revision);
       }
       values.put(key, new KeyValue(key, value, revision));
     }

@@ -73,7 +73,7 @@ final class MemSeries {
   @SuppressWarnings("UnusedVariable") // read through OUT_OF_ORDER
   private @Nullable OutOfOrder outOfOrder;
 
-  /** Null if no HA replica wrote it. Replaced by the apply thread, read by any thread. */
+  /** Null if no HA sender wrote it. Replaced by the apply thread, read by any thread. */
   private volatile @Nullable Ownership ownership;
 
   private StartZeros startZeros = StartZeros.NONE;
@@ -133,7 +133,7 @@ final class MemSeries {
     return startZeros;
   }
 
-  void startZeros(StartZeros changed) {
+  void setStartZeros(StartZeros changed) {
     startZeros = changed;
   }
 
@@ -142,7 +142,7 @@ final class MemSeries {
   }
 
   @SuppressWarnings("ReferenceEquality") // usually the same object
-  void ownership(@Nullable Ownership changed) {
+  void setOwnership(@Nullable Ownership changed) {
     if (changed != ownership) {
       ownership = changed;
     }

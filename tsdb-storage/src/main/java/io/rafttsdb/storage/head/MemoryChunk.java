@@ -62,7 +62,11 @@ final class MemoryChunk extends HeadChunk {
     spanMs = (int) (maxMs - minMs);
     if (closedMaxMs() != maxMs) {
       throw new IllegalArgumentException(
-          "chunk from " + minMs + " to " + maxMs + ", expected a block range at most");
+          "invalid chunk time range from "
+              + minMs
+              + " to "
+              + maxMs
+              + ", expected a block range at most");
     }
     moveTo(exact);
   }

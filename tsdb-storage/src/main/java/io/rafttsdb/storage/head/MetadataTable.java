@@ -125,7 +125,8 @@ record MetadataTable(List<MetricMetadata> all, long bytes) {
     }
     Changed read = EMPTY.with(families);
     if (read.refused() > 0 || !read.table().all().equals(families)) {
-      throw input.corrupt("families in order, each once, that have room", "others");
+      throw input.corrupt(
+          "sorted, unique metric families within the size limits", "an entry that is not");
     }
     return read.table();
   }
@@ -134,7 +135,7 @@ record MetadataTable(List<MetricMetadata> all, long bytes) {
     try {
       return MetricType.of(input.uint8());
     } catch (IllegalArgumentException e) {
-      throw input.corrupt("a metric's type before", String.valueOf(e.getMessage()));
+      throw input.corrupt("a valid metric type before this offset", String.valueOf(e.getMessage()));
     }
   }
 

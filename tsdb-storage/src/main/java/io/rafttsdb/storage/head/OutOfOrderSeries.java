@@ -114,7 +114,7 @@ final class OutOfOrderSeries {
         OutOfOrder all = series[i].outOfOrder();
         if (all == null) {
           throw new IllegalStateException(
-              "expected samples out of order in series " + series[i].ref);
+              "expected out-of-order samples in series " + series[i].ref);
         }
         samples[i] = all;
       }

@@ -9,13 +9,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which HA replica writes a series: its owner. Samples from the others are duplicates until
+ * Tracks which HA sender writes a series: its owner. Samples from the others are duplicates until
  * the owner is half a scrape interval late; then the next sender takes over, for that series only.
  * See docs/ha-pairs.md. Immutable.
  *
  * @param owner the owner's id in {@link HaSenders}
  * @param intervalMs estimated interval between the owner's samples
- * @param isMeasured whether the next interval updates the estimate; false after another replica's
+ * @param isMeasured whether the next interval updates the estimate; false after another sender's
  *     sample, a stale marker or a start sample
  * @param doubt why the estimate may be wrong
  * @param startMs all samples after this time are the owner's
@@ -42,18 +42,18 @@ record Ownership(
     TOO_LONG,
     /**
      * The estimate grew because owners were late in a row. Outages look the same, so two
-     * consecutive samples of any replica that are closer together replace it.
+     * consecutive samples of any sender that are closer together replace it.
      */
     GUESSED
   }
 
   /**
-   * A gap without samples. A replica that was disconnected for longer may fill it later.
+   * A gap without samples. A sender that was disconnected for longer may fill it later.
    *
-   * @param startMs all samples in the gap after this time are the filling replica's
+   * @param startMs all samples in the gap after this time are the filling sender's
    * @param frontMs newest sample in the gap, or the one before the gap
    * @param endMs the first sample after the gap
-   * @param owner the filling replica, or {@link HaSenders#NOBODY}
+   * @param owner the filling sender, or {@link HaSenders#NOBODY}
    */
   record Hole(long startMs, long frontMs, long endMs, int owner) {}
 
@@ -66,7 +66,7 @@ record Ownership(
     return new Ownership(owner, intervalMs, false, doubt, Long.MIN_VALUE, List.of());
   }
 
-  /** Samples closer than nine tenths of the interval are the same scrape by two replicas. */
+  /** Samples closer than nine tenths of the interval are the same scrape by two senders. */
   private long scrapeMs() {
     return intervalMs - intervalMs / 10L;
   }
@@ -77,21 +77,21 @@ record Ownership(
   }
 
   /**
-   * Decides what happens to a replica's sample.
+   * Decides what happens to a sender's sample.
    *
-   * @param isReplica tests whether an id is the sender's
+   * @param isSender tests whether an id is the sender's
    * @param isPreferred whether the sender takes over even if the owner is not late
    * @param oldestMs timestamp before which the series has a hole
    * @param isLegacy whether to decide as release 0.1.0 does
    */
   HaVerdict judge(
-      IntPredicate isReplica,
+      IntPredicate isSender,
       boolean isPreferred,
       long newestMs,
       LongSupplier oldestMs,
       long timestampMs,
       boolean isLegacy) {
-    boolean isOwn = isReplica.test(owner);
+    boolean isOwn = isSender.test(owner);
     if (timestampMs > newestMs) {
       if (isOwn) {
         return taken(timestampMs > startMs);
@@ -101,7 +101,7 @@ record Ownership(
           : HaVerdict.DUPLICATE;
     }
     if (isOwn && startMs == Long.MIN_VALUE) {
-      return HaVerdict.TAKEN; // no other replica ever wrote the series
+      return HaVerdict.TAKEN; // no other sender ever wrote the series
     }
     Hole hole = holeOf(timestampMs, oldestMs);
     if (hole == null) {
@@ -113,7 +113,7 @@ record Ownership(
     if (hole.endMs - timestampMs < scrapeMs()) {
       return HaVerdict.DUPLICATE;
     }
-    if (isReplica.test(hole.owner)) {
+    if (isSender.test(hole.owner)) {
       // A retry brings again what was dropped for being too close to the sample before the gap.
       return taken(
           isLegacy || hole.startMs == Long.MIN_VALUE || timestampMs - hole.startMs > scrapeMs());
@@ -142,21 +142,19 @@ record Ownership(
         : null;
   }
 
-  /**
-   * Hands over to a replica, from its first sample of a later scrape than the newest stored one.
-   */
-  Ownership takenOver(int replica, long newestMs) {
-    return new Ownership(replica, intervalMs, false, doubt, newestMs + scrapeMs(), holes);
+  /** Hands over to a sender, from its first sample of a later scrape than the newest stored one. */
+  Ownership takenOver(int sender, long newestMs) {
+    return new Ownership(sender, intervalMs, false, doubt, newestMs + scrapeMs(), holes);
   }
 
-  /** Hands over to a replica from its next sample, however close that is. */
-  Ownership takenOverAtOnce(int replica, long newestMs) {
-    return new Ownership(replica, intervalMs, false, doubt, newestMs, holes);
+  /** Hands over to a sender from its next sample, however close that is. */
+  Ownership takenOverAtOnce(int sender, long newestMs) {
+    return new Ownership(sender, intervalMs, false, doubt, newestMs, holes);
   }
 
   /**
    * Returns the ownership after a takeover because the owner was late. If the estimate is much too
-   * short, each replica finds the other late at every scrape, and no owner ever stores the two
+   * short, each sender finds the other late at every scrape, and no owner ever stores the two
    * samples that would correct it. So the estimate grows from the second such takeover on.
    *
    * @param silentMs from the newest sample to the one that takes over
@@ -179,8 +177,8 @@ record Ownership(
   }
 
   /**
-   * Lowers a guessed estimate to the distance between two consecutive samples of a replica. It
-   * stays a guess, since that replica may have missed scrapes too.
+   * Lowers a guessed estimate to the distance between two consecutive samples of a sender. It stays
+   * a guess, since that sender may have missed scrapes too.
    */
   Ownership corrected(long distanceMs) {
     return new Ownership(owner, rounded(distanceMs), isMeasured, doubt, startMs, holes);
@@ -256,19 +254,19 @@ record Ownership(
 
   /** Returns the ownership after a sample older than the newest was accepted. */
   Ownership storedOutOfOrder(
-      IntPredicate isReplica, int replica, LongSupplier oldestMs, long timestampMs) {
+      IntPredicate isSender, int sender, LongSupplier oldestMs, long timestampMs) {
     Hole hole = holeOf(timestampMs, oldestMs);
     if (hole == null) {
       return this;
     }
     boolean isBeginning = hole.startMs == Long.MIN_VALUE;
-    if (isBeginning && isReplica.test(owner)) {
+    if (isBeginning && isSender.test(owner)) {
       return this; // still the only writer
     }
     List<Hole> others = new ArrayList<>(holes);
     others.remove(hole);
-    long holeStartMs = isReplica.test(hole.owner) ? hole.startMs : hole.frontMs;
-    Hole filled = new Hole(holeStartMs, Math.max(hole.frontMs, timestampMs), hole.endMs, replica);
+    long holeStartMs = isSender.test(hole.owner) ? hole.startMs : hole.frontMs;
+    Hole filled = new Hole(holeStartMs, Math.max(hole.frontMs, timestampMs), hole.endMs, sender);
     return new Ownership(
         owner,
         intervalMs,

@@ -157,7 +157,7 @@ record SampleBuffer(
     public NativeHistogram histogram() {
       NativeHistogram histogram = SampleBuffer.this.histogram(at);
       if (histogram == null) {
-        throw new IllegalStateException("a histogram was asked for at a float");
+        throw new IllegalStateException("cannot read a float sample as a histogram");
       }
       return histogram;
     }

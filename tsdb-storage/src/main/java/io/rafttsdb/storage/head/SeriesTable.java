@@ -219,7 +219,7 @@ final class SeriesTable {
     register(series, labels);
   }
 
-  void nextRef(long ref) {
+  void setNextRef(long ref) {
     nextRef = ref;
   }
 

@@ -37,8 +37,8 @@ final class StartZeroSeries {
   }
 
   private void set(MemSeries series, StartZeros zeros) {
-    totals.startZeros(zeros.bytes() - series.startZeros().bytes());
-    series.startZeros(zeros);
+    totals.setStartZeros(zeros.bytes() - series.startZeros().bytes());
+    series.setStartZeros(zeros);
   }
 
   /** Forgets the zeros in [fromMs, upToMs), and returns tombstones for the replaced ones. */

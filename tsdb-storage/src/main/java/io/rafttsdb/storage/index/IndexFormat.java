@@ -54,7 +54,7 @@ final class IndexFormat {
       long start = file.sizeBytes() - IndexFormat.TOC_BYTES;
       byte[] bytes = file.read(start, IndexFormat.TOC_BYTES);
       FileBytes.checkChecksum(
-          file.path(), start, bytes, 0, bytes.length - Integer.BYTES, "the contents");
+          file.path(), start, bytes, 0, bytes.length - Integer.BYTES, "the table of contents");
       FileBytes in = new FileBytes(file.path(), start, bytes, 0, bytes.length);
       long symbols = in.int64();
       long series = in.int64();
@@ -66,7 +66,7 @@ final class IndexFormat {
       for (long position : all) {
         if (position < 0 || position > start) {
           throw new CorruptFile(
-              file.path(), start, "places in the file before " + start, "" + position);
+              file.path(), start, "section offsets below " + start, "" + position);
         }
       }
       if (symbols < IndexFormat.HEADER_BYTES
@@ -77,7 +77,7 @@ final class IndexFormat {
             file.path(),
             start,
             "symbols, series, postings and their table in this order",
-            "them at " + symbols + ", " + series + ", " + postings + ", " + postingsTable);
+            "offsets " + symbols + ", " + series + ", " + postings + ", " + postingsTable);
       }
       return new Toc(
           symbols, series, next(series, all), postings, next(postings, all), postingsTable);

@@ -160,7 +160,7 @@ public final class IndexReader {
           file.path(),
           toc.postingsTable(),
           "postings between " + toc.postings() + " and " + toc.postingsEnd(),
-          "place " + position);
+          "position " + position);
     }
     FileScanner in = new FileScanner(from, position, toc.postingsEnd(), POSTINGS_WINDOW_BYTES);
     long length = in.uint32();
@@ -296,7 +296,7 @@ public final class IndexReader {
         if (count == all.count() || all.get(count) != id) {
           throw corrupt(
               toc.postings(),
-              "series " + id + " in the list of all series at place " + count,
+              "series " + id + " in the list of all series at position " + count,
               count == all.count() ? "its end" : "series " + all.get(count));
         }
         cursor.read(id);
@@ -328,7 +328,7 @@ public final class IndexReader {
         throw corrupt(
             entries.entry.postings,
             "the " + (end - start) + " series with " + entries.entry,
-            found.count() + " series, not the same");
+            found.count() + " series that do not match");
       }
     }
   }

@@ -55,7 +55,7 @@ public final class IndexWriter implements Closeable {
   /** All label names and values, sorted bytewise, each once, with or without the empty string. */
   public void symbols(Iterator<String> sorted) throws IOException {
     if (seriesStart != 0) {
-      throw new IllegalStateException(path + ": symbols were written before");
+      throw new IllegalStateException(path + ": symbols were already written");
     }
     symbols.write(out, sorted);
     symbols.checksum(out, MappedFile.map(path, arena));
@@ -67,7 +67,7 @@ public final class IndexWriter implements Closeable {
     checkSeries(labels, chunks);
     out.align(IndexFormat.SERIES_ALIGNMENT);
     if (out.position() >= IndexFormat.FILE_BYTES_MAX) {
-      throw new IOException(path + ": more than 64 GiB of series");
+      throw new IOException(path + ": the series section exceeds the limit of 64 GiB");
     }
     long bytesMax = Uvarint.BYTES_MAX * (2L + 2L * labels.count() + 3L * chunks.size());
     if (entry.capacity() < bytesMax) {
@@ -78,8 +78,14 @@ public final class IndexWriter implements Closeable {
     putChunks(chunks);
     if (entry.position() > SeriesCursor.ENTRY_BYTES_MAX) {
       throw new IOException(
-          (path + ": can't write " + chunks.size() + " chunks of the series " + labels)
-              + (": the limit of its entry is " + SeriesCursor.ENTRY_BYTES_MAX + " bytes"));
+          path
+              + ": can't write "
+              + chunks.size()
+              + " chunks of the series "
+              + labels
+              + ": the limit of its entry is "
+              + SeriesCursor.ENTRY_BYTES_MAX
+              + " bytes");
     }
     out.putUvarint(entry.position());
     out.startChecksum();
@@ -91,14 +97,14 @@ public final class IndexWriter implements Closeable {
 
   private void checkSeries(Labels labels, List<ChunkMeta> chunks) {
     if (seriesStart == 0) {
-      throw new IllegalStateException(path + ": a series before the symbols");
+      throw new IllegalStateException(path + ": symbols must be written before series");
     }
     if (seriesCount > 0 && labels.compareTo(previousLabels) <= 0) {
       throw new IllegalArgumentException(
           "series " + labels + " after " + previousLabels + ": expected ascending order");
     }
     if (chunks.isEmpty()) {
-      throw new IllegalArgumentException("series " + labels + " without chunks");
+      throw new IllegalArgumentException("series " + labels + " has no chunks");
     }
     for (int i = 1; i < chunks.size(); i++) {
       if (chunks.get(i).minMs() <= chunks.get(i - 1).maxMs()) {
@@ -225,7 +231,7 @@ public final class IndexWriter implements Closeable {
     }
     long end = out.position();
     if (end > IndexFormat.FILE_BYTES_MAX) {
-      throw new IOException(path + ": an index of more than 64 GiB");
+      throw new IOException(path + ": the index exceeds the limit of 64 GiB");
     }
     out.putChecksum();
     out.flush();
@@ -252,7 +258,7 @@ public final class IndexWriter implements Closeable {
 
   static int sectionLength(long length) throws IOException {
     if (length > IndexFormat.SECTION_BYTES_MAX) {
-      throw new IOException("a part of an index of " + length + " bytes, expected less than 4 GiB");
+      throw new IOException("index section of " + length + " bytes, expected less than 4 GiB");
     }
     return (int) length;
   }

@@ -113,8 +113,7 @@ public final class SeriesCursor {
       long maxMs = minMs + in.uvarint();
       ref = i == 0 ? in.uvarint() : ref + in.zigzag();
       if (maxMs < minMs || (i > 0 && minMs <= endMs)) {
-        throw in.corrupt(
-            "chunks in order of time", "[" + minMs + ", " + maxMs + "] after " + endMs);
+        throw in.corrupt("chunks in time order", "[" + minMs + ", " + maxMs + "] after " + endMs);
       }
       chunks[3 * i] = minMs;
       chunks[3 * i + 1] = maxMs;
@@ -281,7 +280,8 @@ public final class SeriesCursor {
   public record ChunkMeta(long minMs, long maxMs, long ref) {
     public ChunkMeta {
       if (minMs > maxMs) {
-        throw new IllegalArgumentException("chunk from " + minMs + " to " + maxMs);
+        throw new IllegalArgumentException(
+            "invalid chunk time range from " + minMs + " to " + maxMs);
       }
     }
   }

@@ -66,7 +66,7 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
     more.removeIf(each -> each.sources().contains(source));
     for (int i = 0; i < results.size(); i++) {
       if (manifest.isTaken(results.get(i))) {
-        return new Refused("the name " + results.get(i) + " is taken");
+        return new Refused("ULID " + results.get(i) + " is already in use");
       }
       long minMs = i == 0 ? part.minMs() : atMs.get(i - 1);
       Piece piece = new Piece(minMs, i == atMs.size() ? part.endMs() : atMs.get(i), null);
@@ -79,7 +79,7 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
   /** Records the facts of a piece, and replaces the source if it was the last one. */
   static ManifestChange built(Manifest manifest, OrderedCompaction done, BlockFacts facts) {
     if (done.isBuilt()) {
-      return new Refused("piece " + done.result() + " has its block already");
+      return new Refused("piece " + done.result() + " is already built");
     }
     Piece piece = Objects.requireNonNull(done.piece());
     List<OrderedCompaction> all = new ArrayList<>(manifest.compactions());

@@ -58,7 +58,8 @@ public final class DeleteLimits {
       long regexBytesMax) {
     long regexBytes = regexBytesOf(matchers);
     if (regexBytes > regexBytesMax) { // every replica compiles them, even if it stores nothing
-      return tooManyRegexes("this delete", regexBytes, regexBytesMax, "delete in several parts");
+      return tooManyRegexes(
+          "this delete", regexBytes, regexBytesMax, "split it into several deletes");
     }
     ManifestChange change = manifest.delete(matchers, minMs, maxMs);
     if (!isStored(change, manifest)) {
@@ -85,7 +86,7 @@ public final class DeleteLimits {
     long stored = regexBytes(changed.storedDeletes());
     if (stored > 2 * bytesMax) {
       return tooManyRegexes(
-          "the deletes that blocks remember until their next compaction",
+          "the deletes stored with blocks until their next compaction",
           stored,
           2 * bytesMax,
           "select with = and != only");
@@ -95,8 +96,15 @@ public final class DeleteLimits {
 
   private static Refused tooManyRegexes(String whose, long bytes, long bytesMax, String advice) {
     return new Refused(
-        ("the regular expressions of " + whose + " would take " + bytes + " bytes of memory,")
-            + (" and the limit is " + bytesMax + "; " + advice)
+        "the regular expressions of "
+            + whose
+            + " would take "
+            + bytes
+            + " bytes of memory,"
+            + " and the limit is "
+            + bytesMax
+            + "; "
+            + advice
             + ", or give every node more heap (-Xmx)");
   }
 
@@ -120,8 +128,11 @@ public final class DeleteLimits {
 
   private static Refused tooManyBytes(Manifest changed) {
     return new Refused(
-        ("pending deletes would take " + pendingBytes(changed) + " bytes, and the limit is ")
-            + (PENDING_BYTES_MAX + "; call clean_tombstones, then retry"));
+        "pending deletes would take "
+            + pendingBytes(changed)
+            + " bytes, and the limit is "
+            + PENDING_BYTES_MAX
+            + "; call clean_tombstones, then retry");
   }
 
   public static long pendingBytes(Manifest manifest) {

@@ -121,10 +121,11 @@ public record Manifest(
 
   public ManifestChange cut(Ulid ulid, Origin origin, long minMs, long endMs) {
     if (isTaken(ulid)) {
-      return new Refused("the name " + ulid + " is taken");
+      return new Refused("ULID " + ulid + " is already in use");
     }
     if (origin == Origin.HEAD && waitingCount() >= WAITING_MAX) {
-      return new Refused(WAITING_MAX + " immutable heads wait for their blocks");
+      return new Refused(
+          WAITING_MAX + " immutable heads are still waiting to be written as blocks");
     }
     List<ManifestPart> more = new ArrayList<>(parts);
     // In-order Head samples win over an imported block, so a cut must not change that.
@@ -147,7 +148,7 @@ public record Manifest(
   /** Orders a compaction; see {@link OrderedCompaction} for the sources' order. */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
     if (isTaken(result)) {
-      return new Refused("the name " + result + " is taken");
+      return new Refused("ULID " + result + " is already in use");
     }
     int next = 0;
     for (ManifestPart part : parts) {
@@ -164,7 +165,8 @@ public record Manifest(
     for (OrderedCompaction other : compactions) {
       for (Ulid source : sources) {
         if (other.sources().contains(source)) {
-          return new Refused("source " + source + " is one of compaction " + other.result());
+          return new Refused(
+              "source " + source + " is already used by compaction " + other.result());
         }
       }
     }
@@ -197,12 +199,12 @@ public record Manifest(
     Optional<ManifestPart> part = part(ulid);
     if (part.isPresent()) {
       return part.get().isBuilt()
-          ? new Refused("part " + ulid + " has its block already")
+          ? new Refused("part " + ulid + " is already built")
           : replaced(List.of(ulid), part.get().withFacts(facts), compactions);
     }
     Optional<OrderedCompaction> ordered = compaction(ulid);
     if (ordered.isEmpty()) {
-      return new Refused("nothing of the name " + ulid + " was ordered");
+      return new Refused("no block with ULID " + ulid + " is scheduled to be built");
     }
     OrderedCompaction done = ordered.get();
     if (done.piece() != null) {
@@ -265,13 +267,13 @@ public record Manifest(
       ManifestPart part = known.get();
       return facts.equals(part.facts()) && part.minMs() == minMs && part.endMs() == endMs
           ? new Accepted(this)
-          : new Refused("another block of the name " + ulid + " is there");
+          : new Refused("a different block with ULID " + ulid + " already exists");
     }
     if (parts.stream().anyMatch(part -> part.sources().contains(ulid))) {
       return new Accepted(this);
     }
     if (compaction(ulid).isPresent()) {
-      return new Refused("the name " + ulid + " is taken");
+      return new Refused("ULID " + ulid + " is already in use");
     }
     if (facts.isEmpty() || minMs >= endMs) {
       return new Refused(
@@ -314,7 +316,7 @@ public record Manifest(
   public ManifestChange delete(List<Matcher> matchers, long minMs, long maxMs) {
     if (deletes.size() >= DELETES_MAX) {
       return new Refused(
-          DELETES_MAX + " deletes wait to be carried out by compactions; try again later");
+          DELETES_MAX + " deletes are still waiting for compaction; try again later");
     }
     List<BlockDelete> more = new ArrayList<>(deletes);
     more.add(new BlockDelete(lastDelete + 1, matchers, minMs, maxMs));
@@ -355,7 +357,7 @@ public record Manifest(
     public OrderedCompaction {
       sources = List.copyOf(sources);
       if (sources.isEmpty()) {
-        throw new IllegalArgumentException("compaction " + result + " without sources");
+        throw new IllegalArgumentException("compaction " + result + " has no sources");
       }
     }
 
@@ -371,7 +373,7 @@ public record Manifest(
       matchers = matchers.stream().map(Matcher::toStored).toList();
       if (number < 1 || minMs > maxMs) {
         throw new IllegalArgumentException(
-            "delete " + number + " of [" + minMs + ", " + maxMs + "]");
+            "invalid delete " + number + " of [" + minMs + ", " + maxMs + "]");
       }
     }
 

@@ -72,7 +72,7 @@ public final class ManifestCodec {
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       new ManifestCodec(version).encode(manifest, out);
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory", e);
+      throw new UncheckedIOException("writing to memory failed", e);
     }
     return bytes.toByteArray();
   }
@@ -122,7 +122,8 @@ public final class ManifestCodec {
 
   private void requireSplits() {
     if (version < VERSION_OF_SPLITS) {
-      throw new IllegalArgumentException("a split block in a manifest of version " + version);
+      throw new IllegalArgumentException(
+          "split blocks are not supported in manifest version " + version);
     }
   }
 
@@ -207,15 +208,17 @@ public final class ManifestCodec {
       int version = Byte.toUnsignedInt(in.get());
       if (version < VERSION_FIRST || version > VERSION_OF_SPLITS) {
         throw new IllegalArgumentException(
-            "manifest of version " + version + ", expected version 1 or 2");
+            "unsupported manifest version " + version + ", expected version 1 or 2");
       }
       Manifest manifest = new ManifestCodec(version).manifest(in);
       if (in.hasRemaining()) {
-        throw new IllegalArgumentException(in.remaining() + " bytes after the manifest's end");
+        throw new IllegalArgumentException(
+            in.remaining() + " unexpected bytes after the end of the manifest");
       }
       return manifest;
     } catch (BufferUnderflowException e) {
-      throw new IllegalArgumentException("manifest that ends after " + bytes.length + " bytes", e);
+      throw new IllegalArgumentException(
+          "manifest is truncated after " + bytes.length + " bytes", e);
     }
   }
 
@@ -227,7 +230,7 @@ public final class ManifestCodec {
     List<OrderedCompaction> compactions = list(in, Long.BYTES, () -> compaction(in));
     Manifest manifest = new Manifest(parts, compactions, deletes(in), lastDelete);
     if (stored != null && !stored.equals(List.copyOf(manifest.storedDeletes()))) {
-      throw new IllegalArgumentException("deletes that are unused or out of order");
+      throw new IllegalArgumentException("manifest has unused or unsorted deletes");
     }
     return manifest;
   }
@@ -326,7 +329,8 @@ public final class ManifestCodec {
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
     } catch (CharacterCodingException e) {
-      throw new IllegalArgumentException("text of " + utf8.length + " bytes, not in UTF-8", e);
+      throw new IllegalArgumentException(
+          "string of " + utf8.length + " bytes is not valid UTF-8", e);
     }
   }
 
@@ -351,7 +355,7 @@ public final class ManifestCodec {
     int count = in.getInt();
     if (count < 0 || count > in.remaining() / bytesEach) {
       throw new IllegalArgumentException(
-          "count of " + count + " with " + in.remaining() + " bytes left");
+          "invalid count " + count + " with " + in.remaining() + " bytes left");
     }
     return count;
   }

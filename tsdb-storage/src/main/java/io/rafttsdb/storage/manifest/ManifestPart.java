@@ -62,13 +62,13 @@ public record ManifestPart(
     parents = List.copyOf(parents);
     if (minMs >= endMs) {
       throw new IllegalArgumentException(
-          "part " + ulid + " with the empty range [" + minMs + ", " + endMs + ")");
+          "part " + ulid + " has the empty time range [" + minMs + ", " + endMs + ")");
     }
     if (level < 1 || sources.isEmpty() || bakedDelete < 0) {
       throw new IllegalArgumentException(
           String.format(
               Locale.ROOT,
-              "part %s of level %s with %s sources and baked delete %s",
+              "invalid part %s of level %s with %s sources and baked delete %s",
               ulid,
               level,
               sources.size(),
@@ -82,7 +82,7 @@ public record ManifestPart(
         };
     if (parents.size() > parentsMax || (!isCut(origin) && facts == null)) {
       throw new IllegalArgumentException(
-          "part " + ulid + " of origin " + origin + " with " + parents.size() + " parents");
+          "invalid part " + ulid + " of origin " + origin + " with " + parents.size() + " parents");
     }
   }
 

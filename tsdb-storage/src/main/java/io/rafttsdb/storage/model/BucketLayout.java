@@ -160,7 +160,10 @@ public record BucketLayout(
 
   static String negativeCount(String side, int bucket, String count) {
     return side
-        + (" side: bucket number " + (bucket + 1) + " has observation count of " + count)
+        + " side: bucket number "
+        + (bucket + 1)
+        + " has observation count of "
+        + count
         + ": histogram has a bucket whose observation count is negative";
   }
 

@@ -102,9 +102,19 @@ public record FloatHistogram(
   @Override
   public String toString() {
     return "FloatHistogram["
-        + (layout + ", " + hint + ", count " + Long.toHexString(countBits))
-        + (", zero " + Long.toHexString(zeroCountBits) + ", sum " + Long.toHexString(sumBits))
-        + (", positive " + Arrays.toString(positiveBits))
-        + (", negative " + Arrays.toString(negativeBits) + "]");
+        + layout
+        + ", "
+        + hint
+        + ", count "
+        + Long.toHexString(countBits)
+        + ", zero "
+        + Long.toHexString(zeroCountBits)
+        + ", sum "
+        + Long.toHexString(sumBits)
+        + ", positive "
+        + Arrays.toString(positiveBits)
+        + ", negative "
+        + Arrays.toString(negativeBits)
+        + "]";
   }
 }

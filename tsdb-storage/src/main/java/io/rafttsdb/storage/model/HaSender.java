@@ -14,7 +14,7 @@ public record HaSender(String cluster, String name) implements Comparable<HaSend
 
   public HaSender {
     Texts.checkEncodable(cluster, "the name of an HA cluster");
-    Texts.checkEncodable(name, "the name of an HA replica");
+    Texts.checkEncodable(name, "the name of an HA sender");
   }
 
   /** Keeps hash tables fast even if many names have the same hash. */

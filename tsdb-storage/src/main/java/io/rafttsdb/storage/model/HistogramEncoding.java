@@ -105,18 +105,20 @@ public final class HistogramEncoding {
       NativeHistogram histogram = take(in);
       if (in.hasRemaining()) {
         throw new IllegalArgumentException(
-            "expected the end of a histogram, found " + in.remaining() + " bytes more");
+            "expected the end of a histogram, found " + in.remaining() + " trailing bytes");
       }
       return histogram;
     } catch (BufferUnderflowException | ArithmeticException e) {
-      throw new IllegalArgumentException("a histogram of " + bytes.length + " bytes: " + e, e);
+      throw new IllegalArgumentException(
+          "failed to decode a histogram of " + bytes.length + " bytes: " + e, e);
     }
   }
 
   private static NativeHistogram take(ByteBuffer in) {
     int flags = in.get();
     if ((flags & ~FLAGS) != 0 || (flags & (STALE | THRESHOLD)) == (STALE | THRESHOLD)) {
-      throw new IllegalArgumentException("a histogram with flags " + Integer.toBinaryString(flags));
+      throw new IllegalArgumentException(
+          "invalid histogram flags " + Integer.toBinaryString(flags));
     }
     CounterResetHint hint = CounterResetHint.of(flags & HINT);
     boolean floats = (flags & FLOAT) != 0;
@@ -127,7 +129,7 @@ public final class HistogramEncoding {
     NativeHistogram histogram =
         floats ? takeFloats(in, layout, hint) : takeIntegers(in, layout, hint);
     if (histogram.isStale()) {
-      throw new IllegalArgumentException("a stale marker in the form of another histogram");
+      throw new IllegalArgumentException("non-canonical encoding of a histogram stale marker");
     }
     return histogram;
   }
@@ -144,7 +146,7 @@ public final class HistogramEncoding {
     BucketLayout layout = new BucketLayout(schema, thresholdBits, positive, negative, bounds);
     if ((withThreshold && layout.zeroThresholdBits() == 0)
         || !Arrays.equals(bounds, layout.customBounds())) {
-      throw new IllegalArgumentException("a zero in another form than that of 0");
+      throw new IllegalArgumentException("non-canonical encoding of zero in a histogram");
     }
     return layout;
   }
@@ -216,7 +218,10 @@ public final class HistogramEncoding {
     if (count < 0 || count > in.remaining() / bytesEach) {
       throw new IllegalArgumentException(
           "expected at most "
-              + (in.remaining() / bytesEach + " things of " + bytesEach + " bytes, found ")
+              + in.remaining() / bytesEach
+              + " elements of "
+              + bytesEach
+              + " bytes, found "
               + Long.toUnsignedString(count));
     }
   }

@@ -167,9 +167,19 @@ public record IntegerHistogram(
   @Override
   public String toString() {
     return "IntegerHistogram["
-        + (layout + ", " + hint + ", count " + Long.toUnsignedString(count))
-        + (", zero " + Long.toUnsignedString(zeroCount) + ", sum " + Long.toHexString(sumBits))
-        + (", positive " + Arrays.toString(positiveDeltas))
-        + (", negative " + Arrays.toString(negativeDeltas) + "]");
+        + layout
+        + ", "
+        + hint
+        + ", count "
+        + Long.toUnsignedString(count)
+        + ", zero "
+        + Long.toUnsignedString(zeroCount)
+        + ", sum "
+        + Long.toHexString(sumBits)
+        + ", positive "
+        + Arrays.toString(positiveDeltas)
+        + ", negative "
+        + Arrays.toString(negativeDeltas)
+        + "]";
   }
 }

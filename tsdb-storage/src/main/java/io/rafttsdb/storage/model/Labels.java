@@ -47,12 +47,12 @@ public final class Labels implements Comparable<Labels> {
   public static Labels of(String... namesAndValues) {
     if (namesAndValues.length % 2 != 0) {
       throw new IllegalArgumentException(
-          "expected names and values in turn, got " + namesAndValues.length + " strings");
+          "expected pairs of label names and values, got " + namesAndValues.length + " strings");
     }
     Builder builder = new Builder();
     for (int i = 0; i < namesAndValues.length; i += 2) {
       if (builder.sorted.containsKey(namesAndValues[i].getBytes(UTF_8))) {
-        throw new IllegalArgumentException("label name " + namesAndValues[i] + " is there twice");
+        throw new IllegalArgumentException("label name " + namesAndValues[i] + " appears twice");
       }
       builder.set(namesAndValues[i], namesAndValues[i + 1]);
     }
@@ -75,7 +75,7 @@ public final class Labels implements Comparable<Labels> {
                   canonical, previousStart, previousEnd, canonical, nameStart, nameEnd)
               >= 0) {
         throw new IllegalArgumentException(
-            "label names are not sorted or repeated at offset " + labelStart);
+            "label names are unsorted or duplicated at offset " + labelStart);
       }
       long valueLength = uvarint(canonical, nameEnd);
       int valueStart = nameEnd + uvarintSize(valueLength);
@@ -90,7 +90,7 @@ public final class Labels implements Comparable<Labels> {
   private static void checkLength(byte[] canonical, int start, long length, int at) {
     if (length < 1 || length > canonical.length - start) {
       throw new IllegalArgumentException(
-          "label string of length "
+          "invalid label string length "
               + length
               + " at offset "
               + at
@@ -349,7 +349,8 @@ public final class Labels implements Comparable<Labels> {
     long value = 0;
     for (int shift = 0; shift < 35; shift += 7) {
       if (offset >= bytes.length) {
-        throw new IllegalArgumentException("label bytes end within a length at offset " + offset);
+        throw new IllegalArgumentException(
+            "encoded labels are truncated in a length prefix at offset " + offset);
       }
       byte b = bytes[offset++];
       value |= (long) (b & 0x7f) << shift;

@@ -49,7 +49,7 @@ public record MetricMetadata(String family, MetricType type, String help, String
           return type;
         }
       }
-      throw new IllegalArgumentException("metric type " + number + ", expected 0 to 7");
+      throw new IllegalArgumentException("invalid metric type " + number + ", expected 0 to 7");
     }
 
     /** Like {@link #of} for untrusted input: an invalid number gives {@link #UNKNOWN}. */

@@ -150,7 +150,8 @@ public final class SampleBatch {
   public Labels definition(int row) {
     Labels definition = definitions[row];
     if (definition == null) {
-      throw new IllegalStateException("row " + row + " names its series by ref " + refs[row]);
+      throw new IllegalStateException(
+          "row " + row + " has no labels, only the series ref " + refs[row]);
     }
     return definition;
   }
@@ -275,7 +276,7 @@ public final class SampleBatch {
 
     public Builder series(long ref) {
       if (ref < 1) {
-        throw new IllegalArgumentException("series ref " + ref + ", expected 1 or more");
+        throw new IllegalArgumentException("invalid series ref " + ref + ", expected 1 or more");
       }
       return row(ref, null);
     }
@@ -313,7 +314,7 @@ public final class SampleBatch {
 
     public Builder sample(long timestampMs, long bits) {
       if (rows == 0) {
-        throw new IllegalStateException("a sample before the first series");
+        throw new IllegalStateException("add a series before adding a sample");
       }
       if (samples == timestampsMs.length) {
         timestampsMs = Arrays.copyOf(timestampsMs, samples * 2);
@@ -328,7 +329,7 @@ public final class SampleBatch {
 
     public Builder asStart() {
       if (samples == 0) {
-        throw new IllegalStateException("a start before the first sample");
+        throw new IllegalStateException("add a sample before setting its start time");
       }
       starts.set(samples - 1);
       return this;
@@ -392,7 +393,7 @@ public final class SampleBatch {
 
     public Builder exemplar(Exemplar exemplar) {
       if (rows == 0) {
-        throw new IllegalStateException("an exemplar before the first series");
+        throw new IllegalStateException("add a series before adding an exemplar");
       }
       exemplars.add(new RowExemplar(rows - 1, exemplar));
       return this;

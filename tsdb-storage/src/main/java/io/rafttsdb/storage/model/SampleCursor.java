@@ -39,7 +39,7 @@ public interface SampleCursor {
   }
 
   default NativeHistogram histogram() {
-    throw new IllegalStateException("a histogram was asked for at a sample of kind " + kind());
+    throw new IllegalStateException("cannot read a histogram from a sample of kind " + kind());
   }
 
   /** A cursor that can only seek by stepping through the samples. */
@@ -131,7 +131,7 @@ public interface SampleCursor {
     private static final long serialVersionUID = 1L;
 
     public NotAFloat(SampleKind kind) {
-      super("a float was asked for at a sample of kind " + kind);
+      super("cannot read a float from a sample of kind " + kind);
     }
   }
 }

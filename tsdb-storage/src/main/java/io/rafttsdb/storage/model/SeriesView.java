@@ -20,7 +20,8 @@ public interface SeriesView {
    * the first and the last may reach beyond the selected range.
    */
   default ChunkStream chunks() {
-    throw new UnsupportedOperationException("a series of samples alone: " + labels());
+    throw new UnsupportedOperationException(
+        "this series provides samples but no chunks: " + labels());
   }
 
   /** Iterates over the chunks of one series. Not thread-safe. */

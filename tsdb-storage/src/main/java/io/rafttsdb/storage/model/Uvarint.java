@@ -26,11 +26,11 @@ public final class Uvarint {
       value |= (b & 0x7f) << shift;
       if (b < 0x80) {
         if ((b == 0 && shift > 0) || (shift == 63 && b > 1)) {
-          throw new IllegalArgumentException("a number that is not in its shortest form");
+          throw new IllegalArgumentException("a varint that is not in its shortest form");
         }
         return value;
       }
     }
-    throw new IllegalArgumentException("a number of more than " + BYTES_MAX + " bytes");
+    throw new IllegalArgumentException("a varint longer than " + BYTES_MAX + " bytes");
   }
 }

@@ -171,7 +171,7 @@ public final class BlockKeeper {
   private void forget(Ulid ulid) {
     long index = state.published().publishedIndex();
     if (immutableHead(ulid).isPresent() && !Objects.equals(forgottenAt.put(ulid, index), index)) {
-      LOG.info("part {} leaves the memory: its block, or what was made of it, is here", ulid);
+      LOG.info("released immutable head {} from memory: its samples are in a block on disk", ulid);
       state.head().forget(ulid);
     }
   }
@@ -223,7 +223,8 @@ public final class BlockKeeper {
         }
       }
     } else if (!fetched(part)) {
-      throw new MissingBlock(ulid, "it can't be built here, and no other node gives it");
+      throw new MissingBlock(
+          ulid, "the block cannot be built on this node, and fetching it from other nodes failed");
     }
     BlockFacts found = known.get(ulid);
     if (certified != null && found != null && !certified.equals(found) && !store.has(ulid)) {
@@ -249,7 +250,7 @@ public final class BlockKeeper {
     Optional<Path> aside = store.quarantineUnopened(ulid, "unopened");
     if (aside.isPresent()) {
       counts.quarantined.increment();
-      LOG.error("block {} could not be opened, and is set aside in {}", ulid, aside.get());
+      LOG.error("block {} could not be opened and was quarantined in {}", ulid, aside.get());
     }
   }
 
@@ -284,7 +285,7 @@ public final class BlockKeeper {
     known.put(ulid, facts);
     counts.built.increment();
     counts.builtBytes.add(facts.sizeBytes());
-    LOG.info("built block {}: {}", ulid, facts);
+    LOG.info("built block {}: {} samples, {} bytes", ulid, facts.samples(), facts.sizeBytes());
   }
 
   /**
@@ -323,8 +324,8 @@ public final class BlockKeeper {
   /** Quarantines a block that differs from the majority's, so that it is fetched. Any thread. */
   void setAsideDiffering(Ulid ulid, BlockFacts found, BlockFacts certified) throws IOException {
     LOG.error(
-        "block {} has other bytes here than on a majority of the nodes: {}, expected {}; it is set"
-            + " aside and fetched from another node",
+        "block {} differs from the copy on a majority of the nodes: {}, expected"
+            + " {}; quarantining it and fetching it from another node",
         ulid,
         found,
         certified);
@@ -405,7 +406,8 @@ public final class BlockKeeper {
       return true;
     }
     if (postponed.add(ulid)) {
-      LOG.warn("block {} is not made before the disk has {} bytes to spare", ulid, sizeBytes);
+      LOG.warn(
+          "low disk space: block {} is postponed until {} bytes are available", ulid, sizeBytes);
     }
     return false;
   }
@@ -434,7 +436,7 @@ public final class BlockKeeper {
       return true;
     } catch (ClosedByInterruptException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedException("while working on block " + ulid);
+      throw new InterruptedException("interrupted while building or fetching block " + ulid);
     } catch (CorruptFile e) {
       failed(ulid, e);
       setAsideDamaged(e);
@@ -447,7 +449,8 @@ public final class BlockKeeper {
   private void failed(Ulid ulid, Exception problem) {
     counts.failed.increment();
     retryAtNanos.put(ulid, nanoTime.getAsLong() + RETRY.toNanos());
-    LOG.error("block {}: tried again in {} s", ulid, RETRY.toSeconds(), problem);
+    LOG.error(
+        "building or fetching block {} failed; retrying in {} s", ulid, RETRY.toSeconds(), problem);
   }
 
   /** Quarantines the block with the damaged file, so that it is fetched again. Any thread. */
@@ -457,7 +460,8 @@ public final class BlockKeeper {
         if (problem.path().startsWith(store.directory().of(ulid))) {
           known.remove(ulid);
           counts.quarantined.increment();
-          LOG.error("block {} is damaged, and set aside", ulid);
+          LOG.error(
+              "block {} is damaged and was quarantined; the node will rebuild or fetch it", ulid);
           if (store.has(ulid)) {
             store.quarantine(ulid, "corrupt");
           } else {
@@ -466,7 +470,8 @@ public final class BlockKeeper {
         }
       }
     } catch (IOException e) {
-      LOG.error("{} is damaged, and its block can't be set aside", problem.path(), e);
+      LOG.error(
+          "{} is damaged, and quarantining its block failed; check the disk", problem.path(), e);
     }
   }
 
@@ -479,10 +484,14 @@ public final class BlockKeeper {
       }
       known.remove(ulid);
       counts.quarantined.increment();
-      LOG.error("block {} could not be read by a query, and is set aside", ulid, problem);
+      LOG.error(
+          "a query failed to read block {}; quarantined it, and will rebuild or fetch it",
+          ulid,
+          problem);
       return true;
     } catch (IOException e) {
-      LOG.error("block {} could not be read by a query, and can't be set aside", ulid, e);
+      LOG.error(
+          "a query failed to read block {}, and quarantining it failed; check the disk", ulid, e);
       return false;
     }
   }

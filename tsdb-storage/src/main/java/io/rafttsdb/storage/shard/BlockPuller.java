@@ -100,7 +100,7 @@ public final class BlockPuller {
 
   private synchronized void begin(Ulid ulid) throws IOException {
     if (!pulling.add(ulid)) {
-      throw new IOException("block " + ulid + " is being pulled already");
+      throw new IOException("block " + ulid + " is already being downloaded");
     }
   }
 
@@ -126,7 +126,7 @@ public final class BlockPuller {
 
     disk.createIfMissing(incoming);
     Path partial = incoming.resolve(complete.getFileName() + PARTIAL);
-    IOException failure = new IOException("block " + ulid + ": no other node to ask");
+    IOException failure = new IOException("block " + ulid + ": no other node to download it from");
     for (RemoteShard peer : peers) {
       try {
         fetchFrom(peer, ulid, sizeBytes, partial);
@@ -137,7 +137,7 @@ public final class BlockPuller {
         LOG.info("pulled block {} from {}", ulid, peer.name());
         return;
       } catch (IOException e) {
-        LOG.warn("block {} not from {}: {}", ulid, peer.name(), e.toString());
+        LOG.warn("failed to download block {} from {}: {}", ulid, peer.name(), e.toString());
         e.addSuppressed(failure);
         failure = e;
       }
@@ -199,7 +199,7 @@ public final class BlockPuller {
           new IOException(
               String.format(
                   Locale.ROOT,
-                  "what came, at last from %s, has checksum %s, expected %s",
+                  "the downloaded block (last source: %s) has checksum %s, expected %s",
                   peer.name(),
                   found.checksum(),
                   checksum));
@@ -207,7 +207,7 @@ public final class BlockPuller {
       wrong = e;
     }
     if (Thread.interrupted()) {
-      throw new InterruptedException("while a pulled block was checked");
+      throw new InterruptedException("interrupted while verifying a downloaded block");
     }
     wrongBytes.increment();
     disk.delete(partial);

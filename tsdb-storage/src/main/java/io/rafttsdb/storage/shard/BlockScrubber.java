@@ -107,13 +107,13 @@ public final class BlockScrubber {
       }
     } catch (ClosedByInterruptException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedException("while block " + ulid + " was read");
+      throw new InterruptedException("interrupted while verifying block " + ulid);
     } catch (CorruptFile e) {
       LOG.error("block {} is damaged", ulid, e);
       keeper.setAsideDamaged(e);
     } catch (IOException e) {
       if (store.has(ulid)) {
-        LOG.error("block {} can't be read", ulid, e);
+        LOG.error("failed to read block {} for verification; check the disk", ulid, e);
       }
     }
   }

@@ -181,7 +181,7 @@ public final class BlockSweeper {
           store.directory().path().resolve(Disk.QUARANTINE));
     } else {
       store.remove(ulid);
-      LOG.info("block {} is not needed any more and was removed", ulid);
+      LOG.info("deleted obsolete block {}", ulid);
     }
   }
 

@@ -48,7 +48,10 @@ public final class FilePull {
     }
     if (room.urgentBytes() < sizeBytes - have) {
       throw new IOException(
-          target + ": the disk has no room for " + (sizeBytes - have) + " bytes beside the log");
+          target
+              + ": not enough disk space for "
+              + (sizeBytes - have)
+              + " bytes in addition to the reserve for the Raft log");
     }
     if (have < sizeBytes || !Files.exists(target)) {
       try (OutputStream out =
@@ -71,7 +74,7 @@ public final class FilePull {
     for (long left = bytes; left > 0; ) {
       int read = in.read(piece, 0, (int) Math.min(piece.length, left));
       if (read < 0) {
-        throw new EOFException(target + ": " + left + " bytes before the end nothing more came");
+        throw new EOFException(target + ": the download ended with " + left + " bytes missing");
       }
       out.write(piece, 0, read);
       pulledBytes.add(read);

@@ -57,7 +57,7 @@ public final class ForeignBlock implements AutoCloseable {
   public static ForeignBlock open(Path directory, BlockLabels labels, int shards)
       throws IOException {
     if (!Ulid.isUlid(String.valueOf(directory.getFileName()))) {
-      throw new IOException(directory + " is no directory of a block: its name is no ULID");
+      throw new IOException(directory + " is not a block directory: its name is not a ULID");
     }
     Ulid id = idOf(directory, labels);
     Block block = Block.openForeign(directory);

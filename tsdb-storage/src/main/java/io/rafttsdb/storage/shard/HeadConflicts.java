@@ -61,7 +61,7 @@ public final class HeadConflicts {
       return found.isEmpty() ? Overlap.NONE : overlap(imported, found.getFirst());
     } catch (UnreadableChunks | QueryOvertaken | EngineClosed e) {
       throw new UncheckedIOException(
-          new IOException("can't compare it with the Head: " + e.getMessage(), e));
+          new IOException("failed to compare the block with the Head: " + e.getMessage(), e));
     }
   }
 

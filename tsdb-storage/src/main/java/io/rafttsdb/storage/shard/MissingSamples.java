@@ -77,7 +77,8 @@ public final class MissingSamples implements BlockReader {
     int position = 0;
     for (Iterator<ChunkSeries> all = source.series(); all.hasNext(); position++) {
       if (Thread.interrupted()) {
-        throw new InterruptedException("while block " + meta.ulid() + " was compared");
+        throw new InterruptedException(
+            "interrupted while comparing block " + meta.ulid() + " with stored samples");
       }
       ChunkSeries series = all.next();
       List<ChunkSeries> there = stored.advanceTo(series.labels());

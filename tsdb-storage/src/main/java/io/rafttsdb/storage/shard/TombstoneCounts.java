@@ -56,7 +56,7 @@ public final class TombstoneCounts {
       counts.put(ulid, new Counted(deletes.getLast().number(), intervals));
       return intervals;
     } catch (IOException e) {
-      LOG.warn("deletes on block {} can't be counted now", ulid, e);
+      LOG.warn("failed to count the tombstones of block {}", ulid, e);
       return 0;
     }
   }

@@ -60,7 +60,7 @@ public record FoundSnapshot(Path directory) {
     SnapshotManifest manifest = SnapshotManifest.read(directory);
     if (!manifest.clusterId().equals(clusterId)) {
       throw new IOException(
-          "it is of the cluster " + manifest.clusterId() + ", expected " + clusterId);
+          "the snapshot belongs to cluster " + manifest.clusterId() + ", expected " + clusterId);
     }
     for (SnapshotFile file : manifest.files()) {
       file.check(directory);

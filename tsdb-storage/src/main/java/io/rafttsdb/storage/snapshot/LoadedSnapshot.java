@@ -30,14 +30,17 @@ public record LoadedSnapshot(ShardState state, long term, long index) {
     for (SnapshotManifest manifest : snapshots.list()) {
       try {
         LoadedSnapshot loaded = load(snapshots.pathOf(manifest), manifest, store, chunks);
-        LOG.info("loaded snapshot {}: {}", manifest.name(), loaded.state.published().stats());
+        LOG.info(
+            "loaded snapshot {}: {} series in the Head",
+            manifest.name(),
+            loaded.state.published().stats().seriesCount());
         linkBlocks(snapshots.pathOf(manifest), manifest, store);
         return loaded;
       } catch (IOException e) {
         if (!isDamage(e)) {
           throw e;
         }
-        LOG.error("snapshot {} can't be loaded and is set aside", manifest.name(), e);
+        LOG.error("failed to load snapshot {}; quarantining it", manifest.name(), e);
         snapshots.reject(manifest);
       }
     }
@@ -64,7 +67,8 @@ public record LoadedSnapshot(ShardState state, long term, long index) {
       try {
         if (store.has(block.ulid())
             && !BlockFiles.of(store.directory().of(block.ulid())).equals(block.files())) {
-          LOG.error("block {} is not that of snapshot {}", block.ulid(), manifest.name());
+          LOG.error(
+              "local block {} differs from the copy in snapshot {}", block.ulid(), manifest.name());
           store.quarantine(block.ulid(), "differs");
         }
         if (!store.has(block.ulid())) {
@@ -88,7 +92,7 @@ public record LoadedSnapshot(ShardState state, long term, long index) {
           directory,
           0,
           "the state after entry " + manifest.index() + ", as the manifest says",
-          "that after entry " + index);
+          "the state after entry " + index);
     }
     return new LoadedSnapshot(state, manifest.term(), manifest.index());
   }

@@ -107,7 +107,7 @@ public final class SnapshotDirectory {
       if (isOutOfFiles.test(e)) {
         throw e; // the snapshot itself may be fine
       }
-      LOG.error("snapshot {} is damaged and set aside", directory, e);
+      LOG.error("snapshot {} is damaged; quarantining it", directory, e);
     }
     setAside(directory);
     return Optional.empty();
@@ -123,7 +123,7 @@ public final class SnapshotDirectory {
     SnapshotManifest manifest = SnapshotManifest.decode(bytes);
     if (!manifest.clusterId().equals(clusterId)) {
       throw new IOException(
-          "snapshot of cluster " + manifest.clusterId() + ", expected " + clusterId);
+          "the snapshot belongs to cluster " + manifest.clusterId() + ", expected " + clusterId);
     }
     return manifest;
   }
@@ -240,7 +240,9 @@ public final class SnapshotDirectory {
       deleteDiverged();
       rename(pathOf(own.get()), root.resolve(DIVERGED_NAME));
       valid = valid.stream().filter(other -> !other.equals(own.get())).toList();
-      LOG.warn("this node's own last snapshot is kept in {}", root.resolve(DIVERGED_NAME));
+      LOG.warn(
+          "the last snapshot of this node's diverged state is kept in {}",
+          root.resolve(DIVERGED_NAME));
     }
     deleteUnless(isKept);
   }
@@ -274,7 +276,10 @@ public final class SnapshotDirectory {
       undeleted.remove(directory);
     } catch (IOException e) {
       undeleted.add(directory);
-      LOG.warn("{} is not needed, but can't be deleted; if it stays, remove it", directory, e);
+      LOG.warn(
+          "failed to delete the obsolete snapshot {}; remove it manually if it remains",
+          directory,
+          e);
     }
   }
 

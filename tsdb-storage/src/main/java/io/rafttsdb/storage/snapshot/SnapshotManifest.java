@@ -57,7 +57,7 @@ public record SnapshotManifest(
 
   public SnapshotManifest {
     if (term < 0 || index < 0) {
-      throw new IllegalArgumentException("snapshot of term " + term + ", index " + index);
+      throw new IllegalArgumentException("invalid snapshot term " + term + ", index " + index);
     }
     files = List.copyOf(files);
     blocks = List.copyOf(blocks);
@@ -66,13 +66,14 @@ public record SnapshotManifest(
     files.forEach(file -> requireNew(names, file.path()));
     blocks.forEach(block -> requireNew(names, block.ulid()));
     if (!names.contains(ShardState.IMAGE_NAME)) {
-      throw new IllegalArgumentException("snapshot without the file " + ShardState.IMAGE_NAME);
+      throw new IllegalArgumentException(
+          "the snapshot is missing the file " + ShardState.IMAGE_NAME);
     }
   }
 
   private static void requireNew(Set<Object> names, Object name) {
     if (!names.add(name)) {
-      throw new IllegalArgumentException("snapshot with " + name + " twice");
+      throw new IllegalArgumentException("the snapshot lists " + name + " twice");
     }
   }
 
@@ -152,29 +153,29 @@ public record SnapshotManifest(
 
   private static SnapshotManifest decode(byte[] bytes, Path file) throws IOException {
     if (bytes.length < BYTES_MIN) {
-      throw new IOException("a snapshot manifest of only " + bytes.length + " bytes");
+      throw new IOException("the snapshot manifest is truncated: only " + bytes.length + " bytes");
     }
     int bodyEnd = bytes.length - Integer.BYTES;
     int expected = ByteBuffer.wrap(bytes).getInt(bodyEnd);
     int found = crc(bytes, bodyEnd);
     if (expected != found) {
       throw new IOException(
-          "a snapshot manifest with checksum " + expected + ", its bytes give " + found);
+          "snapshot manifest checksum mismatch: expected " + expected + ", found " + found);
     }
     DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(Arrays.copyOf(bytes, bodyEnd)));
     if (in.readInt() != MAGIC) {
-      throw new IOException("no snapshot manifest: it does not begin with RTSM");
+      throw new IOException("invalid snapshot manifest: it does not begin with RTSM");
     }
     CorruptFile.checkVersion(file, Integer.BYTES, VERSION, Integer.toUnsignedLong(in.readInt()));
     try {
       SnapshotManifest manifest = read(in);
       if (in.available() > 0) {
-        throw new IOException("a snapshot manifest with " + in.available() + " bytes more");
+        throw new IOException("the snapshot manifest has " + in.available() + " trailing bytes");
       }
       return manifest;
     } catch (IllegalArgumentException e) {
-      throw new IOException("no snapshot manifest: " + e.getMessage(), e);
+      throw new IOException("invalid snapshot manifest: " + e.getMessage(), e);
     }
   }
 
@@ -225,7 +226,7 @@ public record SnapshotManifest(
   }
 
   private static void writeBytes(DataOutputStream out, byte[] bytes) throws IOException {
-    checkWritable("a text", bytes.length, TEXT_BYTES_MAX);
+    checkWritable("a string", bytes.length, TEXT_BYTES_MAX);
     out.writeShort(bytes.length);
     out.write(bytes);
   }
@@ -243,7 +244,8 @@ public record SnapshotManifest(
   static SnapshotManifest read(Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     if (Files.size(file) > BYTES_MAX) {
-      throw new IOException(file + " has " + Files.size(file) + " bytes, at most " + BYTES_MAX);
+      throw new IOException(
+          file + " has " + Files.size(file) + " bytes, which exceeds the limit of " + BYTES_MAX);
     }
     try {
       return decode(Files.readAllBytes(file), file);
@@ -290,11 +292,13 @@ public record SnapshotManifest(
         throw new IllegalArgumentException(
             String.format(
                 Locale.ROOT,
-                "snapshot file \"%s\", expected up to four names of small letters and digits",
+                "invalid snapshot file path \"%s\", expected up to four components of"
+                    + " lowercase letters and digits",
                 path));
       }
       if (sizeBytes < 0) {
-        throw new IllegalArgumentException("snapshot file " + path + " of " + sizeBytes + " bytes");
+        throw new IllegalArgumentException(
+            "snapshot file " + path + " has an invalid size of " + sizeBytes + " bytes");
       }
     }
 

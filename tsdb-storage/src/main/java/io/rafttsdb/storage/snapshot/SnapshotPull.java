@@ -126,7 +126,7 @@ public final class SnapshotPull {
     deleteFilesBut(Optional.empty());
     read.clear();
     LOG.info(
-        "received snapshot {} from {}: {} of {} blocks came over the network",
+        "received snapshot {} from {}: {} of {} blocks were downloaded",
         manifest.name(),
         leader.name(),
         missing.size(),
@@ -143,7 +143,7 @@ public final class SnapshotPull {
       try {
         blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       } catch (IOException e) {
-        LOG.warn("block {} is not to be had ahead: {}", block.ulid(), e.toString());
+        LOG.warn("could not prefetch block {}: {}", block.ulid(), e.toString());
       }
     }
   }
@@ -165,7 +165,7 @@ public final class SnapshotPull {
     try {
       return checksumHere(block).equals(block.checksum());
     } catch (IOException e) {
-      LOG.warn("block {} can't be read here and is pulled anew", block.ulid(), e);
+      LOG.warn("failed to read the local copy of block {}; downloading it again", block.ulid(), e);
       return false;
     }
   }
@@ -303,7 +303,11 @@ public final class SnapshotPull {
     for (SnapshotBlock block : manifest.blocks()) {
       Path from =
           held.directoryOf(block.ulid())
-              .orElseThrow(() -> new IOException("block " + block.ulid() + " has gone meanwhile"));
+              .orElseThrow(() ->
+                  new IOException(
+                      "block "
+                          + block.ulid()
+                          + " was deleted while the snapshot was being downloaded"));
       BlockFiles.link(disk, from, block.directory(temporary));
       block.check(temporary);
     }
@@ -318,7 +322,7 @@ public final class SnapshotPull {
     }
     if (!hash.equals(manifest.stateHash())) {
       throw new IOException(
-          manifest.name() + " gives state hash " + hash + ", expected " + manifest.stateHash());
+          manifest.name() + " has state hash " + hash + ", expected " + manifest.stateHash());
     }
   }
 

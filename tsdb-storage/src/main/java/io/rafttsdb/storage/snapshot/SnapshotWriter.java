@@ -45,7 +45,7 @@ public record SnapshotWriter(
     members = List.copyOf(members);
     if (head.index() != index) {
       throw new IllegalStateException(
-          "engine after entry " + head.index() + ", state machine after " + index);
+          "the storage is at log index " + head.index() + ", but the state machine is at " + index);
     }
   }
 
@@ -144,7 +144,8 @@ public record SnapshotWriter(
       Path from =
           blocks
               .directoryOf(ulid)
-              .orElseThrow(() -> new IllegalStateException("block " + ulid + " is not held"));
+              .orElseThrow(() ->
+                  new IllegalStateException("block " + ulid + " is not pinned for this snapshot"));
       Path to = directory.resolve(ulid.toString());
       BlockFiles.link(snapshots.disk(), from, to);
       Optional<Digest> known = snapshots.checksumOf(ulid, head.manifest());
@@ -224,7 +225,7 @@ public record SnapshotWriter(
     private static final long serialVersionUID = 1;
 
     Uncovered(List<Ulid> parts) {
-      super("neither the block nor what stands in for it is on this node: " + parts);
+      super("blocks are missing on this node, and so are the sources to rebuild them: " + parts);
     }
   }
 }

@@ -18,7 +18,7 @@ class SampleChangesTest {
   /** Against a plain list of all entries; the oldest may be forgotten, and then all has changed. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void theLeastTimeOfAllNewerEntriesCounts(long seed) {
+  void reportsTheEarliestTimeChangedByNewerEntries(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     TreeMap<Long, Long> entries = new TreeMap<>();
     SampleChanges changes = SampleChanges.none();

@@ -105,7 +105,7 @@ class BlockDirectoryTest {
   }
 
   @Test
-  void oneDamagedBlockAfterTheOtherIsSetAside() throws IOException {
+  void oneDamagedBlockAfterTheOtherIsQuarantined() throws IOException {
     for (int i = 0; i < 3; i++) {
       Path block = RandomSeries.write(path, A, SERIES);
       Files.delete(block.resolve("meta.json"));
@@ -144,7 +144,7 @@ class BlockDirectoryTest {
   }
 
   @Test
-  void aReasonIsAWord() throws IOException {
+  void aQuarantineReasonMustBeOneWord() throws IOException {
     RandomSeries.write(path, A, SERIES);
     BlockDirectory directory = new BlockDirectory(path, new ForgetfulDisk());
     assertThatThrownBy(() -> directory.quarantine(A, "../x"))

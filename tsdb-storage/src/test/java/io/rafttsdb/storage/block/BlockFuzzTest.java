@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
+import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
+import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -19,6 +21,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
@@ -76,7 +79,24 @@ class BlockFuzzTest {
     assertThat(expected.some).isNotEmpty();
   }
 
+  private interface Decoder {
+    List<Sample> decode(ChunkSeries series) throws IOException;
+  }
+
+  /** Does not compare timestamps with the index, since a forged chunk may disagree with it. */
+  private static List<Sample> uncheckedSamples(ChunkSeries series) throws IOException {
+    List<Sample> samples = new ArrayList<>();
+    for (ChunkPointer pointer : series.chunks()) {
+      samples.addAll(RandomSeries.samples(pointer.load()));
+    }
+    return samples;
+  }
+
   private static Answers ask(Path path) throws IOException {
+    return ask(path, BlockTest::samples);
+  }
+
+  private static Answers ask(Path path, Decoder decoder) throws IOException {
     try (Block opened = Block.open(path);
         Lease lease = opened.acquire()) {
       Block block = lease.block();
@@ -85,7 +105,7 @@ class BlockFuzzTest {
       for (BlockSeries series :
           block.select(everything, 1_000, Tombstones.NONE, BudgetScope.unlimited())) {
         all.put(
-            series.labels(), BlockTest.samples(block.read(series, Long.MIN_VALUE, Long.MAX_VALUE)));
+            series.labels(), decoder.decode(block.read(series, Long.MIN_VALUE, Long.MAX_VALUE)));
       }
       block.series().forEachRemaining(series -> {});
       block.symbols().forEachRemaining(symbol -> {});
@@ -147,11 +167,9 @@ class BlockFuzzTest {
         errors++;
       }
       try {
-        ask(copy);
-      } catch (IOException | CorruptChunk e) {
-        assertThat(e).isNotNull();
-      } catch (AssertionError e) {
-        assertThat(e).as("samples other than the index says").isNotNull();
+        ask(copy, BlockFuzzTest::uncheckedSamples);
+      } catch (IOException | CorruptChunk _) {
+        // The reader may detect the forgery. Any other exception fails the test.
       }
       Files.write(copy.resolve(name), bytes);
     }

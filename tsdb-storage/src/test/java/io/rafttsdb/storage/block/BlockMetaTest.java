@@ -99,7 +99,7 @@ class BlockMetaTest {
   }
 
   @Test
-  void whatCouldNotBeReadIsNotWritten() throws IOException {
+  void refusesToWriteBeyondTheReadersLimits() throws IOException {
     String longest = "x".repeat((16 << 20) - meta(List.of(A), "").toJson().length);
     BlockMeta atTheLimit = meta(List.of(A), longest);
     assertThat(read(new String(atTheLimit.toJson(), UTF_8)).equals(atTheLimit)).isTrue();
@@ -136,7 +136,7 @@ class BlockMetaTest {
   }
 
   @Test
-  void passesOverWhatItDoesNotKnow() throws IOException {
+  void ignoresUnknownFields() throws IOException {
     String newer =
         FULL_TEXT
             .replace("\"level\": 2,", "\"level\": 2, \"shard\": {\"of\": [1, {\"x\": null}]},")
@@ -146,7 +146,7 @@ class BlockMetaTest {
   }
 
   @Test
-  void anotherVersionIsNoDamage() {
+  void anUnsupportedVersionIsNotCorruption() {
     assertThatThrownBy(() -> read(FULL_TEXT.replace("\"version\": 1", "\"version\": 2")))
         .isInstanceOf(FormatTooNew.class)
         .hasMessageContaining("version 2");
@@ -155,7 +155,7 @@ class BlockMetaTest {
   }
 
   @Test
-  void refusesWhatIsNoDescriptionOfABlock() {
+  void rejectsInvalidBlockMetadata() {
     for (String text :
         List.of(
             "",

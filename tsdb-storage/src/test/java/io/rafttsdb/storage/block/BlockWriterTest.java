@@ -82,7 +82,7 @@ class BlockWriterTest {
   }
 
   @Test
-  void withoutFinishNothingStays() throws IOException {
+  void anUnfinishedBlockLeavesNoFiles() throws IOException {
     try (BlockWriter writer = writer()) {
       writer.series(Labels.of("a", "b"), chunks(START));
       assertThat(names()).containsExactly(ULID + ".tmp-for-creation");
@@ -102,7 +102,7 @@ class BlockWriterTest {
   }
 
   @Test
-  void aBlockThatIsThereIsNotWrittenOver() throws IOException {
+  void anExistingBlockIsNotOverwritten() throws IOException {
     RandomSeries.write(directory, ULID, new RandomSeries(1).exactly(3));
     assertThatThrownBy(this::writer)
         .isInstanceOf(FileAlreadyExistsException.class)
@@ -124,7 +124,7 @@ class BlockWriterTest {
   }
 
   @Test
-  void longStringsAndManyChunksAreReadInParts() throws IOException {
+  void longStringsAndManyChunksAreReadInSlices() throws IOException {
     SortedMap<Labels, List<Sample>> series = new TreeMap<>();
     List<Sample> one = List.of(new Sample(START, 1));
     List<Sample> many = new ArrayList<>();
@@ -176,8 +176,8 @@ class BlockWriterTest {
     assertRefused(w -> w.series(Labels.of("b", "x"), chunks(START)), "symbols");
     assertRefused(w -> w.series(Labels.of("c", "a"), chunks(2, 2)), "begins before");
     assertRefused(w -> w.series(Labels.of("c", "a"), chunks(3, 2)), "begins before");
-    assertRefused(w -> w.finish(START + 1, END, COMPACTION), "samples in");
-    assertRefused(w -> w.finish(START, START + 1, COMPACTION), "samples in");
+    assertRefused(w -> w.finish(START + 1, END, COMPACTION), "samples outside that range");
+    assertRefused(w -> w.finish(START, START + 1, COMPACTION), "samples outside that range");
     for (List<String> symbols : List.of(List.of("b", "a"), List.of("a", "a"), List.of("", ""))) {
       try (BlockWriter writer = new BlockWriter(new ForgetfulDisk(), directory, ULID)) {
         assertThatThrownBy(() -> writer.symbols(symbols.iterator()))

@@ -172,7 +172,7 @@ class CrashTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatWasDoneBeforeStaysAndWhatWasBegunIsWholeOrNothing(long seed) throws IOException {
+  void completedOperationsAreDurableAndInterruptedOnesAtomic(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     CrashingDisk disk = new CrashingDisk(root);
     List<Map<String, String>> states = new ArrayList<>(List.of(Map.of()));
@@ -198,7 +198,7 @@ class CrashTest {
   }
 
   @Test
-  void theseTestsSeeAMissingForce() throws IOException {
+  void theseTestsDetectAMissingFsync() throws IOException {
     RandomSeries.write(root, FIRST, SERIES);
     CrashingDisk disk = new CrashingDisk(root);
     Disk careless = new ForgetfulDisk(disk, DiskFile::force, directory -> {});

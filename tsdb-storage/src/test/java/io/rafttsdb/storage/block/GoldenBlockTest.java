@@ -64,7 +64,7 @@ class GoldenBlockTest {
   }
 
   @Test
-  void theSameSeriesAreTheSameFiles() throws IOException {
+  void theSeriesAreWrittenAsTheGoldenFiles() throws IOException {
     Path other = Files.createDirectory(directory.resolve("written"));
     Path written = RandomSeries.write(new ForgetfulDisk(), other, ULID, series(), 500);
     Path golden = golden();

@@ -93,7 +93,7 @@ class PromtoolTest {
   }
 
   @Test
-  void weReadItsBlocks() throws Exception {
+  void blocksWrittenByPromtoolAreReadable() throws Exception {
     for (Promtool promtool : promtools()) {
       SortedMap<Labels, List<Sample>> series = openMetricsSeries();
       Path text = Files.createTempFile(directory, "series", ".txt");

@@ -90,7 +90,7 @@ class TombstonesTest {
   }
 
   @Test
-  void refusesAnotherVersionAndRangesThatAreNone() throws IOException {
+  void rejectsUnsupportedVersionsAndInvalidRanges() throws IOException {
     Path file = directory.resolve("tombstones");
     Files.write(file, HexFormat.of().parseHex("0130ba300200000000"));
     assertThatThrownBy(() -> Tombstones.read(file)).isInstanceOf(FormatTooNew.class);

@@ -229,7 +229,7 @@ class ChunkEncoderTest {
   }
 
   @Test
-  void samplesThatStepBackAreRefused() {
+  void outOfOrderSamplesAreRejected() {
     ChunkEncoder encoder =
         new ChunkEncoder(new ListCursor(List.of(new Sample(2, 0, null), new Sample(2, 1, null))));
     assertThatThrownBy(encoder::next)
@@ -254,7 +254,7 @@ class ChunkEncoderTest {
   }
 
   @Test
-  void aFloatIsNoHistogram() {
+  void aFloatCannotBeReadAsAHistogram() {
     Chunk chunk = encode(List.of(new Sample(1, 7, null))).getFirst();
     SampleCursor samples = chunk.samples();
     assertThat(samples.next()).isTrue();

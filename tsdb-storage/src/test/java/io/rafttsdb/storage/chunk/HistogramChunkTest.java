@@ -76,7 +76,7 @@ class HistogramChunkTest {
   private record Sample(long timestampMs, NativeHistogram histogram) {}
 
   @Test
-  void numbersTakeTheirWidths() {
+  void numbersUseTheExpectedBitWidths() {
     BitWriter out = new BitWriter(0);
     for (long number : ODD_NUMBERS) {
       out.putVarbitInt(number);
@@ -91,7 +91,7 @@ class HistogramChunkTest {
   }
 
   @Test
-  void aNumberIsItsCountOfOnesAndTheNumber() {
+  void aNumberIsEncodedAsAUnaryPrefixAndAValue() {
     assertThat(varbitInt(0)).isEqualTo("0");
     assertThat(varbitInt(1)).isEqualTo("10001");
     assertThat(varbitInt(4)).isEqualTo("10100");
@@ -197,7 +197,7 @@ class HistogramChunkTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void aWriterThatGoesOnWritesTheSameBytes(long seed) {
+  void aResumedWriterWritesTheSameBytes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomHistograms series = RandomHistograms.any(random);
     HistogramWriter straight = null;
@@ -342,7 +342,7 @@ class HistogramChunkTest {
   }
 
   @Test
-  void aChunkThatIsNotAtItsEndCantGoOn() {
+  void aPartlyReadChunkCannotBeResumed() {
     HistogramWriter writer =
         new HistogramWriter(
             CounterState.UNKNOWN, 1, IntegerHistogram.stale(CounterResetHint.UNKNOWN));

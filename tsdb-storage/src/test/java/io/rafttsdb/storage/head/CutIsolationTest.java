@@ -150,7 +150,7 @@ class CutIsolationTest {
           batch.sample(entry * STEP_MS, entry);
         }
       }
-      assertThat(head.append(batch.build())).isInstanceOf(AppendResult.Judged.class);
+      assertThat(head.append(batch.build())).isInstanceOf(AppendResult.Applied.class);
       awaitBuild();
       cut(entry);
       ImmutableHead done = built.poll();

@@ -2,7 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -39,14 +39,14 @@ final class DeduplicatorTest {
   private long index;
 
   private void begin(int clusterVersion) {
-    raiseTo(clusterVersion);
+    raiseClusterVersion(clusterVersion);
     apply(head -> head.configure(new Settings(2 * HOUR, 12 * HOUR).with(IngestSettings.DEFAULT)));
   }
 
-  private void raiseTo(int clusterVersion) {
+  private void raiseClusterVersion(int clusterVersion) {
     for (int next = heads.getFirst().contents.clusterVersion + 1; next <= clusterVersion; next++) {
       int version = next;
-      assertThat(this.<Boolean>apply(head -> head.raiseTo(version))).isTrue();
+      assertThat(this.<Boolean>apply(head -> head.raiseClusterVersion(version))).isTrue();
     }
   }
 
@@ -87,7 +87,7 @@ final class DeduplicatorTest {
             .sender(sender)
             .sample(timestampMs, Double.doubleToRawLongBits(value))
             .build();
-    return apply(head -> (Judged) head.append(batch)).stored();
+    return apply(head -> (Applied) head.append(batch)).stored();
   }
 
   /** Leaves a series of replica "a" with nothing but an out-of-order sample in the Head. */
@@ -111,7 +111,7 @@ final class DeduplicatorTest {
     begin(versionAtTheCut);
     cutOffAllInOrder("m", 1);
     addRestoredCopy();
-    raiseTo(ClusterVersions.HA_ANY_INTERVAL);
+    raiseClusterVersion(ClusterVersions.HA_ANY_INTERVAL);
     for (int scrape = 0; scrape < 5; scrape++) {
       assertThat(write("b", "m", T0 + 5 * HOUR + scrape * SCRAPE, 1)).isEqualTo(1);
       assertThat(write("a", "m", T0 + 5 * HOUR + scrape * SCRAPE + 7_000, 1)).isZero();
@@ -160,7 +160,7 @@ final class DeduplicatorTest {
     assertThat(write("b", "old", T0 + 8 * HOUR, 1)).isZero();
     assertThat(storedOfSlowScrapes(0)).isEqualTo(20);
 
-    raiseTo(ClusterVersions.HA_ANY_INTERVAL);
+    raiseClusterVersion(ClusterVersions.HA_ANY_INTERVAL);
     assertThat(write("b", "old", T0 + 8 * HOUR + SCRAPE, 1)).isEqualTo(1);
     assertThat(storedOfSlowScrapes(10)).isBetween(10, 11);
     assertThat(storedOfSlowScrapes(20)).isEqualTo(10);
@@ -193,7 +193,7 @@ final class DeduplicatorTest {
   }
 
   @Test
-  void anImageKeepsTheDoubtsAboutAnInterval() throws IOException {
+  void anImageKeepsTheUncertaintyOfAnIntervalEstimate() throws IOException {
     begin(ClusterVersions.HA_ANY_INTERVAL);
     write("a", "fast", T0, 1);
     write("a", "slow", T0, 1);
@@ -219,15 +219,15 @@ final class DeduplicatorTest {
             .sample(T0 + 200_000 + SCRAPE, 0)
             .sample(T0 + 200_000 + 2 * SCRAPE, 0)
             .build();
-    assertThat(apply(head -> (Judged) head.append(backlog)).stored()).isEqualTo(2);
+    assertThat(apply(head -> (Applied) head.append(backlog)).stored()).isEqualTo(2);
   }
 
   @Test
-  void aReplicaForWhichNoIdIsLeftLosesNoSample() {
+  void aSenderWithoutAFreeIdLosesNoSample() {
     begin(ClusterVersions.HA_ANY_INTERVAL);
     write("a", "m", T0, 1);
     for (int id = 2; id <= HaSenders.ID_MAX; id++) {
-      assertThat(heads.getFirst().contents.replicas.enter(new HaSender("c", "r" + id)))
+      assertThat(heads.getFirst().contents.senders.enter(new HaSender("c", "r" + id)))
           .isEqualTo(id);
     }
     assertThat(write("b", "m", T0 + HOUR, 1)).isEqualTo(1);

@@ -58,7 +58,7 @@ class DiskChunkTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatIsUnlinkedIsGoneWithAllBefore(long seed) {
+  void unlinkingAChunkRemovesAllOlderOnes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Known> known = series(random);
     MemoryChunk after = after(known, chain(known));
@@ -75,7 +75,7 @@ class DiskChunkTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void chunksArePutBeforeOthers(long seed) {
+  void chunksCanBePrepended(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Known> known = series(random);
     int older = random.nextInt(1, known.size() + 1);

@@ -40,7 +40,7 @@ class ExemplarBufferTest {
   }
 
   @Test
-  void thoseOfASeriesComeInOrderOfTimeThenValueThenLabels() {
+  void exemplarsAreOrderedByTimeThenValueThenLabels() {
     assertThat(buffer.add(UP, exemplar(10, 1, "a", "b"))).isEqualTo(Verdict.STORED);
     assertThat(buffer.add(UP, exemplar(10, 1, "a", "b"))).isEqualTo(Verdict.REPEATED);
     assertThat(buffer.add(UP, exemplar(10, 1, "a", "a"))).isEqualTo(Verdict.OUT_OF_ORDER);
@@ -63,7 +63,7 @@ class ExemplarBufferTest {
   }
 
   @Test
-  void aSeriesWithoutExemplarsAnyMoreBeginsAnew() {
+  void aSeriesStartsOverOnceItsExemplarsAreEvicted() {
     ExemplarBuffer two = new ExemplarBuffer(2, ExemplarBuffer.BYTES_MAX);
     assertThat(two.add(UP, exemplar(100, 1))).isEqualTo(Verdict.STORED);
     assertThat(two.add(DOWN, exemplar(1, 1))).isEqualTo(Verdict.STORED);
@@ -92,7 +92,7 @@ class ExemplarBufferTest {
   /** Slices taken at any moment stay what they were, over many borders of arrays. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatIsKeptAreTheNewest(long seed) {
+  void keepsTheNewestExemplars(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int max = random.nextInt(1, 3 * ExemplarSlice.BLOCK);
     ExemplarBuffer bounded = new ExemplarBuffer(max, Long.MAX_VALUE);

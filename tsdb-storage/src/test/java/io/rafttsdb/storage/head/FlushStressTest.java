@@ -52,7 +52,7 @@ class FlushStressTest {
   private final AtomicInteger readersLeft = new AtomicInteger(READERS);
 
   @Test
-  void whatWasCapturedCanBeReadWhateverBecomesOfIt() throws Exception {
+  void capturedChunksStayReadableDuringFlushes() throws Exception {
     head = new Head(256, TestChunks.ON_DISK.store(directory.resolve("chunks_head")));
     reader = new HeadQuerier(head);
     head.configure(new Settings(RANGE_MS, 0));
@@ -82,10 +82,10 @@ class FlushStressTest {
       for (int i = 0; i < SERIES; i++) {
         batch.series(labels(i)).sample(entry * STEP_MS, entry);
       }
-      assertThat(head.append(batch.build())).isEqualTo(judged(SERIES, 0));
+      assertThat(head.append(batch.build())).isEqualTo(applied(SERIES, 0));
       long oldest = Math.max(head.published().cutUpToMs() / STEP_MS, entry - 9);
       if (entry > 20 && oldest < entry) {
-        assertThat(head.append(repeat(oldest))).isEqualTo(judged(0, SERIES));
+        assertThat(head.append(repeat(oldest))).isEqualTo(applied(0, SERIES));
       }
       cutAndForget(entry);
       head.publish(entry);
@@ -93,8 +93,8 @@ class FlushStressTest {
     return entry;
   }
 
-  private static AppendResult judged(int stored, int repeated) {
-    return new AppendResult.Judged(stored, repeated, 0, List.of());
+  private static AppendResult applied(int stored, int repeated) {
+    return new AppendResult.Applied(stored, repeated, 0, List.of());
   }
 
   private static SampleBatch repeat(long entry) {

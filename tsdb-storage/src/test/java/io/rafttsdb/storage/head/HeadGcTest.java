@@ -97,7 +97,7 @@ class HeadGcTest {
   }
 
   @Test
-  void afterItTheHeadKeepsNothingThatItFreed() {
+  void theHeadRetainsNothingFreedByGc() {
     HeadContents contents = new HeadContents(1 << 10, ChunkStore.MEMORY);
     Head head = new Head(contents, Head.NOTHING_PUBLISHED);
     head.configure(WITH_WINDOW);

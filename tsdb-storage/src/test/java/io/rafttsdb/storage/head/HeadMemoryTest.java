@@ -51,7 +51,7 @@ class HeadMemoryTest {
   }
 
   @Test
-  void withoutFilesItIsWhatIsAccounted() throws IOException {
+  void memoryUseMatchesTheAccountingWithoutChunkFiles() throws IOException {
     Head head = filled(ChunkStore.MEMORY);
     assertThat(head.flushChunks()).isZero();
     assertThat(head.memoryBytes()).isEqualTo(accounted(head));
@@ -77,7 +77,7 @@ class HeadMemoryTest {
   }
 
   @Test
-  void aCutTakesAwayWhatItsChunksTook() throws IOException {
+  void aCutReleasesTheMemoryOfItsChunks() throws IOException {
     Head head = filled(TestChunks.ON_DISK.store(directory.resolve("chunks")));
     int _ = head.flushChunks();
     long onDisk = accounted(head) - head.memoryBytes();
@@ -91,9 +91,9 @@ class HeadMemoryTest {
 
   /** As blocks that a restore brings end anywhere. */
   @Test
-  void aPastThatEndsWithinARangeHidesNoneOfIt() throws IOException {
+  void anEmptyCutWithinABlockRangeHidesNoSamples() throws IOException {
     Head head = empty(TestChunks.ON_DISK.store(directory.resolve("chunks")));
-    assertThat(head.cutEmpty(RANGE_MS * 5 / 4, 0)).isNull();
+    assertThat(head.cutEmpty(RANGE_MS * 5 / 4, 0)).isEmpty();
     fill(head);
 
     int flushed = head.flushChunks();

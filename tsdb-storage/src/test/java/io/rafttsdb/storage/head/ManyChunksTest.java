@@ -56,7 +56,7 @@ class ManyChunksTest {
 
   @ParameterizedTest
   @EnumSource
-  void theyGoToDiskAndThroughAnImage(TestChunks chunks) throws IOException {
+  void manyChunksSurviveAFlushAndAnImageRoundTrip(TestChunks chunks) throws IOException {
     int endMs = 2 * RANGE_MS;
     try (Head head = new Head(chunks.store(directory.resolve("chunks")))) {
       head.configure(new Settings(RANGE_MS, 0));
@@ -74,7 +74,7 @@ class ManyChunksTest {
   }
 
   @Test
-  void theyAreReadWithThoseOfTheSeriesThatCameAgain() throws IOException {
+  void oldChunksAreReadWithThoseOfARecreatedSeries() throws IOException {
     try (Head head = new Head()) {
       head.configure(new Settings(RANGE_MS, 0));
       append(head, 0, RANGE_MS);

@@ -18,7 +18,7 @@ class MetadataTableTest {
   }
 
   @Test
-  void theLastOfAFamilyStays() {
+  void theLatestMetadataOfAFamilyWins() {
     SplittableRandom random = new SplittableRandom(1);
     TreeMap<String, MetricMetadata> expected = new TreeMap<>(Bytewise.ORDER);
     MetadataTable table = MetadataTable.EMPTY;

@@ -132,7 +132,7 @@ class OutOfOrderTest {
   }
 
   @Test
-  void aRepeatIsTheSameSampleAndNothingElse() {
+  void onlyAnIdenticalSampleIsARepeat() {
     String letters = "fijxcd";
     OutOfOrder inBuffer = inserted(letters, 1);
     OutOfOrder inChunks = inserted(letters + "f".repeat(FULL - letters.length()), 1);
@@ -174,7 +174,7 @@ class OutOfOrderTest {
   }
 
   @Test
-  void whatComesAfterADeleteIsSeenAlthoughItLiesWithinIt() {
+  void aSampleWrittenIntoADeletedRangeIsVisible() {
     OutOfOrder samples =
         OutOfOrder.NONE
             .with(100, 0, null, RANGE_MS)

@@ -92,7 +92,7 @@ class QueryRetryTest {
   }
 
   @Test
-  void aCaptureThatAPartWasLetGoUnderIsMadeAgain() {
+  void aCaptureIsRetriedIfAPartIsReleasedConcurrently() {
     fill();
     SelectedHeadSeries before = reader.select(List.of(ALL, ALL), 9, budget);
     SelectedHeadSeries selected = reader.select(new Interrupted(this::forget, 2), 9, budget);
@@ -106,7 +106,7 @@ class QueryRetryTest {
   }
 
   @Test
-  void lookupsAreMadeAgainToo() {
+  void lookupsAreRetriedToo() {
     fill();
     assertThat(reader.labelValues("n", List.of(ALL), budget).toSorted())
         .containsOnly("goes", "stays");
@@ -117,7 +117,7 @@ class QueryRetryTest {
   }
 
   @Test
-  void anUndisturbedCaptureIsNotMadeAgainByACut() {
+  void aCutAloneDoesNotRetryACapture() {
     head.configure(new Settings(1000, 0));
     append("stays", 100);
     append("stays", 1600);

@@ -50,7 +50,7 @@ class SampleLookupTest {
       AppendResult result =
           head.append(new SampleBatch.Builder().series(1000).sample(1100, 1).build());
 
-      assertThat(result).isInstanceOf(AppendResult.Judged.class);
+      assertThat(result).isInstanceOf(AppendResult.Applied.class);
       assertThat(head.append(new SampleBatch.Builder().series(1000).sample(1100, 1).build()))
           .isNotEqualTo(result);
     }

@@ -115,7 +115,7 @@ class LabelIndexTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void setsOfEitherWidthGoTogether(long seed) {
+  void narrowAndWideLabelSetsAreCompatible(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 50; i++) {
       NavigableSet<Long> one = set(random);
@@ -185,7 +185,7 @@ class LabelIndexTest {
 
   /** Both values are one string, of the character that stands for what is no UTF-8. */
   @Test
-  void bytesThatAreNoUtf8StayTheirOwn() {
+  void invalidUtf8BytesArePreserved() {
     LabelIndex index = new LabelIndex();
     Labels one = Labels.fromCanonical(new byte[] {1, 'a', 1, (byte) 0xfe});
     Labels other = Labels.fromCanonical(new byte[] {1, 'a', 1, (byte) 0xff});

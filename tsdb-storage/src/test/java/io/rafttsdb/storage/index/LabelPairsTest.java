@@ -37,7 +37,7 @@ class LabelPairsTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void howeverFewFitIntoMemoryThePostingsAreTheSame(long seed) throws IOException {
+  void postingsDoNotDependOnTheMemoryLimit(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     List<Label> labels = labels(random);
     SortedMap<Long, List<Integer>> expected = new TreeMap<>();

@@ -130,7 +130,7 @@ class DeleteLimitsTest {
     }
     accept(admit(REPEATS, 2));
 
-    assertThat(refusal(admit(REPEATS, 2))).contains("blocks remember", "-Xmx");
+    assertThat(refusal(admit(REPEATS, 2))).contains("stored with blocks", "-Xmx");
     accept(admit(SMALL, 2));
     accept(DeleteLimits.apply(manifest, REPEATS, 2, 2, NEW));
   }
@@ -140,7 +140,7 @@ class DeleteLimitsTest {
     String numbers = IntStream.range(0, 20_000).mapToObj(i -> "" + i).collect(joining("|"));
     for (String regex : List.of(numbers, numbers + "|a.b", "a{999}".repeat(10))) {
       assertThat(refusal(admit(List.of(Matcher.stored(Matcher.Type.NOT_REGEX, "a", regex)), 0)))
-          .contains("delete in several parts");
+          .contains("split it into several deletes");
     }
   }
 

@@ -72,19 +72,19 @@ final class ManifestTest {
     assertThat(built.waitingCount()).isZero();
     assertThat(built.part(ulid(1)).orElseThrow().facts()).isEqualTo(facts(5));
     assertRefused(built.built(ulid(1), facts(5)), "already");
-    assertRefused(built.built(ulid(9), facts(5)), "nothing of the name");
-    assertRefused(built.cut(ulid(1), Origin.HEAD, 0, R), "taken");
+    assertRefused(built.built(ulid(9), facts(5)), "no block with ULID");
+    assertRefused(built.cut(ulid(1), Origin.HEAD, 0, R), "already in use");
   }
 
   @Test
-  void atMostTwoWaitOutOfOrderOnesApart() {
+  void atMostTwoInOrderHeadsAwaitTheirBlocks() {
     Manifest two = cut(cut(Manifest.EMPTY, 1), 2);
-    assertRefused(two.cut(ulid(3), Origin.HEAD, 3 * R, 4 * R), "wait for their blocks");
+    assertRefused(two.cut(ulid(3), Origin.HEAD, 3 * R, 4 * R), "waiting to be written as blocks");
     assertThat(accepted(two.cut(ulid(3), Origin.OUT_OF_ORDER, 0, R)).parts()).hasSize(3);
   }
 
   @Test
-  void anEmptyBlockIsNoPart() {
+  void anEmptyBlockIsRemovedFromTheManifest() {
     assertThat(accepted(cut(Manifest.EMPTY, 1).built(ulid(1), facts(0)))).isEqualTo(Manifest.EMPTY);
   }
 
@@ -100,7 +100,7 @@ final class ManifestTest {
     assertThat(result.sources()).containsExactly(ulid(1), ulid(2));
     assertThat(result.minMs()).isEqualTo(R);
     assertThat(result.endMs()).isEqualTo(3 * R);
-    assertRefused(done.cut(ulid(1), Origin.HEAD, 0, R), "taken");
+    assertRefused(done.cut(ulid(1), Origin.HEAD, 0, R), "already in use");
   }
 
   @Test
@@ -109,9 +109,10 @@ final class ManifestTest {
     assertRefused(three.compact(ulid(7), List.of(ulid(2), ulid(1))), "manifest's order");
     assertRefused(three.compact(ulid(7), List.of(ulid(1), ulid(9))), "manifest's order");
     assertRefused(three.compact(ulid(7), List.of()), "manifest's order");
-    assertRefused(three.compact(ulid(3), List.of(ulid(1))), "taken");
+    assertRefused(three.compact(ulid(3), List.of(ulid(1))), "already in use");
     Manifest ordered = accepted(three.compact(ulid(7), List.of(ulid(1), ulid(2))));
-    assertRefused(ordered.compact(ulid(8), List.of(ulid(2), ulid(3))), "is one of compaction");
+    assertRefused(
+        ordered.compact(ulid(8), List.of(ulid(2), ulid(3))), "is already used by compaction");
     assertRefused(cut(three, 4).compact(ulid(8), List.of(ulid(3), ulid(4))), "has no block yet");
   }
 
@@ -128,7 +129,7 @@ final class ManifestTest {
   }
 
   @Test
-  void aDeleteIsBorneUntilItIsCarriedOut() {
+  void aDeleteStaysPendingUntilCompaction() {
     Manifest two = block(block(Manifest.EMPTY, 1), 2);
     Manifest deleted = accepted(two.delete(ALL, R, R + 10));
     assertThat(deleted.deletesOf(deleted.parts().getFirst())).hasSize(1);
@@ -153,12 +154,12 @@ final class ManifestTest {
   }
 
   @Test
-  void droppingASourceCallsItsCompactionOff() {
+  void droppingASourceCancelsItsCompaction() {
     Manifest ordered =
         accepted(block(block(Manifest.EMPTY, 1), 2).compact(ulid(7), List.of(ulid(1), ulid(2))));
     Manifest dropped = accepted(ordered.drop(List.of(ulid(1))));
     assertThat(dropped.compactions()).isEmpty();
-    assertRefused(dropped.built(ulid(7), facts(1)), "nothing of the name");
+    assertRefused(dropped.built(ulid(7), facts(1)), "no block with ULID");
     assertRefused(dropped.drop(List.of(ulid(1))), "no block");
     assertRefused(cut(dropped, 3).drop(List.of(ulid(3))), "no block");
   }
@@ -208,7 +209,7 @@ final class ManifestTest {
     assertThat(HexFormat.of().formatHex(written)).isEqualTo(golden);
     assertThat(ManifestCodec.decode(HexFormat.of().parseHex(golden))).isEqualTo(sampleWithSplits());
     assertThatThrownBy(() -> ManifestCodec.encode(sampleWithSplits(), ClusterVersions.DIGESTS))
-        .hasMessage("a split block in a manifest of version 1");
+        .hasMessage("split blocks are not supported in manifest version 1");
   }
 
   @Test
@@ -216,7 +217,7 @@ final class ManifestTest {
     Manifest ordered = sampleWithSplits();
     assertThat(ordered.pendingBlocks()).containsExactly(ulid(8), ulid(13), ulid(14));
     assertThat(names(ordered)).containsExactly(ulid(10), ulid(11), ulid(3), ulid(8));
-    assertRefused(ordered.built(ulid(12), facts(1)), "has its block already");
+    assertRefused(ordered.built(ulid(12), facts(1)), "is already built");
 
     assertThat(names(accepted(ordered.built(ulid(13), facts(1)))))
         .containsExactly(ulid(10), ulid(12), ulid(13), ulid(3), ulid(8));
@@ -235,7 +236,7 @@ final class ManifestTest {
     Manifest splitting = accepted(split(10, R + 1, 21).orderIn(merging));
 
     assertThat(splitting.pendingBlocks()).contains(ulid(14), ulid(21), ulid(22));
-    assertRefused(splitting.built(ulid(20), facts(1)), "was ordered");
+    assertRefused(splitting.built(ulid(20), facts(1)), "is scheduled to be built");
   }
 
   @Test
@@ -246,7 +247,7 @@ final class ManifestTest {
     assertRefused(split(11, 2 * R + 5, 20).orderIn(manifest), "is being split");
     assertRefused(split(10, R, 20).orderIn(manifest), "expected boundaries within");
     assertRefused(split(10, 2 * R, 20).orderIn(manifest), "expected boundaries within");
-    assertRefused(split(10, R + 1, 13).orderIn(manifest), "is taken");
+    assertRefused(split(10, R + 1, 13).orderIn(manifest), "is already in use");
   }
 
   /** Otherwise an import of such a source would be skipped although some samples are gone. */
@@ -268,7 +269,7 @@ final class ManifestTest {
     damaged[name] = (byte) 0xff;
     assertThatThrownBy(() -> ManifestCodec.decode(damaged))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("not in UTF-8");
+        .hasMessageContaining("not valid UTF-8");
   }
 
   @ParameterizedTest

@@ -53,7 +53,7 @@ class HistogramTest {
   }
 
   @Test
-  void withANanAmongThemTheCountMayBeMore() {
+  void theCountMayExceedTheBucketsIfTheSumIsNan() {
     assertThat(counts(10, 1, Double.NaN, 3, 2).problem()).isNull();
     assertThat(counts(8, 1, Double.NaN, 3, 2).problem())
         .startsWith("9 observations found in buckets, but the Count field is 8: ")
@@ -199,7 +199,7 @@ class HistogramTest {
   }
 
   @Test
-  void staleMarkersAreTheSameWhateverElseTheySay() {
+  void staleMarkersAreEqualRegardlessOfOtherFields() {
     IntegerHistogram stale =
         new IntegerHistogram(
             layout(TWO, TWO),
@@ -248,7 +248,7 @@ class HistogramTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void bytesGiveTheHistogramBack(long seed) {
+  void encodingRoundTrips(long seed) {
     RandomHistograms series = RandomHistograms.any(new SplittableRandom(seed));
     for (int i = 0; i < 100; i++) {
       NativeHistogram histogram = series.next();
@@ -260,7 +260,7 @@ class HistogramTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void otherBytesAreRefusedOrAreTheOneFormOfAHistogram(long seed) {
+  void onlyCanonicalEncodingsAreAccepted(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomHistograms series = RandomHistograms.any(random);
     for (int i = 0; i < 500; i++) {

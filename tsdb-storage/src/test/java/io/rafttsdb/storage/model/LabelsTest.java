@@ -78,13 +78,13 @@ class LabelsTest {
   }
 
   @Test
-  void namesTheFault() {
+  void errorsDescribeTheProblem() {
     assertThatThrownBy(() -> Labels.of("a", "1", "a", "2"))
-        .hasMessage("label name a is there twice");
+        .hasMessage("label name a appears twice");
     assertThatThrownBy(() -> Labels.fromCanonical(new byte[] {1, 'b', 1, 'x', 1, 'a', 1, 'y'}))
-        .hasMessage("label names are not sorted or repeated at offset 4");
+        .hasMessage("label names are unsorted or duplicated at offset 4");
     assertThatThrownBy(() -> Labels.fromCanonical(new byte[] {5, 'b'}))
-        .hasMessage("label string of length 5 at offset 0 of 2 bytes");
+        .hasMessage("invalid label string length 5 at offset 0 of 2 bytes");
     assertThatThrownBy(() -> Labels.fromCanonical(new byte[] {(byte) 0x81, 0, 'b', 1, 'c'}))
         .hasMessage("overlong length before offset 2");
   }

@@ -46,7 +46,7 @@ class MatcherTest {
   }
 
   @Test
-  void namesTheFaultOfAnExpression() {
+  void errorsDescribeTheInvalidExpression() {
     assertThatThrownBy(() -> new Matcher(Matcher.Type.REGEX, "x", "a("))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("error parsing regexp: ");

@@ -63,7 +63,7 @@ class RegexLimitsTest {
         "\\",
         "\\Qa",
       })
-  void othersPass(String expression) {
+  void expressionsWithinTheLimitsAreAccepted(String expression) {
     assertThatCode(() -> RegexLimits.check(expression)).doesNotThrowAnyException();
   }
 
@@ -111,7 +111,7 @@ class RegexLimitsTest {
   }
 
   @Test
-  void commonBeginningsCanBeMatchedOnAnyThread() throws InterruptedException {
+  void commonPrefixesCanBeMatchedOnAnyThread() throws InterruptedException {
     assertFits(
         longest(count ->
             IntStream.rangeClosed(1, Math.min(count, 1000))

@@ -122,7 +122,7 @@ class BlockKeeperTest {
   }
 
   @Test
-  void anImmutableHeadIsBuiltAndLeavesTheMemoryOnceCertified() throws Exception {
+  void anImmutableHeadIsBuiltAndReleasedOnceCertified() throws Exception {
     workUntilNothingIsLeft();
     Map<Ulid, BlockFacts> found = keeper.pendingFacts();
     assertThat(found).containsOnlyKeys(PART);
@@ -137,7 +137,7 @@ class BlockKeeperTest {
   }
 
   @Test
-  void aBlockUnlikeTheMajoritysIsSetAsideAndFetched() throws Exception {
+  void aBlockUnlikeTheMajoritysIsQuarantinedAndFetched() throws Exception {
     workUntilNothingIsLeft();
     certify(OTHER);
     workUntilNothingIsLeft();
@@ -148,7 +148,7 @@ class BlockKeeperTest {
 
   /** A node of an older release imports a block under the name that it had in a backup. */
   @Test
-  void aNameThatComesBackWithOtherBytesIsNotSetAside() throws Exception {
+  void aUlidReusedWithOtherContentIsNotQuarantined() throws Exception {
     workUntilNothingIsLeft();
     BlockFacts first = builtFacts(PART);
     certify(first);
@@ -238,7 +238,7 @@ class BlockKeeperTest {
   }
 
   @Test
-  void anImmutableHeadWaitsWhereOnlyTheLogsBytesAreLeft() throws Exception {
+  void anImmutableHeadWaitsIfOnlyTheLogReserveIsFree() throws Exception {
     long needed = state.published().parts().getFirst().bytes();
     urgentBytes = needed - 1;
     workUntilNothingIsLeft();
@@ -252,7 +252,7 @@ class BlockKeeperTest {
 
   /** A directory in the place of a file can be opened, and each read of it fails. */
   @Test
-  void aBlockThatTheDiskDoesNotGiveBackIsSetAsideAndFetched() throws Exception {
+  void anUnreadableBlockIsQuarantinedAndFetched() throws Exception {
     workUntilNothingIsLeft();
     certify(builtFacts(PART));
     workUntilNothingIsLeft();

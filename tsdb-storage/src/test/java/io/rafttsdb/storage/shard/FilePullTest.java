@@ -29,10 +29,11 @@ final class FilePullTest {
   }
 
   @Test
-  void whatDoesNotFitInBesideTheLogIsNotBegun() throws Exception {
+  void aDownloadDoesNotUseTheLogReserve() throws Exception {
     Path file = directory.resolve("file");
     roomBytes = 4;
-    assertThatThrownBy(() -> pullInto(file)).hasMessageContaining("no room for 5 bytes");
+    assertThatThrownBy(() -> pullInto(file))
+        .hasMessageContaining("not enough disk space for 5 bytes");
     assertThat(file).doesNotExist();
 
     Files.write(file, new byte[] {1, 2}); // of an earlier pull: less lacks

@@ -74,7 +74,7 @@ class ForeignBlockTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void aBlockThatCanNotBeDividedIsLetGo() throws Exception {
+  void aBlockThatCannotBeDividedIsReleased() throws Exception {
     Path index = foreign.resolve("index");
     byte[] bytes = Files.readAllBytes(index);
     bytes[bytes.length / 2] ^= 1;
@@ -196,7 +196,7 @@ class ForeignBlockTest {
   }
 
   @Test
-  void whatIsNoBlockIsRefused() {
+  void anInvalidBlockIsRejected() {
     assertThatThrownBy(() -> ForeignBlock.open(root, BlockLabels.NONE, 2))
         .isInstanceOf(IOException.class);
   }

@@ -60,7 +60,7 @@ class SnapshotManifestTest {
   }
 
   @Test
-  void damagedBytesAreNoManifest() throws Exception {
+  void aCorruptManifestIsRejected() throws Exception {
     byte[] sound = MANIFEST.encode();
     for (int i = 0; i < sound.length; i++) {
       byte[] flipped = sound.clone();
@@ -73,7 +73,7 @@ class SnapshotManifestTest {
 
   /** Bytes of another program, with a right checksum: an error, and no memory taken for them. */
   @Test
-  void whateverTheBytesSayIsAManifestOrAnError() throws Exception {
+  void arbitraryBytesAreDecodedOrRejected() throws Exception {
     byte[] sound = MANIFEST.encode();
     for (int i = 0; i < sound.length - Integer.BYTES; i++) {
       for (int value : new int[] {0, 0x7f, 0xff}) {
@@ -97,7 +97,7 @@ class SnapshotManifestTest {
   }
 
   @Test
-  void whatCouldNotBeReadIsNotWritten() throws Exception {
+  void refusesToWriteBeyondTheReadersLimits() throws Exception {
     String longest = "x".repeat(0xffff);
     List<String> members = new ArrayList<>(Collections.nCopies(1023, longest));
     int rest = RemoteShard.MANIFEST_BYTES_MAX - withMembers(members).encode().length - Short.BYTES;

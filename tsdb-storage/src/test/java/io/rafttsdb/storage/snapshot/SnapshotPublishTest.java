@@ -56,7 +56,7 @@ class SnapshotPublishTest {
 
   /** The process dies at any step, and starts again; later the power goes. */
   @Test
-  void whatAStartHasFoundOutlivesAPowerLoss() throws IOException {
+  void snapshotsFoundAtStartupSurviveAPowerLoss() throws IOException {
     int found = 0;
     boolean isStopped = true;
     for (int steps = 1; isStopped; steps++) {
@@ -79,7 +79,7 @@ class SnapshotPublishTest {
 
   /** Ratis asks for it at every append, while old ones are being deleted under the lock. */
   @Test
-  void theNewestIsToldWithoutTheLock() throws Exception {
+  void theNewestSnapshotIsReportedWithoutLocking() throws Exception {
     publish(open(disk, root), 7);
     SnapshotDirectory snapshots = open(disk, root);
     synchronized (snapshots) {
@@ -148,7 +148,7 @@ class SnapshotPublishTest {
 
   /** After a downgrade: the newer release must find it where it was. */
   @Test
-  void oneOfANewerFormatRefusesStartAndRecoveryAndStays() throws IOException {
+  void aNewerFormatFailsStartupAndRecoveryAndIsKept() throws IOException {
     publish(open(disk, root), 7);
     Path file = root.resolve("snapshots/1_7").resolve(SnapshotManifest.FILE_NAME);
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
@@ -167,7 +167,7 @@ class SnapshotPublishTest {
   }
 
   @Test
-  void aDamagedOneGoesWhenThereAreTwoNewerOnes() throws IOException {
+  void aDamagedSnapshotIsDeletedOnceTwoNewerOnesExist() throws IOException {
     SnapshotDirectory snapshots = open(disk, root);
     publish(snapshots, 7);
     snapshots.reject(snapshots.list().getFirst());

@@ -96,7 +96,7 @@ public final class SeriesMerge implements BlockReader {
       }
     } catch (CorruptChunk e) {
       throw new UncheckedIOException(
-          new IOException("a chunk of " + labels + ": " + e.getMessage(), e));
+          new IOException("failed to decode a chunk of " + labels + ": " + e.getMessage(), e));
     }
     return new ChunkSeries(labels, merged, Intervals.NONE);
   }
@@ -176,7 +176,12 @@ public final class SeriesMerge implements BlockReader {
       K key = keyOf.apply(item);
       if (order.compare(key, source.key) <= 0) {
         throw new IllegalStateException(
-            "source " + source.rank + ": expected one after " + source.key + ", got " + key);
+            "source "
+                + source.rank
+                + ": expected an entry that sorts after "
+                + source.key
+                + ", got "
+                + key);
       }
       source.item = item;
       source.key = key;

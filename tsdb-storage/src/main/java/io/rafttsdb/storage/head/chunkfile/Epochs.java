@@ -57,7 +57,7 @@ final class Epochs {
   void retire(Runnable cleanup) {
     Epoch ending = present;
     if (ending == null) {
-      throw new IllegalStateException("something is retired after the close");
+      throw new IllegalStateException("cannot retire a resource after close");
     }
     Epoch next = new Epoch();
     if (!next.leases.acquire()) {

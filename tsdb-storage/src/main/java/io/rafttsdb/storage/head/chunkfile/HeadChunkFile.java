@@ -122,7 +122,7 @@ final class HeadChunkFile {
       case HeadChunkRecord.OfChunk(long seriesRef, Chunk chunk) ->
           new FlushedChunk(HeadChunkPlace.of(number, offset), seriesRef, chunk);
       case HeadChunkRecord.Mark mark ->
-          throw new CorruptFile(path, offset, "a chunk", "mark " + mark);
+          throw new CorruptFile(path, offset, "a chunk", "marker " + mark);
     };
   }
 

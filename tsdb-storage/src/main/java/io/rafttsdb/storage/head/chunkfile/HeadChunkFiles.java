@@ -104,7 +104,11 @@ public final class HeadChunkFiles implements Closeable {
     long shortest = HeadChunkFormat.HEADER_BYTES + HeadChunkFormat.MARK_BYTES;
     if (fileBytesMax < shortest || fileBytesMax > HeadChunkFormat.FILE_BYTES_MAX) {
       throw new IllegalArgumentException(
-          "files of " + fileBytesMax + " bytes, expected " + shortest + " to 2^30");
+          "invalid head chunk file size of "
+              + fileBytesMax
+              + " bytes, expected "
+              + shortest
+              + " to 2^30");
     }
     HeadChunkOpening opening = new HeadChunkOpening(disk, directory);
     int nextNumber = opening.run();
@@ -153,7 +157,7 @@ public final class HeadChunkFiles implements Closeable {
   private synchronized <T> T writing(Writing<T> writing) throws IOException {
     checkOpen();
     if (failure != null) {
-      throw new IOException(directory + " is not written any more after an error", failure);
+      throw new IOException(directory + " rejects writes because an earlier write failed", failure);
     }
     try {
       return writing.run();
@@ -176,7 +180,7 @@ public final class HeadChunkFiles implements Closeable {
    */
   public long append(long seriesRef, Chunk chunk) throws IOException {
     if (seriesRef == HeadChunkFormat.MARK_REF) {
-      throw new IllegalArgumentException("a chunk of series 0, expected another ref");
+      throw new IllegalArgumentException("invalid series ref 0 for a chunk");
     }
     int dataBytes = chunk.data().length;
     if (dataBytes > CHUNK_BYTES_MAX) {
@@ -202,7 +206,7 @@ public final class HeadChunkFiles implements Closeable {
       end();
     }
     if (nextNumber > HeadChunkFormat.NUMBER_MAX) {
-      throw new IOException(directory + " has no number left for another file");
+      throw new IOException(directory + " has run out of head chunk file numbers");
     }
     int number = nextNumber;
     Path path = directory.resolve(HeadChunkFormat.name(number));

@@ -92,7 +92,7 @@ final class HeadChunkFormat {
       in.header(HeadChunkFormat.MAGIC, HeadChunkFormat.VERSION, "Head chunks");
       for (int i = 0; i < 3; i++) {
         if (in.uint8() != 0) {
-          throw in.corrupt("three zeros after the version", "something else");
+          throw in.corrupt("three zeros after the version", "non-zero bytes");
         }
       }
       int found = in.int32();
@@ -156,14 +156,14 @@ final class HeadChunkFormat {
         FileScanner in, long start, long place, long kind, int encoding, int length)
         throws CorruptFile {
       if (place != start || encoding != HeadChunkFormat.MARK_ENCODING || length != 0) {
-        throw in.corrupt("a mark of offset " + start, "one of " + place);
+        throw in.corrupt("a marker with offset " + start, "offset " + place);
       }
       for (Mark mark : Mark.values()) {
         if (mark.kind == kind) {
           return mark;
         }
       }
-      throw in.corrupt("a mark of kind 0 or 1", "kind " + kind);
+      throw in.corrupt("a marker of kind 0 or 1", "kind " + kind);
     }
   }
 }

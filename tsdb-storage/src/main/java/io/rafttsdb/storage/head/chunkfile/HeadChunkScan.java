@@ -45,7 +45,7 @@ public final class HeadChunkScan {
   public static void ended(Path path, Consumer<FlushedChunk> chunks) throws IOException {
     int number =
         HeadChunkFormat.number(String.valueOf(path.getFileName()))
-            .orElseThrow(() -> new IllegalArgumentException(path + " is no file of Head chunks"));
+            .orElseThrow(() -> new IllegalArgumentException(path + " is not a head chunk file"));
     try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
       HeadChunkRecord.checkHeader(file, number);
       Found found = records(file, number, chunks);
@@ -53,7 +53,7 @@ public final class HeadChunkScan {
         throw found.damage;
       }
       if (!found.isEnded) {
-        throw new CorruptFile(path, found.goodBytes, "a mark of the end", "the end");
+        throw new CorruptFile(path, found.goodBytes, "an end marker", "the end of the file");
       }
     }
   }
@@ -67,7 +67,7 @@ public final class HeadChunkScan {
     while (in.remaining() > 0) {
       long offset = in.position();
       if (isEnded) {
-        CorruptFile more = in.corrupt("the end after its mark", in.remaining() + " bytes");
+        CorruptFile more = in.corrupt("no data after the end marker", in.remaining() + " bytes");
         return new Found(offset, chunkCount, false, more);
       }
       HeadChunkRecord record;
@@ -207,7 +207,7 @@ public final class HeadChunkScan {
           return Optional.of(file.sizeBytes());
         }
         if (!isLast) {
-          throw new CorruptFile(path, file.sizeBytes(), "a mark of the end before it", "none");
+          throw new CorruptFile(path, file.sizeBytes(), "an end marker before this offset", "none");
         }
         HeadChunkScan.Found found = HeadChunkScan.records(file, number, chunk -> {});
         if (found.damage() != null && HeadChunkScan.wasForcedBeyond(file, found.goodBytes())) {

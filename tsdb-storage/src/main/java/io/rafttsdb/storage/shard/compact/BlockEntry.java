@@ -34,11 +34,11 @@ public record BlockEntry(
   public BlockEntry {
     if (minMs >= endMs) {
       throw new IllegalArgumentException(
-          "block " + ulid + " with the empty range [" + minMs + ", " + endMs + ")");
+          "block " + ulid + " has the empty time range [" + minMs + ", " + endMs + ")");
     }
     if (level < 1 || series < 0 || tombstones < 0 || sizeBytes < 0) {
       throw new IllegalArgumentException(
-          "expected a level above 0 and counts, got "
+          "expected a level above 0 and non-negative counts, got "
               + List.of(level, series, tombstones, sizeBytes));
     }
   }

@@ -130,8 +130,8 @@ public final class Compactor {
         new InterruptedException(
             "block "
                 + ulid
-                + (wasInterrupted ? ": interrupted" : ": ended")
-                + " before it was done");
+                + (wasInterrupted ? ": interrupted" : ": canceled")
+                + " before it was complete");
     ended.initCause(cause);
     return ended;
   }

@@ -29,7 +29,8 @@ public final class CutPlanner {
   public record HeadSpan(long minMs, long maxMs, long cutUpToMs, int immutableHeads) {
     public HeadSpan {
       if (minMs > maxMs) {
-        throw new IllegalArgumentException("Head from " + minMs + " to " + maxMs);
+        throw new IllegalArgumentException(
+            "invalid Head time range from " + minMs + " to " + maxMs);
       }
       if (immutableHeads < 0) {
         throw new IllegalArgumentException(immutableHeads + " immutable heads");
@@ -44,7 +45,7 @@ public final class CutPlanner {
   public static OptionalLong upToMs(HeadSpan head, long blockRangeMs, long keptMs) {
     if (blockRangeMs <= 0 || keptMs < 0) {
       throw new IllegalArgumentException(
-          "block range of " + blockRangeMs + " ms, " + keptMs + " ms kept");
+          "invalid block range of " + blockRangeMs + " ms, " + keptMs + " ms kept");
     }
     long oldestMs = Math.max(head.minMs, head.cutUpToMs);
     if (head.immutableHeads >= Manifest.WAITING_MAX || oldestMs > head.maxMs) {

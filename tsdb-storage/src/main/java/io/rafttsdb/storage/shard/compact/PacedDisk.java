@@ -74,7 +74,7 @@ public record PacedDisk(Disk disk, Pace pace) implements Disk {
       }
       pace.beforeWrite(sizeBytes);
     } catch (InterruptedException e) {
-      InterruptedIOException ended = new InterruptedIOException("ended before a write");
+      InterruptedIOException ended = new InterruptedIOException("canceled before a write");
       ended.initCause(e);
       throw ended;
     }

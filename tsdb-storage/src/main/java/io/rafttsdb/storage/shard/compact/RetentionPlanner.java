@@ -48,7 +48,7 @@ public final class RetentionPlanner {
     public Limits {
       if (timeMs <= 0 || sizeBytes <= 0) {
         throw new IllegalArgumentException(
-            "retention of " + timeMs + " ms and " + sizeBytes + " bytes, expected above 0");
+            "invalid retention of " + timeMs + " ms and " + sizeBytes + " bytes, expected above 0");
       }
     }
   }

@@ -55,7 +55,8 @@ record TimeSlice(BlockReader block, long minMs, long endMs) implements BlockRead
       return SeriesMerge.cursor(List.of(series), minMs, endMs - 1).next();
     } catch (CorruptChunk e) {
       throw new UncheckedIOException(
-          new IOException("a chunk of " + series.labels() + ": " + e.getMessage(), e));
+          new IOException(
+              "failed to decode a chunk of " + series.labels() + ": " + e.getMessage(), e));
     }
   }
 

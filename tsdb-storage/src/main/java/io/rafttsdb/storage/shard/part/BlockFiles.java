@@ -43,7 +43,7 @@ public final class BlockFiles {
       try {
         files.add(new BlockFile(name, Files.size(segment)));
       } catch (IllegalArgumentException e) {
-        throw new CorruptFile(segment, 0, "segments alone", name);
+        throw new CorruptFile(segment, 0, "only chunk segment files", name);
       }
     }
     return files;

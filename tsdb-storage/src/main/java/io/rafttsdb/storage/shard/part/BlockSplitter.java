@@ -55,7 +55,9 @@ public record BlockSplitter(BlockLimits limits, OccupiedRanges occupied) {
     while (start.isPresent()) {
       if (pieces.size() == PIECES_MAX) {
         throw new IOException(
-            ("it would have to be split into more than " + PIECES_MAX + " blocks")
+            "it would have to be split into more than "
+                + PIECES_MAX
+                + " blocks"
                 + ": raise retention_time or retention_size");
       }
       long endMs = BlockLimits.pieceEndMs(start.getAsLong(), whole.endMs, rangeMs);

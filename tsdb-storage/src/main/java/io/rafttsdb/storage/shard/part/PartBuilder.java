@@ -116,7 +116,8 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
   private Lease acquire(Parent parent) {
     return store
         .acquire(parent.ulid())
-        .orElseThrow(() -> new MissingBlock(parent.ulid(), "a compaction needs it"));
+        .orElseThrow(
+            () -> new MissingBlock(parent.ulid(), "it is missing, and a compaction needs it"));
   }
 
   private static Compactor.Source sourceOf(Parent parent, Lease lease) {
@@ -141,8 +142,7 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
     } catch (CorruptFile | ClosedByInterruptException | FileSystemException e) {
       throw e; // the last means that a file was not opened, perhaps for lack of descriptors
     } catch (IOException e) {
-      CorruptFile unreadable =
-          new CorruptFile(directory, 0, "bytes that can be read", e.toString());
+      CorruptFile unreadable = new CorruptFile(directory, 0, "readable data", e.toString());
       unreadable.initCause(e);
       throw unreadable;
     }

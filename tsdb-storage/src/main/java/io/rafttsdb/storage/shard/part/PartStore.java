@@ -99,7 +99,7 @@ public final class PartStore implements Blocks, Closeable {
       Block block = Block.open(directory.of(ulid), unmapper);
       if (change(ulid, block) != null) {
         block.close();
-        throw new IOException("block " + ulid + " is open already");
+        throw new IOException("block " + ulid + " is already open");
       }
     }
   }

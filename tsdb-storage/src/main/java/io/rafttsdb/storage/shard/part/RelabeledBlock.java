@@ -96,7 +96,11 @@ public final class RelabeledBlock {
           previous = labels;
           if (same == SAME_MAX) {
             throw new IOException(
-                "more than " + SAME_MAX + " series would be one, " + labels + ", by these labels");
+                "more than "
+                    + SAME_MAX
+                    + " series would be merged into "
+                    + labels
+                    + " by the label changes");
           }
           if (same == lists.size()) {
             lists.add(IntStream.builder());

@@ -143,7 +143,7 @@ class MergeModelTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void chunksThatNothingTouchesAreNotMadeAnew(long seed) throws IOException {
+  void untouchedChunksAreNotReencoded(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     fill(random);
     SeriesMerge merge = new SeriesMerge(sources(), Long.MIN_VALUE, Long.MAX_VALUE);

@@ -65,7 +65,7 @@ class MergeTest {
   }
 
   @Test
-  void aChunkIsLoadedWhenItsTurnComes() {
+  void chunksAreLoadedLazily() {
     SampleCursor cursor =
         SeriesMerge.cursor(
             List.of(
@@ -99,7 +99,7 @@ class MergeTest {
   }
 
   @Test
-  void theEndsOfTimeAreSeenOnce() {
+  void extremeTimestampsAreReturnedOnce() {
     ChunkSeries series =
         series(Intervals.NONE, new NotedChunk(Long.MIN_VALUE), new NotedChunk(5, Long.MAX_VALUE));
     assertThat(times(SeriesMerge.cursor(List.of(series, series), Long.MIN_VALUE, Long.MAX_VALUE)))
@@ -121,7 +121,7 @@ class MergeTest {
   }
 
   @Test
-  void cursorsAreAskedWhenTheirTurnComes() {
+  void cursorsAreAdvancedLazily() {
     SampleList first = new SampleList(List.of(Sample.of(1, 1), Sample.of(2, 2)));
     SampleList second = new SampleList(List.of(Sample.of(5, 5)));
     SampleCursor cursor =
@@ -192,10 +192,11 @@ class MergeTest {
     Labels a = Labels.of("a", "1");
     Labels b = Labels.of("b", "1");
     assertThatThrownBy(merge(List.of(b, a))::next)
-        .hasMessage("source 0: expected one after {b=\"1\"}, got {a=\"1\"}");
-    assertThatThrownBy(merge(List.of(a, a))::next).hasMessageContaining("expected one after");
+        .hasMessage("source 0: expected an entry that sorts after {b=\"1\"}, got {a=\"1\"}");
+    assertThatThrownBy(merge(List.of(a, a))::next)
+        .hasMessageContaining("expected an entry that sorts after");
     assertThatThrownBy(symbols(List.of(List.of("b", "a")))::next)
-        .hasMessage("source 0: expected one after b, got a");
+        .hasMessage("source 0: expected an entry that sorts after b, got a");
   }
 
   private static Iterator<List<Labels>> merge(List<Labels> source) {

@@ -22,13 +22,13 @@ class EpochsTest {
   }
 
   @Test
-  void withNobodyInItIsGivenUpAtOnce() {
+  void aResourceIsReleasedAtOnceWithoutReaders() {
     retire("a");
     assertThat(given).containsExactly("a");
   }
 
   @Test
-  void whoeverEnteredBeforeKeepsIt() {
+  void anEarlierReaderKeepsARetiredResourceAlive() {
     Epochs.Epoch before = enter();
     retire("a");
     Epochs.Epoch after = enter();
@@ -39,7 +39,7 @@ class EpochsTest {
   }
 
   @Test
-  void whoeverEnteredEarlierKeepsWhatIsRetiredLaterToo() {
+  void aReaderAlsoKeepsResourcesOfLaterEpochsAlive() {
     Epochs.Epoch first = enter();
     retire("a");
     Epochs.Epoch second = enter();
@@ -52,7 +52,7 @@ class EpochsTest {
   }
 
   @Test
-  void theCloseWaitsForAll() {
+  void closeWaitsForAllReaders() {
     Epochs.Epoch first = enter();
     retire("a");
     Epochs.Epoch second = enter();

@@ -43,7 +43,7 @@ class GoldenHeadChunksTest {
   }
 
   @Test
-  void theSameChunksAreTheSameFile() throws IOException {
+  void theChunksAreWrittenAsTheGoldenFile() throws IOException {
     Files.createFile(directory.resolve("000001")); // so that the number is seen
     List<Long> places = new ArrayList<>();
     try (HeadChunkFiles files =

@@ -180,7 +180,7 @@ class HeadChunkCrashTest {
   }
 
   @Test
-  void whatWasForcedIsThere() throws IOException {
+  void syncedChunksSurviveACrash() throws IOException {
     CrashingDisk disk = new CrashingDisk(root);
     Life life = new Life(disk, disk, root, 1);
     life.run();
@@ -235,7 +235,7 @@ class HeadChunkCrashTest {
   }
 
   @Test
-  void aSnapshotHasWhatItsLinksWerePromisedToHave() throws IOException {
+  void filesLinkedIntoASnapshotSurviveACrash() throws IOException {
     Files.createDirectory(root.resolve("chunks_head"));
     Files.createDirectory(root.resolve("snapshot"));
     Files.createDirectory(root.resolve("restored"));
@@ -271,7 +271,7 @@ class HeadChunkCrashTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theseTestsSeeAMissingForce(boolean forcesFiles) throws IOException {
+  void theseTestsDetectAMissingFsync(boolean forcesFiles) throws IOException {
     CrashingDisk disk = new CrashingDisk(root);
     Disk careless =
         forcesFiles

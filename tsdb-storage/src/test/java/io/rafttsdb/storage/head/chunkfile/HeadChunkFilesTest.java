@@ -113,7 +113,7 @@ class HeadChunkFilesTest {
   }
 
   @Test
-  void filesHaveALengthThatOnlyALongChunkExceeds() throws IOException {
+  void onlyAnOversizedChunkExceedsTheFileSizeLimit() throws IOException {
     try (HeadChunkFiles files = HeadChunkFiles.open(DISK, directory, 1000, Runnable::run).files()) {
       long place = 0;
       for (int size : new int[] {100, 400, 100, 200, 5000, 50}) {
@@ -134,7 +134,7 @@ class HeadChunkFilesTest {
       Chunk chunk = chunks.next().chunk();
       assertThatThrownBy(() -> files.append(0, chunk))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("series 0");
+          .hasMessageContaining("series ref 0");
       Chunk huge = new Chunk(Encoding.XOR, 0, 0, new byte[HeadChunkFiles.CHUNK_BYTES_MAX + 1]);
       assertThatThrownBy(() -> files.append(1, huge))
           .isInstanceOf(IllegalArgumentException.class)
@@ -143,7 +143,7 @@ class HeadChunkFilesTest {
     }
     assertThatThrownBy(() -> HeadChunkFiles.open(DISK, directory, 40, Runnable::run))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("files of 40 bytes");
+        .hasMessageContaining("file size of 40 bytes");
   }
 
   @Test
@@ -308,7 +308,7 @@ class HeadChunkFilesTest {
   }
 
   @Test
-  void anotherFileThanTheLastMustHaveEnded() throws IOException {
+  void everyFileButTheLastNeedsAnEndMarker() throws IOException {
     try (HeadChunkFiles files = openSound()) {
       append(files, chunks.next());
       files.rotate();
@@ -321,7 +321,7 @@ class HeadChunkFilesTest {
     Opened opened = open(directory);
     try (HeadChunkFiles files = opened.files()) {
       assertThat(files.endedFiles()).containsExactly(2);
-      assertThat(opened.refused().getFirst().reason()).hasMessageContaining("a mark of the end");
+      assertThat(opened.refused().getFirst().reason()).hasMessageContaining("an end marker");
       assertThat(opened.refused().getFirst().movedTo().orElseThrow())
           .hasFileName("000001-corrupt-2");
     }
@@ -397,10 +397,10 @@ class HeadChunkFilesTest {
       assertThatThrownBy(files::force).hasMessage("no space left");
       isFailing.set(false);
       assertThatThrownBy(files::force)
-          .hasMessageContaining("not written any more")
+          .hasMessageContaining("rejects writes")
           .hasRootCauseMessage("no space left");
-      assertThatThrownBy(() -> append(files, owned)).hasMessageContaining("not written any more");
-      assertThatThrownBy(files::rotate).hasMessageContaining("not written any more");
+      assertThatThrownBy(() -> append(files, owned)).hasMessageContaining("rejects writes");
+      assertThatThrownBy(files::rotate).hasMessageContaining("rejects writes");
       assertThat(files.isForced(lost)).isFalse();
       owned.assertIs(read(files, place));
     }

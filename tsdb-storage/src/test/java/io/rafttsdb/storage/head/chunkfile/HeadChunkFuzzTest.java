@@ -168,7 +168,7 @@ class HeadChunkFuzzTest {
   }
 
   @Test
-  void aPlaceThatIsNoneIsRefused() throws IOException {
+  void anInvalidChunkPositionIsRejected() throws IOException {
     Path file = fill();
     Path directory = file.resolveSibling(".").normalize();
     try (HeadChunkFiles files =
@@ -189,7 +189,7 @@ class HeadChunkFuzzTest {
   }
 
   @Test
-  void randomBytesAreNoFile() throws IOException {
+  void aFileOfRandomBytesIsRejected() throws IOException {
     SplittableRandom random = new SplittableRandom(6);
     byte[] header = Arrays.copyOf(endedFile(), HeadChunkFormat.HEADER_BYTES);
     Path file = root.resolve(NAME);

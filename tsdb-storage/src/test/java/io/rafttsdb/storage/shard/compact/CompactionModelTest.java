@@ -58,7 +58,7 @@ class CompactionModelTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void anyGroupsOfNeighboursGiveTheSame(long seed) throws Exception {
+  void anyGroupingOfAdjacentBlocksGivesTheSameSamples(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     RandomParts source = new RandomParts(random);
     ManifestBlocks blocks = new ManifestBlocks(directory);
@@ -80,7 +80,7 @@ class CompactionModelTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatThePlannerOrdersChangesNothing(long seed) throws Exception {
+  void plannedCompactionsPreserveSamples(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     RandomParts source = new RandomParts(random);
     ManifestBlocks blocks = new ManifestBlocks(directory);

@@ -162,7 +162,7 @@ class CompactionPlannerTest {
    */
   @ParameterizedTest
   @MethodSource("seeds")
-  void comesToAnEndAndOverlapsNothingOutside(long seed) {
+  void planningTerminatesWithoutNewOverlaps(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<BlockEntry> manifest = randomManifest(random);
     List<BlockEntry> excluded = manifest.stream().filter(BlockEntry::excluded).toList();
@@ -223,7 +223,7 @@ class CompactionPlannerTest {
   }
 
   @Test
-  void theLadderEndsAtATenthOfTheRetention() {
+  void blockRangesStopAtATenthOfTheRetention() {
     long hour = 3_600_000L;
     assertThat(hours(2, Long.MAX_VALUE))
         .containsExactly(2L, 4L, 8L, 16L, 32L, 64L, 128L, 256L, 512L);
@@ -233,9 +233,9 @@ class CompactionPlannerTest {
   }
 
   @Test
-  void refusesWhatIsNoLadderAndNoBlock() {
+  void rejectsInvalidRangesAndBlocks() {
     assertThatThrownBy(() -> new BlockLimits(10, 1, 10, 1)).hasMessageContaining("[10, 1, 10, 1]");
-    assertThatThrownBy(() -> block("A20-20", 1)).hasMessageContaining("empty range [20, 20)");
+    assertThatThrownBy(() -> block("A20-20", 1)).hasMessageContaining("empty time range [20, 20)");
   }
 
   private static List<Long> hours(int factor, long retentionMs) {

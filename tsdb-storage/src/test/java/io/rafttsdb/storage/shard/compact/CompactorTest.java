@@ -66,7 +66,7 @@ class CompactorTest {
   }
 
   @Test
-  void theResultNamesWhatItIsMadeOf() throws Exception {
+  void theResultListsItsSources() throws Exception {
     String outOfOrder = Compaction.FROM_OUT_OF_ORDER;
     BlockMeta meta =
         compactor()
@@ -121,7 +121,7 @@ class CompactorTest {
   }
 
   @Test
-  void everyPieceIsAskedFor() throws Exception {
+  void everyWriteIsPaced() throws Exception {
     AtomicLong askedBytes = new AtomicLong();
     AtomicInteger pieceBytesMax = new AtomicInteger();
     Pace pace =
@@ -142,7 +142,7 @@ class CompactorTest {
 
   /** Ends the work before each of its writes in turn, once by the pace and once by an interrupt. */
   @Test
-  void workThatIsEndedLeavesNothingBehind() throws Exception {
+  void aCanceledCompactionLeavesNoFiles() throws Exception {
     MemorySource source = new MemorySource(part(1));
     for (int writes = 0; ; writes++) {
       AtomicInteger left = new AtomicInteger(writes);
@@ -177,7 +177,7 @@ class CompactorTest {
   }
 
   @Test
-  void aBlockThatIsThereIsNotTouched() throws Exception {
+  void anExistingBlockIsNotModified() throws Exception {
     compactor().build(RESULT, new MemorySource(part(1)), 0, END_MS, List.of());
     var before = ManifestBlocks.filesOf(directory);
     assertThatThrownBy(

@@ -109,10 +109,11 @@ class CutPlannerTest {
   }
 
   @Test
-  void refusesWhatIsNoHead() {
-    assertThatThrownBy(() -> new HeadSpan(2, 1, NEVER, 0)).hasMessage("Head from 2 to 1");
+  void rejectsAnInvalidHead() {
+    assertThatThrownBy(() -> new HeadSpan(2, 1, NEVER, 0))
+        .hasMessage("invalid Head time range from 2 to 1");
     assertThatThrownBy(() -> new HeadSpan(1, 1, NEVER, -1)).hasMessage("-1 immutable heads");
     assertThatThrownBy(() -> CutPlanner.upToMs(new HeadSpan(1, 1, NEVER, 0), 0, 1))
-        .hasMessage("block range of 0 ms, 1 ms kept");
+        .hasMessage("invalid block range of 0 ms, 1 ms kept");
   }
 }

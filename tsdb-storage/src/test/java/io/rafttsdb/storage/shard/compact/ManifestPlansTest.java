@@ -56,7 +56,7 @@ class ManifestPlansTest {
   }
 
   @Test
-  void whatWaitsOrIsInWorkIsExcluded() {
+  void unbuiltAndCompactingPartsAreExcluded() {
     Ulid first = cut(Origin.HEAD, 0);
     built(first);
     Ulid second = cut(Origin.HEAD, 20);

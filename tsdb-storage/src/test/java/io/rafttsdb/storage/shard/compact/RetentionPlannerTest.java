@@ -63,7 +63,7 @@ class RetentionPlannerTest {
   }
 
   @Test
-  void nothingGoesWhileTheNewestBlockIsInTheFuture() {
+  void nothingIsDroppedWhileTheNewestBlockIsInTheFuture() {
     List<BlockEntry> manifest = List.of(block("A0-20/1"), block("Z0-900000/1"));
     Limits limits = new Limits(100, ANY);
     assertThat(RetentionPlanner.plan(manifest, limits, NO_SPLITS, 299_999))
@@ -76,7 +76,7 @@ class RetentionPlannerTest {
   }
 
   @Test
-  void endsOfTimeDoNotOverflow() {
+  void extremeTimestampsDoNotOverflow() {
     BlockEntry oldest =
         new BlockEntry(new Ulid(0, 1), Long.MIN_VALUE, Long.MIN_VALUE + 1, 1, 1, 0, 1, false);
     BlockEntry newest = new BlockEntry(new Ulid(0, 2), 0, Long.MAX_VALUE, 1, 1, 0, 1, false);
@@ -90,7 +90,7 @@ class RetentionPlannerTest {
   }
 
   @Test
-  void refusesLimitsOfNothing() {
+  void rejectsZeroLimits() {
     assertThatThrownBy(() -> new Limits(0, 1)).hasMessageContaining("0 ms and 1 bytes");
     assertThatThrownBy(() -> new Limits(1, -1)).hasMessageContaining("-1 bytes");
   }

@@ -121,7 +121,7 @@ class RelabeledBlockTest {
   }
 
   @Test
-  void thatTooManyBecomeOneIsAnError() throws Exception {
+  void mergingTooManySeriesIntoOneFails() throws Exception {
     SeriesSamples samples =
         new RandomParts(new SplittableRandom(1)).part(9, 0, END_MS).series().lastEntry().getValue();
     SortedMap<Labels, SeriesSamples> series = new TreeMap<>();
@@ -134,7 +134,7 @@ class RelabeledBlockTest {
       assertThatThrownBy(
               () -> RelabeledBlock.of(block, labels -> labels.without("instance"), List.of()))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("more than 1000 series would be one, {__name__=\"up\"}");
+          .hasMessageContaining("more than 1000 series would be merged into {__name__=\"up\"}");
     }
   }
 }

@@ -23,26 +23,26 @@ import io.rafttsdb.promql.function.Functions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a query gives a bit-identical result when parts of its range are evaluated
+ * Decides whether a query gives a bit-identical result when slices of its range are evaluated
  * separately.
  *
  * <p>It does not if it refers to the range itself, if it fails when two series get the same labels
  * at any steps, or if it sums floats in a series order that depends on which series have a value at
  * some step.
  */
-public final class RangeParts {
+public final class RangeSlices {
 
   /** Annotations give times in seconds, and those of two steps must differ. */
   private static final long STEP_MIN_MS = 1_000;
 
-  private RangeParts() {}
+  private RangeSlices() {}
 
   /**
-   * Assumes that names are dropped at once, without type and unit labels, and that parts have at
+   * Assumes that names are dropped at once, without type and unit labels, and that slices have at
    * least two steps.
    */
   public static boolean areIndependent(Expr expr, long stepMs) {
-    boolean all = stepMs >= STEP_MIN_MS && allowsParts(expr, stepMs);
+    boolean all = stepMs >= STEP_MIN_MS && allowsSlices(expr, stepMs);
     for (Expr child : expr.children()) { // a stream would need several stack frames a level
       all = all && areIndependent(child, stepMs);
     }
@@ -50,7 +50,7 @@ public final class RangeParts {
   }
 
   /** Whether the node itself does, whatever its children are. */
-  private static boolean allowsParts(Expr expr, long stepMs) {
+  private static boolean allowsSlices(Expr expr, long stepMs) {
     return switch (expr) {
       case VectorSelector selector -> areOfStep(selector.modifiers());
       case MatrixSelector matrix -> !isExpression(matrix.rangeExpr());
@@ -59,8 +59,8 @@ public final class RangeParts {
               && !isExpression(subquery.rangeExpr())
               && !isExpression(subquery.stepExpr())
               && isContinuous(subquery, stepMs);
-      case Call call -> allowsParts(call);
-      case Aggregation aggregation -> allowsParts(aggregation);
+      case Call call -> allowsSlices(call);
+      case Aggregation aggregation -> allowsSlices(aggregation);
       case NumberLiteral _, StringLiteral _, Unary _, Paren _, Binary _ -> true;
     };
   }
@@ -83,11 +83,11 @@ public final class RangeParts {
     return duration instanceof Operation;
   }
 
-  private static boolean allowsParts(Call call) {
+  private static boolean allowsSlices(Call call) {
     return switch (call.function()) {
       case "start", "end", "range", "info" -> false;
       case "histogram_quantile", "histogram_quantiles", "histogram_fraction" ->
-          call.arguments().stream().allMatch(RangeParts::isOrdered);
+          call.arguments().stream().allMatch(RangeSlices::isOrdered);
       default ->
           !(Functions.of(call.function()) instanceof Function.OverRange range)
               || range.traits() == Traits.KEEPS_NAME
@@ -95,7 +95,7 @@ public final class RangeParts {
     };
   }
 
-  private static boolean allowsParts(Aggregation aggregation) {
+  private static boolean allowsSlices(Aggregation aggregation) {
     Expr parameter = aggregation.parameter();
     boolean isConstant =
         parameter == null

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Parts of a divisible range, joined, are the answer to all of it. */
-class RangePartsTest {
+/** Slices of a divisible range, joined, are the answer to all of it. */
+class RangeSlicesTest {
 
   private static final int QUERIES = 200;
   private static final int STEPS = 12;
@@ -46,7 +46,7 @@ class RangePartsTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void partsMakeTheWhole(long seed) {
+  void joinedSlicesEqualTheWholeRange(long seed) {
     MemorySource source = RandomData.source(seed);
     RandomQueries queries = new RandomQueries(seed);
     int divided = 0;
@@ -59,10 +59,10 @@ class RangePartsTest {
         divided += isWhole(query, expr, stepMs, laterMs, source) ? 1 : 0;
       }
     }
-    assertThat(divided).isPositive();
+    assertThat(divided).as("queries compared").isGreaterThan(QUERIES / 2);
   }
 
-  /** False where a part fails, or has what can't be joined. */
+  /** False where a slice fails, or has what can't be joined. */
   private boolean isWhole(String query, Expr expr, long stepMs, long laterMs, MemorySource source) {
     long endMs = START_MS + (STEPS - 1) * stepMs;
     QueryResult earlier = result(expr, START_MS, laterMs, stepMs, source);
@@ -97,7 +97,7 @@ class RangePartsTest {
         "stdvar({__name__=~\"m|o\"} * 3)",
         "stdvar(m > bool on (g) group_left o * 0.3)",
       })
-  void seriesComeInTheSameOrderInAnyPart(String query) {
+  void seriesComeInTheSameOrderInAnySlice(String query) {
     Expr expr = engine.parse(query);
     assertThat(engine.isDivisible(expr, 60_000)).isTrue();
     long endMs = START_MS + (STEPS - 1) * 60_000;
@@ -127,7 +127,7 @@ class RangePartsTest {
   /** Buckets fall at each step, and a remark tells in how many of them; here up to 1,200. */
   @ParameterizedTest
   @ValueSource(ints = {12, 1_200})
-  void remarksThatCountStepsAreJoined(int steps) {
+  void annotationsThatCountStepsAreJoined(int steps) {
     MemorySource source = new MemorySource();
     for (int i = 0; i < steps; i++) {
       long timeMs = START_MS + i * 60_000L;
@@ -175,7 +175,7 @@ class RangePartsTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void newerSamplesCountForNothing(long seed) {
+  void newerSamplesDoNotAffectEarlierSteps(long seed) {
     long endMs = START_MS + 25 * 60_000;
     long changedMs = START_MS + 13 * 60_000 + 1;
     MemorySource all = RandomData.source(seed);
@@ -235,7 +235,7 @@ class RangePartsTest {
         "sum by (team) (rate(cpu_total[5m]) * on (pod) group_left (team) pod_labels)",
         "max(histogram_quantile(0.9, sum by (le, job) (rate(d_bucket[5m]))))",
       })
-  void whatDashboardsAskIsDivisible(String query) {
+  void typicalDashboardQueriesAreDivisible(String query) {
     assertThat(engine.isDivisible(engine.parse(query), 60_000)).isTrue();
   }
 
@@ -251,12 +251,12 @@ class RangePartsTest {
         "max_over_time(up[5m:500ms])",
         "topk(scalar(up), up)",
       })
-  void whatDependsOnOtherStepsIsNot(String query) {
+  void queriesThatDependOnOtherStepsAreNotDivisible(String query) {
     assertThat(engine.isDivisible(engine.parse(query), 60_000)).isFalse();
   }
 
   @Test
-  void labelsThatGoWithNamesAreNotDivided() {
+  void queriesAreNotDivisibleWithTypeAndUnitLabels() {
     PromQl other = new PromQl(QueryLimits.DEFAULT, Set.of(Feature.TYPE_AND_UNIT_LABELS));
     assertThat(other.isDivisible(other.parse("up"), 60_000)).isFalse();
   }
