@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.file.CorruptFile;
@@ -132,6 +133,10 @@ public final class Block implements BlockReader, Closeable {
 
   public BlockMeta meta() {
     return meta;
+  }
+
+  public BlockEncoding encoding() {
+    return segments.encoding();
   }
 
   public Path directory() {

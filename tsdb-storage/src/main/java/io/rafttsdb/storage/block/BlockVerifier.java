@@ -29,9 +29,9 @@ import java.util.stream.Collectors;
  * rate. Throws on the first problem.
  *
  * <p>It checks all checksums, the index ({@link IndexReader#verify}), that chunks follow each other
- * in the segments without gaps, the order of samples, each chunk's first and last timestamp, the
- * time range and counts in meta.json, and the tombstones. It ignores the tombstone count in
- * meta.json, which nothing relies on.
+ * in the segments with nothing but their times records between them, the order of samples, each
+ * chunk's first and last timestamp, the time range and counts in meta.json, and the tombstones. It
+ * ignores the tombstone count in meta.json, which nothing relies on.
  */
 public final class BlockVerifier {
 
@@ -54,7 +54,9 @@ public final class BlockVerifier {
     this.directory = directory;
     this.meta = meta;
     this.files = files;
-    this.segments = new SegmentReader(directory.resolve(Block.CHUNKS), files);
+    this.segments =
+        new SegmentReader(
+            directory.resolve(Block.CHUNKS), files.stream().map(ReadAhead::new).toList(), files);
     this.tombstoneIds = tombstones.series().boxed().collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -71,7 +73,7 @@ public final class BlockVerifier {
       for (Path path : Block.segmentFiles(directory)) {
         ChannelFile segment = ChannelFile.open(path, beforeRead);
         opened.add(segment);
-        segments.add(new ReadAhead(segment));
+        segments.add(segment);
       }
       new BlockVerifier(directory, meta, segments, Tombstones.read(tombstones)).verify(index);
       return meta;
@@ -159,15 +161,14 @@ public final class BlockVerifier {
         segment++;
         offset = SegmentReader.HEADER_BYTES;
       }
-      long expected = (long) segment << 32 | offset;
-      if (chunk.ref() != expected) {
+      SegmentReader.Found found = segments.find(chunk);
+      if (chunk.ref() >>> 32 != segment || found.start() != offset) {
         throw new CorruptFile(
             directory.resolve(Block.INDEX),
             cursor.fileOffset(),
             "a chunk at offset " + offset + " of segment " + (segment + 1),
             chunk.toString());
       }
-      SegmentReader.Found found = segments.find(chunk);
       checkSamples(found.chunk());
       offset = found.end();
       chunks++;

@@ -1,11 +1,11 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.BlockMeta.Stats;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.index.IndexWriter;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.Labels;
@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a block series by series and publishes it atomically: a temporary directory, which is
@@ -41,17 +40,12 @@ public final class BlockWriter implements Closeable {
   /** The largest chunk that a reader accepts. */
   public static final int CHUNK_BYTES_MAX = SegmentReader.CHUNK_BYTES_MAX;
 
-  /** Length, encoding and checksum of a chunk, at most. */
-  private static final int CHUNK_EXTRA_BYTES_MAX = 5 + 1 + Integer.BYTES;
-
   private final Disk disk;
   private final Path blocks;
   private final Ulid ulid;
   private final Path directory;
-  private final long segmentBytesMax;
+  private final SegmentWriter segments;
   private final IndexWriter index;
-  private @Nullable DiskOutput segment;
-  private int segmentNumber = -1;
   private long floatCount;
   private long histogramCount;
   private long seriesCount;
@@ -65,11 +59,16 @@ public final class BlockWriter implements Closeable {
 
   /** {@code blocks} must not contain a block with this ULID yet. */
   public BlockWriter(Disk disk, Path blocks, Ulid ulid) throws IOException {
-    this(disk, blocks, ulid, SEGMENT_BYTES_MAX);
+    this(disk, blocks, ulid, BlockEncoding.PROMETHEUS, SEGMENT_BYTES_MAX);
   }
 
-  /** With another limit for chunk segments, which only a single chunk may exceed. */
-  public BlockWriter(Disk disk, Path blocks, Ulid ulid, long segmentBytesMax) throws IOException {
+  /**
+   * Takes only chunks that the encoding allows. Only a single chunk may exceed the limit of a
+   * segment.
+   */
+  public BlockWriter(
+      Disk disk, Path blocks, Ulid ulid, BlockEncoding encoding, long segmentBytesMax)
+      throws IOException {
     if (segmentBytesMax < 1 || segmentBytesMax > SEGMENT_BYTES_MAX) {
       throw new IllegalArgumentException(
           "invalid segment size of "
@@ -83,8 +82,9 @@ public final class BlockWriter implements Closeable {
     this.disk = disk;
     this.blocks = blocks;
     this.ulid = ulid;
-    this.segmentBytesMax = segmentBytesMax;
     this.directory = blocks.resolve(ulid + BlockDirectory.CREATION);
+    this.segments =
+        new SegmentWriter(disk, directory.resolve(Block.CHUNKS), encoding, segmentBytesMax);
     disk.delete(directory);
     disk.createDirectory(directory);
     try {
@@ -120,7 +120,7 @@ public final class BlockWriter implements Closeable {
       if (samples == 0) {
         throw new IllegalArgumentException("series " + labels + ": a chunk without samples");
       }
-      metas.add(new ChunkMeta(chunk.minMs(), chunk.maxMs(), write(chunk)));
+      metas.add(new ChunkMeta(chunk.minMs(), chunk.maxMs(), segments.write(chunk)));
       if (chunk.encoding().kind() == SampleKind.FLOAT) {
         floatCount += samples;
       } else {
@@ -165,7 +165,7 @@ public final class BlockWriter implements Closeable {
               + samples);
     }
     BlockMeta meta = new BlockMeta(ulid, startMs, endMs, stats, compaction);
-    finishSegment();
+    segments.finishSegment();
     index.finish();
     Tombstones.NONE.write(disk, directory.resolve(Block.TOMBSTONES));
     disk.write(directory.resolve(Block.META), meta.toJson());
@@ -179,7 +179,7 @@ public final class BlockWriter implements Closeable {
 
   private void release() throws IOException {
     ended = true;
-    try (DiskOutput _ = segment;
+    try (segments;
         index) {
       // Closes both, even if one fails.
     }
@@ -194,47 +194,6 @@ public final class BlockWriter implements Closeable {
       }
     } finally {
       disk.delete(directory);
-    }
-  }
-
-  /** Appends a chunk to the current segment, or to a new one, and returns its reference. */
-  private long write(Chunk chunk) throws IOException {
-    byte[] data = chunk.data();
-    if (data.length > CHUNK_BYTES_MAX) {
-      throw new IllegalArgumentException(
-          "chunk of " + data.length + " bytes, expected at most " + CHUNK_BYTES_MAX);
-    }
-    DiskOutput out = segmentFor(data.length + CHUNK_EXTRA_BYTES_MAX);
-    long ref = (long) segmentNumber << 32 | out.position();
-    out.putUvarint(data.length);
-    out.startChecksum();
-    out.putByte(chunk.encoding().code());
-    out.putBytes(data);
-    out.putChecksum();
-    return ref;
-  }
-
-  private DiskOutput segmentFor(int sizeBytes) throws IOException {
-    if (segment != null
-        && (segment.position() + sizeBytes <= segmentBytesMax
-            || segment.position() == SegmentReader.HEADER_BYTES)) {
-      return segment;
-    }
-    finishSegment();
-    segmentNumber++;
-    Path file = directory.resolve(Block.CHUNKS).resolve(Block.segment(segmentNumber));
-    segment = new DiskOutput(disk.create(file));
-    segment.putInt(SegmentReader.MAGIC);
-    segment.putInt(SegmentReader.VERSION << 24);
-    return segment;
-  }
-
-  /** Forces and closes the current segment; a further chunk would start a new one. */
-  private void finishSegment() throws IOException {
-    if (segment != null) {
-      segment.force();
-      segment.close();
-      segment = null;
     }
   }
 }

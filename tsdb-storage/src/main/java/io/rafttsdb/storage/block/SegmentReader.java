@@ -1,14 +1,19 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.CorruptChunk;
+import io.rafttsdb.storage.chunk.DenseChunk;
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
+import io.rafttsdb.storage.model.Uvarint;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -17,7 +22,9 @@ import java.util.List;
 final class SegmentReader {
 
   static final int MAGIC = 0x85bd40dd;
-  static final int VERSION = 1;
+
+  /** The code of a record of timestamps, which dense chunks refer to. */
+  static final int TIMES = 129;
 
   /** Magic, version, three zeros; the first chunk follows. */
   static final int HEADER_BYTES = 8;
@@ -28,15 +35,52 @@ final class SegmentReader {
   /** Size of the first read, which covers most chunks. */
   private static final int AHEAD_BYTES = 512;
 
+  /** The same for a times record; regular timestamps take under 20 bytes. */
+  private static final int TIMES_AHEAD_BYTES = 128;
+
   private final Path directory;
   private final List<? extends ReadableFile> segments;
+  private final List<? extends ReadableFile> unbuffered;
+  private final BlockEncoding encoding;
 
   SegmentReader(Path directory, List<? extends ReadableFile> segments) throws IOException {
+    this(directory, segments, segments);
+  }
+
+  /** {@code unbuffered} are the same files, for times records, which are not read in order. */
+  SegmentReader(
+      Path directory,
+      List<? extends ReadableFile> segments,
+      List<? extends ReadableFile> unbuffered)
+      throws IOException {
     this.directory = directory;
     this.segments = List.copyOf(segments);
+    this.unbuffered = List.copyOf(unbuffered);
+    this.encoding = segments.isEmpty() ? BlockEncoding.PROMETHEUS : encodingOf(segments.getFirst());
     for (ReadableFile segment : segments) {
-      new FileScanner(segment, 0, HEADER_BYTES).header(MAGIC, VERSION, "a chunk segment");
+      new FileScanner(segment, 0, HEADER_BYTES)
+          .header(MAGIC, versionOf(encoding), "a chunk segment");
     }
+  }
+
+  /** Prometheus refuses a segment of another version, but would skip unknown chunks in silence. */
+  static int versionOf(BlockEncoding encoding) {
+    return switch (encoding) {
+      case PROMETHEUS -> 1;
+      case DENSE -> 2;
+    };
+  }
+
+  /** The encoding whose version is closest to the segment's. */
+  private static BlockEncoding encodingOf(ReadableFile segment) throws IOException {
+    int version = segment.read(Integer.BYTES, 1)[0] & 0xff;
+    return version < versionOf(BlockEncoding.DENSE)
+        ? BlockEncoding.PROMETHEUS
+        : BlockEncoding.DENSE;
+  }
+
+  BlockEncoding encoding() {
+    return encoding;
   }
 
   long sizeBytes() {
@@ -48,25 +92,78 @@ final class SegmentReader {
     return segments.get(segment).sizeBytes();
   }
 
-  /** A chunk, and the file offset just past it. */
-  record Found(Chunk chunk, long end) {}
+  /**
+   * A chunk and its place in its segment, including its times record if that is directly before it.
+   */
+  record Found(Chunk chunk, long start, long end) {}
+
+  /** A record whose checksum is right, at [start, end) of a file. */
+  private record Stored(Path file, long start, long end, int code, ByteBuffer body) {
+
+    CorruptFile corrupt(String expected, String found) {
+      return new CorruptFile(file, start, expected, found);
+    }
+  }
 
   Found find(ChunkMeta meta) throws IOException {
-    long number = meta.ref() >>> 32;
-    long offset = meta.ref() & 0xffffffffL;
-    if (number >= segments.size()) {
-      throw new CorruptFile(
-          directory, 0, "segment " + (number + 1) + " for " + meta, segments.size() + " segments");
+    Stored stored = read(segments, meta.ref(), AHEAD_BYTES, meta);
+    Found found;
+    try {
+      found = stored.code == Encoding.DENSE.code() ? dense(stored, meta) : plain(stored, meta);
+    } catch (CorruptChunk | IllegalArgumentException | BufferUnderflowException e) {
+      throw stored.corrupt("a chunk", e.toString());
     }
-    ReadableFile file = segments.get((int) number);
+    if (!found.chunk.encoding().isAllowedIn(encoding)) {
+      throw stored.corrupt("a chunk of a " + encoding + " block", "encoding " + stored.code);
+    }
+    if (found.chunk.sampleCount() == 0) {
+      throw stored.corrupt("a chunk with samples", "an empty chunk");
+    }
+    return found;
+  }
+
+  private static Found plain(Stored stored, ChunkMeta meta) {
+    byte[] data = new byte[stored.body.remaining()];
+    stored.body.get(data);
+    return new Found(
+        new Chunk(Encoding.of(stored.code), meta.minMs(), meta.maxMs(), data),
+        stored.start,
+        stored.end);
+  }
+
+  private Found dense(Stored floats, ChunkMeta meta) throws IOException {
+    long reference = Uvarint.take(floats.body);
+    Stored times = read(unbuffered, reference, TIMES_AHEAD_BYTES, meta);
+    long bytesBetween = meta.ref() - reference - (times.end - times.start);
+    if (times.code != TIMES || bytesBetween < 0) {
+      throw floats.corrupt("a reference to an earlier times record", "reference " + reference);
+    }
+    Chunk chunk = DenseChunk.of(meta.minMs(), meta.maxMs(), times.body, floats.body);
+    return new Found(chunk, bytesBetween == 0 ? times.start : floats.start, floats.end);
+  }
+
+  private Stored read(
+      List<? extends ReadableFile> files, long reference, int aheadBytes, ChunkMeta meta)
+      throws IOException {
+    long number = reference >>> 32;
+    long offset = reference & 0xffffffffL;
+    if (number >= files.size()) {
+      throw new CorruptFile(
+          directory, 0, "segment " + (number + 1) + " for " + meta, files.size() + " segments");
+    }
+    ReadableFile file = files.get((int) number);
     if (offset < HEADER_BYTES || offset >= file.sizeBytes()) {
       throw new CorruptFile(
           file.path(), offset, "a chunk for " + meta, "a file of " + file.sizeBytes() + " bytes");
     }
-    byte[] bytes = file.read(offset, (int) Math.min(AHEAD_BYTES, file.sizeBytes() - offset));
+    byte[] bytes = file.read(offset, (int) Math.min(aheadBytes, file.sizeBytes() - offset));
     FileBytes in = new FileBytes(file.path(), offset, bytes, 0, bytes.length);
     int length = in.uvarint(CHUNK_BYTES_MAX, "a chunk");
     int start = in.position();
+    int code = in.uint8();
+    if (code >= Encoding.DENSE.code() && length > DenseChunk.RECORD_BYTES_MAX) {
+      throw in.corrupt("a dense record", "a record of " + length + " bytes");
+    }
     int size = start + 1 + length + Integer.BYTES;
     if (size > bytes.length) {
       file.checkRange(offset, size);
@@ -75,22 +172,7 @@ final class SegmentReader {
       file.read(offset + had, bytes, had, size - had);
     }
     FileBytes.checkChecksum(file.path(), offset + start, bytes, start, 1 + length, "a chunk");
-    return new Found(chunk(file, offset, bytes, start, size, meta), offset + size);
-  }
-
-  private static Chunk chunk(
-      ReadableFile file, long offset, byte[] bytes, int start, int size, ChunkMeta meta)
-      throws CorruptFile {
-    byte[] data = Arrays.copyOfRange(bytes, start + 1, size - Integer.BYTES);
-    Chunk chunk;
-    try {
-      chunk = new Chunk(Encoding.of(bytes[start] & 0xff), meta.minMs(), meta.maxMs(), data);
-    } catch (CorruptChunk | IllegalArgumentException e) {
-      throw new CorruptFile(file.path(), offset, "a chunk", e.toString());
-    }
-    if (chunk.sampleCount() == 0) {
-      throw new CorruptFile(file.path(), offset, "a chunk with samples", "an empty chunk");
-    }
-    return chunk;
+    return new Stored(
+        file.path(), offset, offset + size, code, ByteBuffer.wrap(bytes, start + 1, length));
   }
 }

@@ -3,8 +3,8 @@ package io.rafttsdb.storage.chunk;
 import io.rafttsdb.storage.model.SampleCursor;
 
 /**
- * A complete, immutable chunk in Prometheus's format, with the sample count in its first two bytes.
- * The data is not copied.
+ * A complete, immutable chunk, with the sample count in its first two bytes. The data is not
+ * copied.
  */
 @SuppressWarnings("ArrayRecordComponent") // passed through; tests compare it explicitly
 public record Chunk(Encoding encoding, long minMs, long maxMs, byte[] data)

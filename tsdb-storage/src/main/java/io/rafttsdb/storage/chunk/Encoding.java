@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.chunk;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 
@@ -7,7 +8,10 @@ import io.rafttsdb.storage.model.SampleKind;
 public enum Encoding {
   XOR(1, SampleKind.FLOAT),
   HISTOGRAM(2, SampleKind.HISTOGRAM),
-  FLOAT_HISTOGRAM(3, SampleKind.FLOAT_HISTOGRAM);
+  FLOAT_HISTOGRAM(3, SampleKind.FLOAT_HISTOGRAM),
+
+  /** A {@link DenseChunk}; only in dense blocks, never in the Head or on the wire. */
+  DENSE(128, SampleKind.FLOAT);
 
   private final int code;
   private final SampleKind kind;
@@ -25,6 +29,10 @@ public enum Encoding {
     return kind;
   }
 
+  public boolean isAllowedIn(BlockEncoding block) {
+    return this != (block == BlockEncoding.DENSE ? XOR : DENSE);
+  }
+
   public static Encoding of(SampleKind kind) {
     return switch (kind) {
       case FLOAT -> XOR;
@@ -35,7 +43,11 @@ public enum Encoding {
 
   /** Iterates over the first {@code count} samples of a chunk that may still be appended to. */
   public SampleCursor samples(byte[] bytes, int count) {
-    return this == XOR ? new XorReader(bytes, count) : new HistogramReader(kind, bytes, count);
+    return switch (this) {
+      case XOR -> new XorReader(bytes, count);
+      case HISTOGRAM, FLOAT_HISTOGRAM -> new HistogramReader(kind, bytes, count);
+      case DENSE -> new DenseReader(bytes); // always complete
+    };
   }
 
   /** Copies the first {@code count} samples of a possibly open chunk into a complete chunk. */
@@ -47,7 +59,7 @@ public enum Encoding {
     return XorWriter.completed(bytes, ((BitReader) samples).bitLength(), count);
   }
 
-  /** Throws {@link CorruptChunk} for an unknown code. */
+  /** Throws {@link CorruptChunk} for a code that is not Prometheus's. */
   public static Encoding of(int code) {
     return switch (code) {
       case 1 -> XOR;

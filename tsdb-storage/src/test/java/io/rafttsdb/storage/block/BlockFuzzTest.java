@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Seeds;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -27,10 +28,13 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -40,6 +44,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>System property {@code rafttsdb.fuzz.rounds}: rounds of each seed, 25 if not set.
  */
+@ParameterizedClass
+@EnumSource(BlockEncoding.class)
 class BlockFuzzTest {
 
   private static final int ROUNDS = Integer.getInteger("rafttsdb.fuzz.rounds", 25);
@@ -52,9 +58,10 @@ class BlockFuzzTest {
           new Matcher(Matcher.Type.REGEX, "instance", "host-1.*"),
           new Matcher(Matcher.Type.NOT_EQUAL, "l1", "a"));
 
-  @TempDir private static Path scratch;
-  private static Path good = Path.of("");
-  private static Answers expected = new Answers(List.of(), new TreeMap<>(), List.of());
+  @Parameter private BlockEncoding encoding = BlockEncoding.PROMETHEUS;
+  @TempDir private Path scratch = Path.of("");
+  private Path good = Path.of("");
+  private Answers expected = new Answers(List.of(), new TreeMap<>(), List.of());
 
   /** What is asked of a block. */
   private record Answers(
@@ -64,11 +71,13 @@ class BlockFuzzTest {
     return Seeds.fixedAndFresh(6, 2);
   }
 
-  @BeforeAll
-  static void writeBlock() throws IOException {
+  @BeforeEach
+  void writeBlock() throws IOException {
     Path directory = Files.createDirectory(scratch.resolve("good"));
     SortedMap<Labels, List<Sample>> series = new RandomSeries(5).exactly(6);
-    good = RandomSeries.write(directory, ULID, series);
+    good =
+        RandomSeries.write(
+            new ForgetfulDisk(), directory, ULID, series, encoding, BlockWriter.SEGMENT_BYTES_MAX);
     try (Block block = Block.open(good)) {
       block.delete(
           new ForgetfulDisk(),
@@ -203,7 +212,9 @@ class BlockFuzzTest {
   void aFileCutUnderItsMappingIsAnErrorAndNoCrash() throws IOException {
     Path directory = Files.createDirectory(scratch.resolve("cut"));
     SortedMap<Labels, List<Sample>> series = new RandomSeries(17).exactly(400);
-    Path path = RandomSeries.write(directory, ULID, series);
+    Path path =
+        RandomSeries.write(
+            new ForgetfulDisk(), directory, ULID, series, encoding, BlockWriter.SEGMENT_BYTES_MAX);
     for (String name : List.of("chunks/000001", "index")) {
       Path file = path.resolve(name);
       byte[] bytes = Files.readAllBytes(file);

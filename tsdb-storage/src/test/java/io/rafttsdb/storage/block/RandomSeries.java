@@ -2,13 +2,15 @@ package io.rafttsdb.storage.block;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.DenseEncoder;
 import io.rafttsdb.storage.chunk.Encoding;
-import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -115,7 +117,7 @@ final class RandomSeries {
 
   /** Samples of a float chunk. */
   static List<Sample> samples(Chunk chunk) {
-    XorReader reader = new XorReader(chunk.data(), chunk.sampleCount());
+    SampleCursor reader = chunk.samples();
     List<Sample> samples = new ArrayList<>();
     while (reader.next()) {
       samples.add(new Sample(reader.timestampMs(), reader.valueBits()));
@@ -147,12 +149,30 @@ final class RandomSeries {
   static Path write(
       Disk disk, Path blocks, Ulid ulid, SortedMap<Labels, List<Sample>> series, long segmentBytes)
       throws IOException {
-    try (BlockWriter writer = new BlockWriter(disk, blocks, ulid, segmentBytes)) {
+    return write(disk, blocks, ulid, series, BlockEncoding.PROMETHEUS, segmentBytes);
+  }
+
+  static Path write(
+      Disk disk,
+      Path blocks,
+      Ulid ulid,
+      SortedMap<Labels, List<Sample>> series,
+      BlockEncoding encoding,
+      long segmentBytes)
+      throws IOException {
+    long startMs = START_MS;
+    long endMs = END_MS;
+    try (BlockWriter writer = new BlockWriter(disk, blocks, ulid, encoding, segmentBytes)) {
       writer.symbols(symbols(series.keySet()).iterator());
       for (Map.Entry<Labels, List<Sample>> entry : series.entrySet()) {
-        writer.series(entry.getKey(), chunks(entry.getValue(), 120));
+        List<Chunk> chunks = chunks(entry.getValue(), 120);
+        writer.series(entry.getKey(), encoding == BlockEncoding.DENSE ? dense(chunks) : chunks);
+        for (Chunk chunk : chunks) {
+          startMs = Math.min(startMs, chunk.minMs());
+          endMs = Math.max(endMs, chunk.maxMs() + 1);
+        }
       }
-      writer.finish(START_MS, END_MS, BlockMeta.Compaction.ofHead(ulid));
+      writer.finish(startMs, endMs, BlockMeta.Compaction.ofHead(ulid));
     }
     return blocks.resolve(ulid.toString());
   }
@@ -160,5 +180,13 @@ final class RandomSeries {
   static Path write(Path blocks, Ulid ulid, SortedMap<Labels, List<Sample>> series)
       throws IOException {
     return write(new ForgetfulDisk(), blocks, ulid, series, BlockWriter.SEGMENT_BYTES_MAX);
+  }
+
+  private static List<Chunk> dense(List<Chunk> chunks) {
+    List<Chunk> dense = new ArrayList<>();
+    DenseEncoder encoder = new DenseEncoder(RANGE_MS, dense::add);
+    chunks.forEach(chunk -> encoder.add(chunk.samples()));
+    encoder.flush();
+    return dense;
   }
 }

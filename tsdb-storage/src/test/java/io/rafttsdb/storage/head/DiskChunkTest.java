@@ -18,7 +18,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** What one array says of chunks on disk, beside what went into it. */
 class DiskChunkTest {
 
-  private static final Encoding[] ENCODINGS = Encoding.values();
+  private static final Encoding[] ENCODINGS = {
+    Encoding.XOR, Encoding.HISTOGRAM, Encoding.FLOAT_HISTOGRAM
+  };
 
   /** All that is known of a chunk without reading it. */
   private record Known(

@@ -94,6 +94,7 @@ class OutOfOrderTest {
     for (Chunk chunk : chunks) {
       char kind =
           switch (chunk.encoding()) {
+            case DENSE -> throw new AssertionError("the Head has no dense chunks");
             case XOR -> 'f';
             case HISTOGRAM -> 'i';
             case FLOAT_HISTOGRAM -> 'x';

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkEncoder;
 import io.rafttsdb.storage.chunk.ChunkPointer;
+import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.model.SeriesView.ChunkStream;
 import io.rafttsdb.storage.model.SeriesView.EncodedChunk;
 import java.io.IOException;
@@ -68,15 +69,27 @@ final class SeriesChunks implements ChunkStream {
     return placed == null ? null : placed.chunk;
   }
 
+  /**
+   * Readers know only Prometheus's encodings, so they get a dense chunk's samples in the range as
+   * XOR.
+   */
   @Override
   public @Nullable EncodedChunk next() {
-    Placed placed = nextPlaced();
-    if (placed == null) {
-      return null;
+    for (Placed placed = nextPlaced(); placed != null; placed = nextPlaced()) {
+      Chunk chunk = load(placed);
+      if (chunk.encoding() != Encoding.DENSE) {
+        return new EncodedChunk(
+            chunk.encoding().code(), chunk.minMs(), chunk.maxMs(), chunk.data());
+      }
+      encoder =
+          new ChunkEncoder(PartChunks.samples(partsOf(List.of(new Placed(chunk, placed.part)))));
     }
+    return null;
+  }
+
+  private Chunk load(Placed placed) {
     try {
-      Chunk chunk = placed.chunk.load();
-      return new EncodedChunk(chunk.encoding().code(), chunk.minMs(), chunk.maxMs(), chunk.data());
+      return placed.chunk.load();
     } catch (IOException e) {
       throw parts.get(placed.part).failure().of(e);
     }

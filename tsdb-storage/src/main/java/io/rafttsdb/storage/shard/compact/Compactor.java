@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.BlockMeta.Parent;
@@ -7,9 +9,6 @@ import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.BlockWriter;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
-import io.rafttsdb.storage.chunk.Chunk;
-import io.rafttsdb.storage.chunk.ChunkEncoder;
-import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
@@ -37,12 +36,33 @@ import java.util.TreeSet;
  */
 public final class Compactor {
 
-  private final Disk disk;
+  private final PacedDisk disk;
   private final Path blocks;
+  private final BlockEncoding encoding;
+  private final long blockRangeMs;
 
+  /** Writes Prometheus's encoding, whatever the sources have. */
   public Compactor(Disk disk, Path blocks, Pace pace) {
-    this.disk = new PacedDisk(disk, pace);
+    this(
+        new PacedDisk(disk, pace),
+        blocks,
+        BlockEncoding.PROMETHEUS,
+        Settings.BLOCK_RANGE_DEFAULT_MS);
+  }
+
+  private Compactor(PacedDisk disk, Path blocks, BlockEncoding encoding, long blockRangeMs) {
+    this.disk = disk;
     this.blocks = blocks;
+    this.encoding = encoding;
+    this.blockRangeMs = blockRangeMs;
+  }
+
+  /**
+   * A compactor that writes this encoding. No dense chunk spans a gap above the shard's block
+   * range.
+   */
+  public Compactor writing(BlockEncoding encoding, long blockRangeMs) {
+    return new Compactor(disk, blocks, encoding, blockRangeMs);
   }
 
   /** A block to be merged, on which the caller has a lease. */
@@ -110,7 +130,8 @@ public final class Compactor {
   private Optional<BlockMeta> write(
       Ulid ulid, SeriesMerge merge, long minMs, long endMs, Compaction compaction)
       throws IOException, InterruptedException {
-    try (BlockWriter writer = new BlockWriter(disk, blocks, ulid)) {
+    try (BlockWriter writer =
+        new BlockWriter(disk, blocks, ulid, encoding, BlockWriter.SEGMENT_BYTES_MAX)) {
       try {
         fill(writer, merge);
         BlockMeta meta = writer.finish(minMs, endMs, compaction);
@@ -136,15 +157,12 @@ public final class Compactor {
     return ended;
   }
 
-  private static void fill(BlockWriter writer, SeriesMerge merge) throws IOException {
+  private void fill(BlockWriter writer, SeriesMerge merge) throws IOException {
+    ChunkConverter converter = new ChunkConverter(encoding, blockRangeMs, disk);
     writer.symbols(merge.symbols());
     for (Iterator<ChunkSeries> all = merge.series(); all.hasNext(); ) {
       ChunkSeries series = all.next();
-      List<Chunk> chunks = new ArrayList<>(series.chunks().size());
-      for (ChunkPointer chunk : series.chunks()) {
-        chunks.addAll(ChunkEncoder.within(chunk.load(), BlockWriter.CHUNK_BYTES_MAX));
-      }
-      writer.series(series.labels(), chunks);
+      writer.series(series.labels(), converter.convert(series));
     }
   }
 }

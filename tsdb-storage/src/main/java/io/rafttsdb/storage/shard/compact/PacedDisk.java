@@ -67,7 +67,7 @@ public record PacedDisk(Disk disk, Pace pace) implements Disk {
     }
   }
 
-  private void await(int sizeBytes) throws IOException {
+  void await(int sizeBytes) throws IOException {
     try {
       if (Thread.interrupted()) {
         throw new InterruptedException("interrupted while writing");

@@ -63,7 +63,7 @@ final class RandomChunks {
     if (random.nextInt(4) > 0) {
       random.nextBytes(data);
     }
-    Encoding[] encodings = Encoding.values();
+    Encoding[] encodings = {Encoding.XOR, Encoding.HISTOGRAM, Encoding.FLOAT_HISTOGRAM};
     long minMs = random.nextInt(10) == 0 ? random.nextLong(Long.MIN_VALUE, 0) : START_MS;
     Encoding encoding = encodings[random.nextInt(encodings.length)];
     long ref = random.nextInt(10) == 0 ? random.nextLong(1, Long.MAX_VALUE) : random.nextLong(1, 9);
