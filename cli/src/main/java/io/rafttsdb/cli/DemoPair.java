@@ -145,7 +145,7 @@ final class DemoPair {
       outcome = client.write(request, WRITE_LIMIT);
     } while (outcome instanceof WriteOutcome.Unknown && stopped.getCount() > 0);
     if (outcome instanceof WriteOutcome.Refused refused) {
-      log.warn("a scrape was refused: {}", refused.text());
+      log.warn("the cluster rejected samples of the demo's HA pair: {}", refused.text());
     }
   }
 

@@ -252,7 +252,9 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
             .send();
     if (answer.statusCode() != FAMILIES_TAKEN) {
       throw new IOException(
-          "stored all samples, but rejected the metric metadata: " + answer.body().strip());
+          "stored all samples, but rejected the metric metadata (HELP, TYPE, UNIT); it"
+              + " is safe to import the file again: "
+              + answer.body().strip());
     }
   }
 

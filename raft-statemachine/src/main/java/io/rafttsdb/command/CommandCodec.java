@@ -393,7 +393,7 @@ public final class CommandCodec {
     for (int i = 0; i < count; i++) {
       int type = in.u8();
       if (type >= MATCHER_TYPES.size()) {
-        throw new MalformedBytes("matcher type " + type + ", expected 0 to 3");
+        throw new MalformedBytes("invalid matcher type " + type + ", expected 0 to 3");
       }
       matchers.add(
           valid(

@@ -155,7 +155,11 @@ final class SectionCodec {
       long length = single ? 1 : in.uvarint() + 2;
       if (length < (single ? 1 : 2) || length > count - i) {
         throw new MalformedBytes(
-            "run of " + length + " timestamps where " + (count - i) + " samples are left");
+            "inconsistent sample counts: a run of "
+                + length
+                + " timestamps where "
+                + (count - i)
+                + " samples are left");
       }
       for (int end = i + (int) length; i < end; i++) {
         previous += step;

@@ -52,7 +52,11 @@ final class CommandApplier {
               AppliedEntry.of(append(tsdb, batches));
           case LogCommand.Malformed(String reason) -> {
             malformed.increment();
-            LOG.error("skipping log entry {}, which can't be decoded: {}", index, reason);
+            LOG.error(
+                "skipping log entry {}, which can't be decoded: {}. Every node skips it;"
+                    + " please report this as a bug",
+                index,
+                reason);
             yield AppliedEntry.of(new CommandResult.Refused(reason));
           }
           case LogCommand.Commit(Transaction transaction) -> {

@@ -218,7 +218,8 @@ final class ConsistencyCheck {
         retrySoon();
         LOG.error(
             "consistency check at entry {} failed: the replicas diverged and no majority"
-                + " agrees; no block is committed or dropped until they agree",
+                + " agrees; no block is committed or dropped until they agree. Run `raft-tsdb"
+                + " verify`, and replace the faulty nodes",
             own.index());
       }
       case ConsistencyVerdict.Diverged(Digest _, List<String> right, List<String> wrong) -> {

@@ -394,7 +394,10 @@ final class DecisionCheck {
       try {
         membership.transfer(verified.getFirst(), TRANSFER_LIMIT);
       } catch (NotLeader | Unavailable e) {
-        LOG.warn("handing over the leadership failed, retrying: {}", e.getMessage());
+        LOG.warn(
+            "this leader's data may have diverged, and transferring leadership to another"
+                + " node failed; retrying: {}",
+            e.getMessage());
       }
     }
   }

@@ -197,9 +197,7 @@ final class ReplicaMaintenance implements AutoCloseable {
           throw e; // a forced write that failed may have lost others' bytes too
         }
         if (!isMarkLate) {
-          LOG.warn(
-              "writing the commit mark failed; keeping the previous one until disk space is freed",
-              e);
+          LOG.warn("recording the committed log position failed; free disk space", e);
         }
         isMarkLate = true;
       }

@@ -81,7 +81,7 @@ final class ShardSettings {
     if (version < ClusterVersions.SENDERS) {
       LOG.warn(
           "the cluster starts without labels for InfluxDB buckets and OTLP hosts, because a member"
-              + " runs an earlier release; see \"Upgrading\" in docs/operations.md");
+              + " runs an earlier release; see docs/upgrading.md");
     }
   }
 
@@ -89,9 +89,9 @@ final class ShardSettings {
     if (storage.clusterVersion() < ClusterVersions.DIGESTS
         && present.ingest().seriesOfMetricMax() > 0) {
       LOG.warn(
-          "until all nodes run release 0.2.0, restarting one while {} is set can put samples into"
-              + " other series. Restart no further node before you have followed the steps under"
-              + " \"Upgrading\" in docs/operations.md",
+          "until all nodes run release 0.2.0, a node that restarts while {} is set may"
+              + " store samples in the wrong series. Check for that with `raft-tsdb verify`,"
+              + " and follow docs/upgrading.md before you restart another node",
           IngestSettings.SERIES_OF_METRIC_MAX);
     }
   }
@@ -105,7 +105,8 @@ final class ShardSettings {
     if (raft.isAlone() && !adopted && !changed.equals(SettingsChange.NONE)) {
       if (propose(changed.over(present), () -> adopted = true)) {
         LOG.warn(
-            "applying {} from this node's configuration, {}",
+            "changing the settings of this single-node cluster to {}, as given in its"
+                + " configuration, {}",
             changed,
             recorded.equals(ConfiguredSettings.MISSING)
                 ? "whose previous values were not recorded"

@@ -51,7 +51,8 @@ final class StampWatch {
       firstDifferedIndex = index;
       LOG.warn(
           "at entry {} this node's results differ from those of the leader that wrote"
-              + " the log; its state may have diverged",
+              + " the log; its state may have diverged. It is comparing itself with the other"
+              + " nodes, and repairs itself if a majority disagrees",
           index);
     }
     differedIndex = Math.max(differedIndex, index);

@@ -52,7 +52,8 @@ final class StateReplacement {
       return true;
     } catch (IOException e) {
       LOG.warn(
-          "fetching the majority's state failed, retrying in {} s: {}",
+          "this node's data has diverged, and downloading a good copy from the other"
+              + " nodes failed; it serves no reads and is retrying in {} s: {}",
           retry.toSeconds(),
           e.toString());
       notBeforeNanos = System.nanoTime() + retry.toNanos();

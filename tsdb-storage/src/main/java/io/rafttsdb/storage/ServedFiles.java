@@ -67,7 +67,10 @@ public final class ServedFiles {
     try {
       return published.encode();
     } catch (IOException e) {
-      throw new UncheckedIOException("a published snapshot's manifest exceeds a limit", e);
+      throw new UncheckedIOException(
+          "failed to encode a snapshot's file list for another node; please report this"
+              + " as a bug",
+          e);
     }
   }
 

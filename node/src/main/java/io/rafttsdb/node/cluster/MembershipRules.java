@@ -100,6 +100,6 @@ final class MembershipRules {
                 .filter(voter -> !answering.contains(voter.id()))
                 .map(Member::name)
                 .toList()
-            + " first, or force it");
+            + " first, or override this check with --force");
   }
 }

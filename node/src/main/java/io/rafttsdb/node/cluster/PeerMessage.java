@@ -94,7 +94,11 @@ public record PeerMessage<T>(
     try {
       return fromText.read(message);
     } catch (Malformed | IllegalArgumentException e) {
-      throw new IOException("the peer message " + e.getMessage(), e);
+      throw new IOException(
+          "can't read a message from another node; check that both run compatible"
+              + " releases. The message "
+              + e.getMessage(),
+          e);
     }
   }
 

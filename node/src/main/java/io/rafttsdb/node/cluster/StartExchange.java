@@ -117,7 +117,8 @@ public final class StartExchange implements AutoCloseable {
     while (detector.refusal().isEmpty() && send(self, others) < needed) {
       if (System.nanoTime() - begunNanos > SILENCE_MAX.toNanos()) {
         log.warn(
-            "starting without the disk rollback check: fewer than {} other members answered",
+            "starting without checking whether this disk was rolled back to an older"
+                + " copy: fewer than {} other members answered",
             needed);
         break;
       }

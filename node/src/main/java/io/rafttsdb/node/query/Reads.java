@@ -487,10 +487,10 @@ public class Reads {
     if (!replica.isReadyLeader()) {
       Member leader = replica.leader();
       throw ApiError.unavailable(
-          "consistency=leader is answered by the leader alone, "
+          "consistency=leader needs the leader, which this node is not; "
               + (leader == null
-                  ? "and none is known"
-                  : leader.name() + " at " + leader.httpAddress()));
+                  ? "retry after the election"
+                  : "ask " + leader.name() + " at " + leader.httpAddress()));
     }
   }
 

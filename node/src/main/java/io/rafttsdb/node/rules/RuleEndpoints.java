@@ -114,9 +114,9 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
       int bytes = request.body().length;
       if (bytes > BODY_BYTES_MAX) {
         throw new IllegalArgumentException(
-            "the rules have "
+            "the request has "
                 + bytes
-                + " bytes and exceed the limit of "
+                + " bytes, so its rules exceed the limit of"
                 + RuleFile.LENGTH_MAX
                 + " characters: split them into several namespaces");
       }

@@ -127,7 +127,9 @@ final class ImmutableHeads {
         || Math.floorMod(wanted.fromMs(), rangeMs) != 0
         || wanted.upToMs() - wanted.fromMs() != rangeMs) {
       return Refusal.because(
-          "expected one aligned block range of out-of-order samples, got " + wanted);
+          "the out-of-order samples stay in the Head, since the planned block is not"
+              + " one whole block range: "
+              + wanted);
     }
     if (wanted.upToMs() > cutUpToMs) {
       return Refusal.because("expected a range cut off before " + cutUpToMs + ", got " + wanted);

@@ -37,7 +37,7 @@ public record BlockFacts(Digest checksum, long sizeBytes, long series, long chun
     public static Digest of(byte[] bytes) {
       if (bytes.length != BYTES) {
         throw new IllegalArgumentException(
-            "digest of " + bytes.length + " bytes, expected " + BYTES);
+            "invalid block checksum of " + bytes.length + " bytes, expected " + BYTES);
       }
       ByteBuffer buffer = ByteBuffer.wrap(bytes);
       return new Digest(buffer.getLong(), buffer.getLong(), buffer.getLong(), buffer.getLong());

@@ -407,7 +407,10 @@ public final class BlockKeeper {
     }
     if (postponed.add(ulid)) {
       LOG.warn(
-          "low disk space: block {} is postponed until {} bytes are available", ulid, sizeBytes);
+          "low disk space: building or fetching block {} is postponed until {} bytes"
+              + " are available",
+          ulid,
+          sizeBytes);
     }
     return false;
   }

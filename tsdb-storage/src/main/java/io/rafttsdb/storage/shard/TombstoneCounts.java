@@ -56,7 +56,11 @@ public final class TombstoneCounts {
       counts.put(ulid, new Counted(deletes.getLast().number(), intervals));
       return intervals;
     } catch (IOException e) {
-      LOG.warn("failed to count the tombstones of block {}", ulid, e);
+      LOG.warn(
+          "failed to count the tombstones of block {}; its deleted samples may stay on"
+              + " disk longer",
+          ulid,
+          e);
       return 0;
     }
   }
