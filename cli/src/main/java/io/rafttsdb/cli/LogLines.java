@@ -88,7 +88,7 @@ public final class LogLines extends PatternLayoutEncoder {
       }
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory", e);
+      throw new UncheckedIOException("internal error while formatting a log line", e);
     }
     return line.append('\n').toString().getBytes(UTF_8);
   }

@@ -321,7 +321,8 @@ public final class CommandCodec {
     String key = in.text();
     int what = in.u8();
     if (what > KEY_HAS_VALUE) {
-      throw new MalformedBytes("change " + what + " of key " + key + ", expected 0 or 1");
+      throw new MalformedBytes(
+          "invalid operation code " + what + " of key " + key + ", expected 0 or 1");
     }
     return new Change(key, what == KEY_GOES ? null : in.text());
   }

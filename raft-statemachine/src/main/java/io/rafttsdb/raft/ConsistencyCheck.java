@@ -326,7 +326,9 @@ final class ConsistencyCheck {
     } catch (NotLeader e) {
       LOG.info("this node's state has diverged, and it is no longer the leader");
     } catch (Unavailable e) {
-      LOG.warn("transferring leadership failed; retrying: {}", e.getMessage());
+      LOG.warn(
+          "this leader's data has diverged, and transferring leadership failed; retrying: {}",
+          e.getMessage());
     }
   }
 

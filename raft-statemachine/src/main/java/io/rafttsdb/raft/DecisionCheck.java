@@ -370,7 +370,8 @@ final class DecisionCheck {
       if (reported.add(member)) {
         healing.statesDiffer();
         LOG.error(
-            "at entry {} {} has diverged from the majority; it will replace its state",
+            "at log entry {}, node {} has diverged from the majority; it repairs itself"
+                + " by downloading their data",
             votes.own.index(),
             member.name());
       }
@@ -384,7 +385,8 @@ final class DecisionCheck {
       isSplit = true;
       healing.statesDiffer();
       LOG.error(
-          "at entry {} {} diverged from this node, and no majority of the voters agrees."
+          "at log entry {}, nodes {} diverged from this node, and no majority of the"
+              + " voters agrees."
               + " Start the voters that are down; if all are up, replace the faulty ones",
           votes.own.index(),
           votes.differing().stream().map(Member::name).toList());

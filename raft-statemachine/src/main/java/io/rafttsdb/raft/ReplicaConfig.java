@@ -65,7 +65,7 @@ public record ReplicaConfig(
     }
     if (firstRole == FirstRole.LISTENER && members.size() > 1) {
       throw new IllegalArgumentException(
-          "a listener must start with no other members, got " + members);
+          "internal error: a joining replica must start with no other members, got " + members);
     }
   }
 

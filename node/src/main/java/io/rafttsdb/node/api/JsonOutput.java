@@ -73,7 +73,7 @@ public final class JsonOutput {
       data.write(json);
       json.flush();
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an in-memory buffer failed", e);
+      throw new UncheckedIOException("internal error while formatting JSON", e);
     }
     return bytes.toByteArray();
   }

@@ -47,7 +47,8 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
     try {
       asked = question(PeerMessage.PREPARE, request);
     } catch (IOException e) {
-      return HttpReply.text(400, "invalid prepare request: " + e.getMessage());
+      return HttpReply.text(
+          400, "another node sent an invalid request to create the cluster: " + e.getMessage());
     }
     return switch (bootstrap.prepare(asked)) {
       case PrepareAnswer.Refused(String reason) -> HttpReply.text(409, reason);

@@ -106,7 +106,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      log.error("disk and clock check failed", e);
+      log.error("internal error while checking disk space and clocks; retrying", e);
     }
   }
 

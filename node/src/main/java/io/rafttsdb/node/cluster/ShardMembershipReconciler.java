@@ -154,7 +154,11 @@ public final class ShardMembershipReconciler implements AutoCloseable {
       log.info(
           "updating the members of shard {} failed; retrying: {}", shard.shard(), e.getMessage());
     } catch (ReplicaFailure e) {
-      log.info("shard {} is led by another node now: {}", shard.shard(), e.getMessage());
+      log.info(
+          "lost the leadership of shard {} while updating its members; the new leader"
+              + " continues ({})",
+          shard.shard(),
+          e.getMessage());
     }
   }
 

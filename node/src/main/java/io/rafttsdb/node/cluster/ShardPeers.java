@@ -182,7 +182,13 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       String range = connection.getHeaderField("Content-Range");
       if (range == null || !range.startsWith("bytes " + offset + "-")) {
         throw new IOException(
-            peer.name() + " answers " + path + " from " + offset + " with the range " + range);
+            peer.name()
+                + " sent the wrong byte range of "
+                + path
+                + ": expected one from offset "
+                + offset
+                + ", got "
+                + range);
       }
       return new FilterInputStream(connection.getInputStream()) {
         @Override

@@ -255,7 +255,8 @@ final class LogAppender {
     T taken = free.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     if (taken == null) {
       throw new TimeoutException(
-          "too many requests are waiting to be decoded, and a write may take at most "
+          "too many requests are waiting to be decoded, so this write can't finish"
+              + " within the limit of"
               + WriteEndpoint.DEADLINE.toSeconds()
               + " s: try again later");
     }

@@ -466,7 +466,10 @@ public class Reads {
           replica, wait, "entry " + seen + " of the read token was not applied on this node", "");
       if (replica.storage().publishedIndex() < seen) {
         throw ApiError.unavailable(
-            "the cluster has no entry " + seen + ", which the read token refers to");
+            "the cluster has no entry "
+                + seen
+                + ", which the read token refers to; it may have been recovered from older"
+                + " data, so query without the token");
       }
     }
     Optional<Refusal> distrust = replica.whyNotAnswering(); // even for a stale read

@@ -37,7 +37,7 @@ public record RuleGroup(
   public RuleGroup {
     if (name.isEmpty() || intervalMs < 0 || queryOffsetMs < -1 || limit < 0) {
       throw new IllegalArgumentException(
-          "group \""
+          "invalid rule group \""
               + name
               + "\", interval "
               + intervalMs

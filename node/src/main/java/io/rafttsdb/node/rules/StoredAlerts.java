@@ -100,7 +100,7 @@ record StoredAlerts(String first, String rest) {
         writtenSize += alerts.get(i).size();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an in-memory buffer failed", e);
+      throw new UncheckedIOException("internal error while encoding alerts", e);
     }
     if (text.size() > COMPRESSED_LENGTH_MAX) {
       throw new TooLarge((double) writtenSize / size * COMPRESSED_LENGTH_MAX / text.size());

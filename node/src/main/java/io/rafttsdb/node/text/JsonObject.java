@@ -48,7 +48,7 @@ public final class JsonObject {
       json.useDefaultPrettyPrinter();
       write(json, this);
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an in-memory buffer failed", e);
+      throw new UncheckedIOException("internal error while formatting JSON", e);
     }
     bytes.write('\n');
     return bytes.toByteArray();
@@ -59,7 +59,7 @@ public final class JsonObject {
     try (JsonGenerator json = JSON.createGenerator(text)) {
       write(json, this);
     } catch (IOException e) {
-      throw new UncheckedIOException("writing to an in-memory buffer failed", e);
+      throw new UncheckedIOException("internal error while formatting JSON", e);
     }
     return text.toString();
   }

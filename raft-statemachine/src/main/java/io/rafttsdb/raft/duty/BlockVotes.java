@@ -22,7 +22,8 @@ record BlockVotes(int voters, List<Map<Ulid, BlockFacts>> reports) {
   BlockVotes {
     reports = List.copyOf(reports);
     if (voters < 1 || reports.size() > voters) {
-      throw new IllegalArgumentException(reports.size() + " reports of " + voters + " voters");
+      throw new IllegalArgumentException(
+          reports.size() + " block reports from only " + voters + " voters");
     }
   }
 

@@ -226,9 +226,15 @@ public final class LeaderDuties {
           quorum.propose(command).get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
       return result instanceof CommandResult.Done;
     } catch (ExecutionException e) {
-      LOG.warn("maintenance command {} failed: {}", command, String.valueOf(e.getCause()));
+      LOG.warn(
+          "background maintenance {} failed, and is retried if still needed: {}",
+          command,
+          String.valueOf(e.getCause()));
     } catch (TimeoutException e) {
-      LOG.warn("maintenance command {} timed out after {}", command, ANSWER_LIMIT);
+      LOG.warn(
+          "background maintenance {} timed out after {}, and is retried if still needed",
+          command,
+          ANSWER_LIMIT);
     }
     return false;
   }

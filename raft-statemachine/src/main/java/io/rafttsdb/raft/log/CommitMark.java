@@ -47,7 +47,12 @@ public record CommitMark(long term, long index) {
     int expected = bytes.getInt(CHECKSUM_OFFSET);
     int found = checksum(content);
     if (expected != found) {
-      throw new DamagedLog(file, "checksum " + expected + ", but the computed one is " + found);
+      throw new DamagedLog(
+          file,
+          "the commit mark is corrupt: its checksum is "
+              + expected
+              + ", but the computed one is "
+              + found);
     }
     return Optional.of(new CommitMark(bytes.getLong(TERM_OFFSET), bytes.getLong(INDEX_OFFSET)));
   }

@@ -109,7 +109,8 @@ public final class BlockScrubber {
       Thread.currentThread().interrupt();
       throw new InterruptedException("interrupted while verifying block " + ulid);
     } catch (CorruptFile e) {
-      LOG.error("block {} is damaged", ulid, e);
+      LOG.error(
+          "block {} is damaged; the node will try to rebuild it or fetch it from another", ulid, e);
       keeper.setAsideDamaged(e);
     } catch (IOException e) {
       if (store.has(ulid)) {
