@@ -353,7 +353,8 @@ final class DecisionCheck {
             + stamps.firstDifferedIndex()
             + ": acknowledged samples may be missing";
     LOG.error(
-        "{}. None was stored under wrong labels. This node has no peer to repair it from and keeps"
+        "{}. No sample was stored under wrong labels. This node has no peer to repair"
+            + " its data from and keeps"
             + " running. Copy its data directory now, send the samples written before the restart"
             + " again if you can, and report this as a bug",
         warning);

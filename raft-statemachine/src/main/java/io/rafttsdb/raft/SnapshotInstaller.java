@@ -200,7 +200,8 @@ final class SnapshotInstaller {
    */
   private void awaitRestart(Shard.Pulled state) throws IOException, InterruptedException {
     LOG.warn(
-        "the leader's snapshot ends at entry {}, before this node's log; restarting the replica",
+        "the leader's snapshot ends at entry {}, which is older than this node's log;"
+            + " restarting Raft within this process, no action is needed",
         state.position().index());
     needsRestart = true;
     state.close();

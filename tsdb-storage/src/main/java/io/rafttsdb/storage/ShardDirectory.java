@@ -112,7 +112,8 @@ final class ShardDirectory implements Closeable {
         unmapper,
         refused ->
             LOG.error(
-                "failed to open block {}; it is now in {}",
+                "failed to open block {}, so the node rebuilds or fetches it if it is still"
+                    + " needed; its files are in {}",
                 refused.ulid(),
                 refused.movedTo().map(Path::toString).orElse("its original directory"),
                 refused.reason()));

@@ -94,7 +94,10 @@ public final class PeerFilter {
     }
     missed.accept(meant);
     return Refusal.because(
-        "this is " + present.shown() + ", and the request is for " + meant.shown());
+        "the request reached the wrong node: this is "
+            + present.shown()
+            + ", and the request is for "
+            + meant.shown());
   }
 
   private static boolean isOfNode(String path, HttpHeaders headers) {

@@ -20,7 +20,8 @@ public final class EarlierReadingWarning {
     String stored = rules.text();
     if (!stored.equals(checked.getAndSet(stored)) && StoredRelabeling.needsEarlierReader(stored)) {
       log.warn(
-          "{} was set by an earlier release and keeps its meaning, in which an unquoted yes or True"
+          "{} was set by an earlier release and is still read as that release read it:"
+              + " an unquoted yes or True"
               + " is \"true\" and 1.10 is \"1.1\". The same text set now would be read as written."
               + " Put the values that you mean in quotes, and set it again with `raft-tsdb settings`",
           setting);

@@ -322,7 +322,10 @@ public final class Head implements Closeable {
   public void publish(long entryIndex) {
     if (entryIndex <= published.index()) {
       throw new IllegalArgumentException(
-          "expected an entry after " + published.index() + ", got " + entryIndex);
+          "internal error, log entries are out of order: expected an entry after "
+              + published.index()
+              + ", got "
+              + entryIndex);
     }
     contents.immutableHeads.takeForgotten();
     published = contents.state(entryIndex);

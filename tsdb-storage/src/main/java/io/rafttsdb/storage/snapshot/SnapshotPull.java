@@ -104,7 +104,10 @@ public final class SnapshotPull {
     SnapshotManifest manifest = snapshots.decodeOwn(leader.pinSnapshot());
     if (manifest.index() + 1 < firstIndex) {
       throw new IOException(
-          "snapshot " + manifest.name() + " ends before the leader's log begins at " + firstIndex);
+          "snapshot "
+              + manifest.name()
+              + " is too old to catch up from: the leader's log begins at"
+              + firstIndex);
     }
     if (manifest.index() > lastIndex) {
       throw new IOException(
