@@ -85,7 +85,7 @@ class BitReader {
     int unused = size * Byte.SIZE - bit;
     if (read == 0 || read < count || size != bytes.length) {
       throw new CorruptChunk(
-          "expected the end of "
+          "corrupt chunk length: expected the end of "
               + read
               + " samples of "
               + count
