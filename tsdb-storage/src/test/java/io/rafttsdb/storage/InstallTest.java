@@ -262,7 +262,7 @@ class InstallTest {
     try (BlockShard follower = follower()) {
       long beyond = snapshot.index() + 2;
       assertThatThrownBy(() -> follower.tsdb().pull(remoteLeader(), both(), beyond))
-          .hasMessageContaining("is too old to catch up from");
+          .hasMessageContaining("the leader's log begins at " + beyond);
     }
   }
 

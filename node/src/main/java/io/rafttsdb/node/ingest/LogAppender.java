@@ -256,7 +256,7 @@ final class LogAppender {
     if (taken == null) {
       throw new TimeoutException(
           "too many requests are waiting to be decoded, so this write can't finish"
-              + " within the limit of"
+              + " within the limit of "
               + WriteEndpoint.DEADLINE.toSeconds()
               + " s: try again later");
     }

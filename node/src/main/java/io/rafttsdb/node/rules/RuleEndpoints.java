@@ -116,7 +116,7 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
         throw new IllegalArgumentException(
             "the request has "
                 + bytes
-                + " bytes, so its rules exceed the limit of"
+                + " bytes, so its rules exceed the limit of "
                 + RuleFile.LENGTH_MAX
                 + " characters: split them into several namespaces");
       }

@@ -106,7 +106,7 @@ public final class SnapshotPull {
       throw new IOException(
           "snapshot "
               + manifest.name()
-              + " is too old to catch up from: the leader's log begins at"
+              + " is too old to catch up from: the leader's log begins at "
               + firstIndex);
     }
     if (manifest.index() > lastIndex) {
