@@ -54,7 +54,8 @@ public final class NodeBoundaries {
           "install",
           "publish",
           "raiseClusterVersion",
-          "rearranged",
+          "setManifest",
+          "setManifestWithSameSamples",
           "restore",
           "split");
 

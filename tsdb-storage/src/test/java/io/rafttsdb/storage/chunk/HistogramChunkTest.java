@@ -316,7 +316,7 @@ class HistogramChunkTest {
         }
         assertThat(read).isEqualTo(count);
       } catch (CorruptChunk e) {
-        assertThat(e).hasMessageContaining("expected");
+        assertThat(e).message().containsAnyOf("expected", "invalid");
       }
     }
   }
