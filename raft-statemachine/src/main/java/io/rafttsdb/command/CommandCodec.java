@@ -3,6 +3,7 @@ package io.rafttsdb.command;
 import io.rafttsdb.command.ByteReader.Decoder;
 import io.rafttsdb.command.ByteReader.MalformedBytes;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
@@ -149,8 +150,9 @@ public final class CommandCodec {
     out.uvarint(settings.retentionMs());
     out.uvarint(settings.retentionBytes());
     out.uvarint(settings.rangeFactor());
-    if (!settings.ingest().equals(IngestSettings.OFF)) {
-      out.sized(settings.ingest().texts().canonical());
+    if (!settings.ingest().equals(IngestSettings.OFF)
+        || !settings.history().equals(HistorySettings.DEFAULT)) {
+      out.sized(settings.texts().canonical());
     }
   }
 
@@ -279,18 +281,13 @@ public final class CommandCodec {
       throw new MalformedBytes("settings: invalid block range factor " + rangeFactor);
     }
     try {
-      IngestSettings ingest =
-          in.remaining() == 0
-              ? IngestSettings.OFF
-              : IngestSettings.of(Labels.fromCanonical(in.slice("settings of ingestion").rest()));
-      return new LogCommand.Configure(
+      Settings settings =
           new Settings(
-              blockRangeMs,
-              outOfOrderWindowMs,
-              retentionMs,
-              retentionBytes,
-              (int) rangeFactor,
-              ingest));
+              blockRangeMs, outOfOrderWindowMs, retentionMs, retentionBytes, (int) rangeFactor);
+      return new LogCommand.Configure(
+          in.remaining() == 0
+              ? settings
+              : settings.withTexts(Labels.fromCanonical(in.slice("named settings").rest())));
     } catch (IllegalArgumentException e) {
       throw new MalformedBytes("settings: " + e.getMessage());
     }

@@ -242,9 +242,7 @@ public final class RaftNode implements AutoCloseable {
     /** The home shard's settings, as far as the other shard's cluster version supports them. */
     private @Nullable Settings wanted(ShardReplica shard) {
       Settings wanted = home.storage().settings();
-      return wanted == null
-          ? null
-          : wanted.with(wanted.ingest().knownAt(shard.storage().clusterVersion()));
+      return wanted == null ? null : wanted.knownAt(shard.storage().clusterVersion());
     }
 
     private void follow(ShardReplica shard) throws InterruptedException {

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardRecovery;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.LostSamples;
 import io.rafttsdb.storage.api.ProtocolSettings;
@@ -341,14 +342,15 @@ final class SalvagedShard implements Closeable {
 
   private void configure(Settings settings) {
     if (shard.settings() == null
-        || !settings.ingest().protocols().equals(ProtocolSettings.LEGACY)) {
+        || !settings.ingest().protocols().equals(ProtocolSettings.LEGACY)
+        || !settings.history().equals(HistorySettings.DEFAULT)) {
       // The only member runs this release, and an earlier version could not hold all settings.
       while (shard.clusterVersion() < ClusterVersions.KNOWN) {
         boolean _ = shard.raiseClusterVersion(shard.clusterVersion() + 1);
         shard.publish(shard.publishedIndex() + 1);
       }
     }
-    boolean _ = shard.configure(settings.with(settings.ingest().knownAt(shard.clusterVersion())));
+    boolean _ = shard.configure(settings.knownAt(shard.clusterVersion()));
     shard.publish(shard.publishedIndex() + 1);
   }
 

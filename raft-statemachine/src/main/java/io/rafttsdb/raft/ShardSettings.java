@@ -6,6 +6,7 @@ import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
@@ -67,9 +68,15 @@ final class ShardSettings {
 
   private void proposeFirst() {
     int version = storage.clusterVersion();
-    IngestSettings ingest = IngestSettings.NEW_CLUSTER.knownAt(version);
-    if (!propose(prepared.config.firstSettings().with(ingest), () -> {})) {
+    Settings wanted = prepared.config.firstSettings().with(IngestSettings.NEW_CLUSTER);
+    if (!propose(wanted.knownAt(version), () -> {})) {
       return;
+    }
+    if (version < ClusterVersions.HISTORY
+        && wanted.history().blockEncoding() == BlockEncoding.DENSE) {
+      LOG.warn(
+          "the cluster starts without dense blocks, because a member runs an earlier release; once"
+              + " all are upgraded, `raft-tsdb settings block_encoding=dense` turns them on");
     }
     if (version < ClusterVersions.REPLICAS) {
       LOG.warn(
@@ -183,7 +190,7 @@ final class ShardSettings {
     int version = storage.clusterVersion();
     Settings changed = change.over(present);
     if ((!change.ingest().isEmpty() && version < ClusterVersions.REPLICAS)
-        || !changed.ingest().equals(changed.ingest().knownAt(version))) {
+        || !changed.equals(changed.knownAt(version))) {
       return unavailable(
           "not all members run a version that supports these settings; upgrade them first");
     }

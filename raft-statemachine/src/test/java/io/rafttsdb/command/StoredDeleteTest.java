@@ -3,6 +3,7 @@ package io.rafttsdb.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
@@ -31,7 +32,8 @@ class StoredDeleteTest {
           List.of(new Ulid(1, 1)),
           0,
           List.of(),
-          null);
+          null,
+          BlockEncoding.PROMETHEUS);
 
   @ParameterizedTest
   @CsvSource({MANY + ",x", "xa(?i)*,x", "xa\\Q\\E*,x", "x{*?,x{{", "\\Qx.,x."})

@@ -17,6 +17,7 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
@@ -127,6 +128,7 @@ public record SettingsEndpoint(
       Map<String, String> stored = RuleSettings.toStore(ofRules);
       requireReadableByAll(stored);
       requireReadableByAll(change.ingest());
+      requireReadableByAll(change.history());
       if (!ofRules.isEmpty()) {
         changeRules(stored);
       }
@@ -156,6 +158,11 @@ public record SettingsEndpoint(
     for (String name : ProtocolSettings.NAMES) {
       if (texts.containsKey(name) && store.clusterVersion() < ClusterVersions.SENDERS) {
         throw needsVersion(name, ClusterVersions.SENDERS);
+      }
+    }
+    for (String name : HistorySettings.NAMES) {
+      if (texts.containsKey(name) && store.clusterVersion() < ClusterVersions.HISTORY) {
+        throw needsVersion(name, ClusterVersions.HISTORY);
       }
     }
     String unknown =

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.config;
 
+import static io.rafttsdb.storage.api.HistorySettings.BLOCK_ENCODING;
 import static io.rafttsdb.storage.api.IngestSettings.CLUSTERS_MAX;
 import static io.rafttsdb.storage.api.IngestSettings.CLUSTER_LABEL;
 import static io.rafttsdb.storage.api.IngestSettings.FAILOVER_TIMEOUT;
@@ -14,6 +15,8 @@ import static io.rafttsdb.storage.api.ProtocolSettings.START_TIME_ZEROS;
 
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.relabel.StoredRelabeling;
+import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
@@ -53,7 +56,8 @@ public final class SettingsText {
           BUCKET_LABEL,
           PROMOTED_ATTRIBUTES,
           INSTANCE_FROM_HOST,
-          START_TIME_ZEROS);
+          START_TIME_ZEROS,
+          BLOCK_ENCODING);
 
   /** Converts user input to the form that {@link IngestSettings} stores. */
   private static final Map<String, UnaryOperator<String>> INGEST =
@@ -69,6 +73,10 @@ public final class SettingsText {
           Map.entry(PROMOTED_ATTRIBUTES, UnaryOperator.identity()),
           Map.entry(INSTANCE_FROM_HOST, SettingsText::trueOrFalse),
           Map.entry(START_TIME_ZEROS, SettingsText::trueOrFalse));
+
+  /** Converts user input to the form that {@link HistorySettings} stores. */
+  private static final Map<String, UnaryOperator<String>> HISTORY =
+      Map.of(BLOCK_ENCODING, text -> BlockEncoding.parse(text).toString());
 
   private static final String NO_LIMIT = "none";
 
@@ -102,14 +110,16 @@ public final class SettingsText {
             value(single, RETENTION_TIME, limit(SettingsText::milliseconds)),
             value(single, RETENTION_SIZE, limit(PrometheusSize::parse)),
             value(single, BLOCK_RANGE_FACTOR, SettingsText::number),
-            ingest(single));
+            stored(INGEST, single),
+            stored(HISTORY, single));
     Settings _ = change.over(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0)); // checks the values
     return change;
   }
 
-  private static Map<String, String> ingest(Map<String, String> values) {
+  private static Map<String, String> stored(
+      Map<String, UnaryOperator<String>> readers, Map<String, String> values) {
     Map<String, String> changed = new TreeMap<>();
-    INGEST.forEach((name, reader) -> {
+    readers.forEach((name, reader) -> {
       String text = value(values, name, reader);
       if (text != null) {
         changed.put(name, text);
@@ -185,12 +195,14 @@ public final class SettingsText {
     texts.put(SERIES_MAX, limit(ingest.seriesMax()));
     texts.put(SERIES_OF_METRIC_MAX, limit(ingest.seriesOfMetricMax()));
     texts.putAll(ingest.protocols().texts());
+    texts.putAll(settings.history().texts());
     return texts;
   }
 
   /** The names of the settings that a change gives. */
   public static List<String> names(SettingsChange change) {
     Map<String, @Nullable Object> values = new TreeMap<>(change.ingest());
+    values.putAll(change.history());
     values.put(OUT_OF_ORDER_WINDOW, change.outOfOrderWindowMs());
     values.put(RETENTION_TIME, change.retentionMs());
     values.put(RETENTION_SIZE, change.retentionBytes());
@@ -206,6 +218,7 @@ public final class SettingsText {
             value(texts, RETENTION_TIME, limit(SettingsText::milliseconds)),
             value(texts, RETENTION_SIZE, limit(PrometheusSize::parse)),
             value(texts, BLOCK_RANGE_FACTOR, SettingsText::number))
+        .withHistory(stored(HISTORY, texts))
         .over(new Settings(rangeMs == null ? Settings.BLOCK_RANGE_DEFAULT_MS : rangeMs, 0));
   }
 

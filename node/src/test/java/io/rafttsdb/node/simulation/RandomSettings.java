@@ -1,6 +1,7 @@
 package io.rafttsdb.node.simulation;
 
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.IngestSettings.Preference;
 import io.rafttsdb.storage.api.ProtocolSettings;
@@ -33,7 +34,8 @@ final class RandomSettings {
         2 + chance.below(3),
         clusterVersion < ClusterVersions.REPLICAS
             ? IngestSettings.OFF
-            : ingest(nowMs).knownAt(clusterVersion));
+            : ingest(nowMs).knownAt(clusterVersion),
+        HistorySettings.DEFAULT);
   }
 
   /** Mostly so long that a series with a late sample stays in the Head through several cuts. */

@@ -60,8 +60,11 @@ public final class ClusterVersions {
    */
   public static final int SENDERS = 9;
 
+  /** The settings include {@link HistorySettings}, and blocks may be dense. */
+  public static final int HISTORY = 10;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = SENDERS;
+  public static final int KNOWN = HISTORY;
 
   private ClusterVersions() {}
 }

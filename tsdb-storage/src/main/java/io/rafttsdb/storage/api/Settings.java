@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.api;
 
+import io.rafttsdb.storage.model.Labels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param retentionBytes total size above which the oldest blocks are dropped, or {@link #UNLIMITED}
  * @param rangeFactor how many blocks of a range make one of the next, 2 to 16
  * @param ingest {@link IngestSettings#OFF} before {@link ClusterVersions#REPLICAS}
+ * @param history {@link HistorySettings#DEFAULT} before {@link ClusterVersions#HISTORY}
  */
 public record Settings(
     long blockRangeMs,
@@ -24,7 +26,8 @@ public record Settings(
     long retentionMs,
     long retentionBytes,
     int rangeFactor,
-    IngestSettings ingest) {
+    IngestSettings ingest,
+    HistorySettings history) {
 
   /** As in Prometheus. */
   public static final long BLOCK_RANGE_DEFAULT_MS = 2 * 60 * 60 * 1000L;
@@ -96,12 +99,56 @@ public record Settings(
         retentionMs,
         retentionBytes,
         rangeFactor,
-        IngestSettings.OFF);
+        IngestSettings.OFF,
+        HistorySettings.DEFAULT);
   }
 
   public Settings with(IngestSettings changed) {
     return new Settings(
-        blockRangeMs, outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, changed);
+        blockRangeMs,
+        outOfOrderWindowMs,
+        retentionMs,
+        retentionBytes,
+        rangeFactor,
+        changed,
+        history);
+  }
+
+  public Settings with(HistorySettings changed) {
+    return new Settings(
+        blockRangeMs,
+        outOfOrderWindowMs,
+        retentionMs,
+        retentionBytes,
+        rangeFactor,
+        ingest,
+        changed);
+  }
+
+  public Settings with(BlockEncoding encoding) {
+    return with(history.with(Map.of(HistorySettings.BLOCK_ENCODING, encoding.toString())));
+  }
+
+  /** These settings without those that members of a cluster version may not know. */
+  public Settings knownAt(int clusterVersion) {
+    return with(ingest.knownAt(clusterVersion))
+        .with(clusterVersion < ClusterVersions.HISTORY ? HistorySettings.DEFAULT : history);
+  }
+
+  /** The settings that the log and images store as name-value pairs. */
+  public Labels texts() {
+    Labels.Builder texts = ingest.texts().toBuilder();
+    history.addTo(texts);
+    return texts.build();
+  }
+
+  /**
+   * Returns a copy with these {@link #texts}.
+   *
+   * @throws IllegalArgumentException if they are not valid settings
+   */
+  public Settings withTexts(Labels texts) {
+    return with(IngestSettings.of(texts)).with(HistorySettings.of(texts::get));
   }
 
   public Settings(long blockRangeMs, long outOfOrderWindowMs) {
@@ -112,18 +159,30 @@ public record Settings(
    * New values of some settings; null leaves a setting unchanged. The block range can't be changed.
    *
    * @param ingest new {@link IngestSettings#texts} by name
+   * @param history new {@link HistorySettings#texts} by name
    */
   public record SettingsChange(
       @Nullable Long outOfOrderWindowMs,
       @Nullable Long retentionMs,
       @Nullable Long retentionBytes,
       @Nullable Integer rangeFactor,
-      Map<String, String> ingest) {
+      Map<String, String> ingest,
+      Map<String, String> history) {
 
     public static final SettingsChange NONE = new SettingsChange(null, null, null, null);
 
     public SettingsChange {
       ingest = Map.copyOf(ingest);
+      history = Map.copyOf(history);
+    }
+
+    public SettingsChange(
+        @Nullable Long outOfOrderWindowMs,
+        @Nullable Long retentionMs,
+        @Nullable Long retentionBytes,
+        @Nullable Integer rangeFactor,
+        Map<String, String> ingest) {
+      this(outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, ingest, Map.of());
     }
 
     public SettingsChange(
@@ -134,6 +193,11 @@ public record Settings(
       this(outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, Map.of());
     }
 
+    public SettingsChange withHistory(Map<String, String> texts) {
+      return new SettingsChange(
+          outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, ingest, texts);
+    }
+
     /** Adds the number of shards, among which any limits in this change are divided. */
     public SettingsChange ofShards(int shards) {
       if (ingest.isEmpty()) {
@@ -142,7 +206,7 @@ public record Settings(
       Map<String, String> texts = new TreeMap<>(ingest);
       texts.put(IngestSettings.SHARDS, Integer.toString(shards));
       return new SettingsChange(
-          outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, texts);
+          outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, texts, history);
     }
 
     public Settings over(Settings present) {
@@ -152,7 +216,8 @@ public record Settings(
           retentionMs == null ? present.retentionMs() : retentionMs,
           retentionBytes == null ? present.retentionBytes() : retentionBytes,
           rangeFactor == null ? present.rangeFactor() : rangeFactor,
-          ingest.isEmpty() ? present.ingest() : present.ingest().with(ingest));
+          ingest.isEmpty() ? present.ingest() : present.ingest().with(ingest),
+          history.isEmpty() ? present.history() : present.history().with(history));
     }
 
     public SettingsChange differingFrom(Settings present) {

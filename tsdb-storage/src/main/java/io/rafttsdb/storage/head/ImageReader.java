@@ -2,7 +2,6 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
-import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
@@ -234,7 +233,7 @@ public final class ImageReader {
     Settings settings = head.settings();
     if (settings != null) {
       try {
-        boolean _ = head.configure(settings.with(IngestSettings.of(texts)));
+        boolean _ = head.configure(settings.withTexts(texts));
       } catch (IllegalArgumentException e) {
         throw input.corrupt(
             "valid ingestion settings before this offset", String.valueOf(e.getMessage()));

@@ -137,7 +137,7 @@ public final class ImageWriter {
   private void writeLaterSections(int version) throws IOException {
     if (version >= ImageFormat.VERSION_OF_HA_SENDERS) {
       Settings settings = state.settings();
-      output.putSized(settings == null ? new byte[0] : settings.ingest().texts().canonical());
+      output.putSized(settings == null ? new byte[0] : settings.texts().canonical());
       HaSenders.write(snapshot, output);
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.manifest;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
@@ -19,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param atMs the boundaries between the pieces, ascending
  * @param results the names of the pieces, one more than there are boundaries
+ * @param encoding of the pieces; see {@link Manifest#encodingOfResult}
  */
-public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
+public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results, BlockEncoding encoding) {
 
   /** Limit on the pieces of one split; each costs a scan of the source's index. */
   public static final int PIECES_MAX = 64;
@@ -36,6 +38,11 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
       throw new IllegalArgumentException(
           "expected 2 to " + PIECES_MAX + " pieces in order, got " + results + " at " + atMs);
     }
+  }
+
+  /** A split that keeps the encoding of its source. */
+  public BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
+    this(source, atMs, results, BlockEncoding.PROMETHEUS);
   }
 
   /** The samples in [minMs, endMs) of the source; the facts are null until a majority has them. */
@@ -64,6 +71,7 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
     }
     List<OrderedCompaction> more = new ArrayList<>(manifest.compactions());
     more.removeIf(each -> each.sources().contains(source));
+    BlockEncoding ofPieces = manifest.encodingOfResult(List.of(source), encoding);
     for (int i = 0; i < results.size(); i++) {
       if (manifest.isTaken(results.get(i))) {
         return new Refused("ULID " + results.get(i) + " is already in use");
@@ -71,7 +79,8 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
       long minMs = i == 0 ? part.minMs() : atMs.get(i - 1);
       Piece piece = new Piece(minMs, i == atMs.size() ? part.endMs() : atMs.get(i), null);
       more.add(
-          new OrderedCompaction(results.get(i), List.of(source), manifest.lastDelete(), piece));
+          new OrderedCompaction(
+              results.get(i), List.of(source), manifest.lastDelete(), piece, ofPieces));
     }
     return manifest.with(manifest.parts(), more);
   }
@@ -89,7 +98,8 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
             done.result(),
             done.sources(),
             done.bakedDelete(),
-            new Piece(piece.minMs(), piece.endMs(), facts)));
+            new Piece(piece.minMs(), piece.endMs(), facts),
+            done.encoding()));
     List<OrderedCompaction> pieces =
         all.stream().filter(each -> each.sources().equals(done.sources())).toList();
     if (!pieces.stream().allMatch(OrderedCompaction::isBuilt)) {
@@ -121,6 +131,7 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
         source.sources(),
         built.bakedDelete(),
         List.of(parent),
-        piece.facts());
+        piece.facts(),
+        built.encoding());
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.manifest;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.manifest.BlockSplit.Piece;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
@@ -134,7 +135,16 @@ public record Manifest(
     more.add(
         isFirst ? 0 : more.size(),
         new ManifestPart(
-            ulid, origin, minMs, endMs, 1, List.of(ulid), lastDelete, List.of(), null));
+            ulid,
+            origin,
+            minMs,
+            endMs,
+            1,
+            List.of(ulid),
+            lastDelete,
+            List.of(),
+            null,
+            BlockEncoding.PROMETHEUS));
     return accepted(more, compactions, deletes, lastDelete);
   }
 
@@ -145,8 +155,33 @@ public record Manifest(
         || parts.stream().anyMatch(part -> part.sources().contains(ulid));
   }
 
-  /** Orders a compaction; see {@link OrderedCompaction} for the sources' order. */
+  /** Whether a part or an ordered compaction is dense. */
+  public boolean hasDenseBlocks() {
+    return parts.stream().anyMatch(each -> each.encoding() == BlockEncoding.DENSE)
+        || compactions.stream().anyMatch(each -> each.encoding() == BlockEncoding.DENSE);
+  }
+
+  /**
+   * The encoding of a block that is made from these parts: dense if one of them is, and otherwise
+   * the wanted one. Converting back would multiply the size, and retention by size would then drop
+   * history.
+   */
+  public BlockEncoding encodingOfResult(List<Ulid> sources, BlockEncoding wanted) {
+    Set<Ulid> named = Set.copyOf(sources);
+    boolean hasDenseSource =
+        parts.stream()
+            .anyMatch(
+                part -> part.encoding() == BlockEncoding.DENSE && named.contains(part.ulid()));
+    return hasDenseSource ? BlockEncoding.DENSE : wanted;
+  }
+
+  /** Orders a compaction that keeps the encoding of its sources. */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
+    return compact(result, sources, BlockEncoding.PROMETHEUS);
+  }
+
+  /** Orders a compaction; see {@link OrderedCompaction} and {@link #encodingOfResult}. */
+  public ManifestChange compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) {
     if (isTaken(result)) {
       return new Refused("ULID " + result + " is already in use");
     }
@@ -176,7 +211,9 @@ public record Manifest(
           "part " + between.get().ulid() + " overlaps the sources and came between them");
     }
     List<OrderedCompaction> more = new ArrayList<>(compactions);
-    more.add(new OrderedCompaction(result, sources, lastDelete, null));
+    more.add(
+        new OrderedCompaction(
+            result, sources, lastDelete, null, encodingOfResult(sources, encoding)));
     return accepted(parts, more, deletes, lastDelete);
   }
 
@@ -229,7 +266,8 @@ public record Manifest(
         List.copyOf(sources),
         done.bakedDelete(),
         members.stream().map(part -> new Parent(part.ulid(), carriedOut(part, done))).toList(),
-        facts);
+        facts,
+        done.encoding());
   }
 
   public List<BlockDelete> carriedOut(ManifestPart source, OrderedCompaction ordered) {
@@ -262,6 +300,12 @@ public record Manifest(
    * after the block was merged into another.
    */
   public ManifestChange enter(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
+    return enter(ulid, minMs, endMs, facts, BlockEncoding.PROMETHEUS);
+  }
+
+  /** The same for a block of any encoding. */
+  public ManifestChange enter(
+      Ulid ulid, long minMs, long endMs, BlockFacts facts, BlockEncoding encoding) {
     Optional<ManifestPart> known = part(ulid);
     if (known.isPresent()) {
       ManifestPart part = known.get();
@@ -287,7 +331,16 @@ public record Manifest(
     List<ManifestPart> more = new ArrayList<>(parts);
     more.add(
         new ManifestPart(
-            ulid, Origin.IMPORT, minMs, endMs, 1, List.of(ulid), lastDelete, List.of(), facts));
+            ulid,
+            Origin.IMPORT,
+            minMs,
+            endMs,
+            1,
+            List.of(ulid),
+            lastDelete,
+            List.of(),
+            facts,
+            encoding));
     return accepted(more, compactions, deletes, lastDelete);
   }
 
@@ -351,9 +404,14 @@ public record Manifest(
    * the manifest until then. It carries out the deletes up to {@code bakedDelete}.
    *
    * @param piece null unless it belongs to a {@link BlockSplit}
+   * @param encoding of the result
    */
   public record OrderedCompaction(
-      Ulid result, List<Ulid> sources, long bakedDelete, @Nullable Piece piece) {
+      Ulid result,
+      List<Ulid> sources,
+      long bakedDelete,
+      @Nullable Piece piece,
+      BlockEncoding encoding) {
     public OrderedCompaction {
       sources = List.copyOf(sources);
       if (sources.isEmpty()) {

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.manifest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit.Piece;
@@ -35,6 +36,9 @@ public final class ManifestCodec {
   /** Each delete is stored once, and blocks can be split. */
   private static final int VERSION_OF_SPLITS = 2;
 
+  /** Parts and ordered compactions name their encoding. */
+  private static final int VERSION_OF_HISTORY = 3;
+
   /** In the order of their codes, from 0. */
   private static final List<Origin> ORIGINS =
       List.of(Origin.HEAD, Origin.OUT_OF_ORDER, Origin.COMPACTION, Origin.IMPORT, Origin.SPLIT);
@@ -42,6 +46,9 @@ public final class ManifestCodec {
   private static final List<Matcher.Type> TYPES =
       List.of(
           Matcher.Type.EQUAL, Matcher.Type.NOT_EQUAL, Matcher.Type.REGEX, Matcher.Type.NOT_REGEX);
+
+  private static final List<BlockEncoding> ENCODINGS =
+      List.of(BlockEncoding.PROMETHEUS, BlockEncoding.DENSE);
 
   private static final int WITHOUT_FACTS = 0;
   private static final int WITH_FACTS = 1;
@@ -65,9 +72,9 @@ public final class ManifestCodec {
     this.version = version;
   }
 
-  /** Encodes a manifest in the newest format that all members of a cluster can read. */
+  /** Encodes a manifest in a format that all members of a cluster can read. */
   public static byte[] encode(Manifest manifest, int clusterVersion) {
-    int version = clusterVersion >= ClusterVersions.RECOVERY ? VERSION_OF_SPLITS : VERSION_FIRST;
+    int version = versionOf(manifest, clusterVersion);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       new ManifestCodec(version).encode(manifest, out);
@@ -75,6 +82,14 @@ public final class ManifestCodec {
       throw new UncheckedIOException("writing to memory failed", e);
     }
     return bytes.toByteArray();
+  }
+
+  /** A manifest that uses nothing of version 3 keeps its bytes, and so its state hash. */
+  private static int versionOf(Manifest manifest, int clusterVersion) {
+    if (manifest.hasDenseBlocks()) {
+      return VERSION_OF_HISTORY;
+    }
+    return clusterVersion >= ClusterVersions.RECOVERY ? VERSION_OF_SPLITS : VERSION_FIRST;
   }
 
   /** The encoded size of one delete. */
@@ -118,6 +133,13 @@ public final class ManifestCodec {
     } else if (version >= VERSION_OF_SPLITS) {
       out.writeByte(MERGE);
     }
+    encode(compaction.encoding(), out);
+  }
+
+  private void encode(BlockEncoding encoding, DataOutputStream out) throws IOException {
+    if (version >= VERSION_OF_HISTORY) {
+      out.writeByte(ENCODINGS.indexOf(encoding));
+    }
   }
 
   private void requireSplits() {
@@ -144,6 +166,7 @@ public final class ManifestCodec {
       encodeDeletes(parent.carriedOut(), out);
     }
     encodeFacts(part.facts(), out);
+    encode(part.encoding(), out);
   }
 
   private static void encodeFacts(@Nullable BlockFacts facts, DataOutputStream out)
@@ -206,9 +229,9 @@ public final class ManifestCodec {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
       int version = Byte.toUnsignedInt(in.get());
-      if (version < VERSION_FIRST || version > VERSION_OF_SPLITS) {
+      if (version < VERSION_FIRST || version > VERSION_OF_HISTORY) {
         throw new IllegalArgumentException(
-            "unsupported manifest version " + version + ", expected version 1 or 2");
+            "unsupported manifest version " + version + ", expected version 1 to 3");
       }
       Manifest manifest = new ManifestCodec(version).manifest(in);
       if (in.hasRemaining()) {
@@ -242,7 +265,13 @@ public final class ManifestCodec {
     boolean isPiece =
         version >= VERSION_OF_SPLITS && constant(in, List.of(MERGE, PIECE), "kind") == PIECE;
     Piece piece = isPiece ? new Piece(in.getLong(), in.getLong(), facts(in)) : null;
-    return new OrderedCompaction(result, sources, bakedDelete, piece);
+    return new OrderedCompaction(result, sources, bakedDelete, piece, encoding(in));
+  }
+
+  private BlockEncoding encoding(ByteBuffer in) {
+    return version >= VERSION_OF_HISTORY
+        ? constant(in, ENCODINGS, "block encoding")
+        : BlockEncoding.PROMETHEUS;
   }
 
   private ManifestPart part(ByteBuffer in) {
@@ -258,7 +287,7 @@ public final class ManifestCodec {
     long bakedDelete = in.getLong();
     List<Parent> parents = list(in, 2 * Long.BYTES, () -> new Parent(ulid(in), deletes(in)));
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, facts(in));
+        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, facts(in), encoding(in));
   }
 
   private static @Nullable BlockFacts facts(ByteBuffer in) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.manifest;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     DeleteLimits} has removed them; otherwise empty. They stand in for it on a node that has not
  *     built it yet
  * @param facts of its block, or null while no majority has built it
+ * @param encoding of its block; a cut of the Head is never dense
  */
 public record ManifestPart(
     Ulid ulid,
@@ -32,7 +34,8 @@ public record ManifestPart(
     List<Ulid> sources,
     long bakedDelete,
     List<Parent> parents,
-    @Nullable BlockFacts facts) {
+    @Nullable BlockFacts facts,
+    BlockEncoding encoding) {
 
   public enum Origin {
     /** Cut off the Head, in order. */
@@ -74,6 +77,10 @@ public record ManifestPart(
               sources.size(),
               bakedDelete));
     }
+    if (isCut(origin) && encoding != BlockEncoding.PROMETHEUS) {
+      throw new IllegalArgumentException(
+          "part " + ulid + " of origin " + origin + " can't be " + encoding);
+    }
     int parentsMax =
         switch (origin) {
           case COMPACTION -> Integer.MAX_VALUE;
@@ -110,18 +117,19 @@ public record ManifestPart(
 
   ManifestPart withoutParents() {
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, bakedDelete, List.of(), facts);
+        ulid, origin, minMs, endMs, level, sources, bakedDelete, List.of(), facts, encoding);
   }
 
   /** Without sources that it shares with a dropped piece, since those are no longer complete. */
   ManifestPart withoutSources(Set<Ulid> incomplete) {
     List<Ulid> rest = sources.stream().filter(each -> !incomplete.contains(each)).toList();
     List<Ulid> named = rest.isEmpty() ? List.of(ulid) : rest;
-    return new ManifestPart(ulid, origin, minMs, endMs, level, named, bakedDelete, parents, facts);
+    return new ManifestPart(
+        ulid, origin, minMs, endMs, level, named, bakedDelete, parents, facts, encoding);
   }
 
   ManifestPart withFacts(BlockFacts found) {
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, found);
+        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, found, encoding);
   }
 }
