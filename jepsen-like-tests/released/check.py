@@ -74,6 +74,8 @@ def plain(kind, data):
     if kind == "protocol-settings":
         return {k: data["settings"].get(k) for k in ("influx_bucket_label", "promote_resource_attributes", "otlp_instance_from_host",
                                                      "start_time_zeros")}
+    if kind == "history-settings":
+        return {k: data["settings"].get(k) for k in ("block_encoding", "retention_filter")}
     if kind == "rules":
         return {g["file"] + "/" + g["name"]: [g["interval"]] + [[r["name"], r["query"], r.get("labels"), r.get("duration")] for r in g["rules"]]
                 for g in data["groups"]}

@@ -6,6 +6,8 @@ import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.MembersReport.Line;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.HistorySettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -354,7 +356,8 @@ final class MembersCommand implements Callable<Integer> {
       description = {
         "Shows the cluster-wide settings, or changes some of them on all nodes. See Settings in"
             + " docs/http-api.md.",
-        "Storage: out_of_order_window, retention_time, retention_size, block_range_factor.",
+        "Storage: out_of_order_window, retention_time, retention_size, block_range_factor,"
+            + " block_encoding.",
         "Ingestion: ha_replica_label, ha_cluster_label, ha_failover_timeout,"
             + " ha_max_clusters, receive_relabel_configs, max_global_series_per_user,"
             + " max_global_series_per_metric.",
@@ -390,8 +393,30 @@ final class MembersCommand implements Callable<Integer> {
         int width = settings.keySet().stream().mapToInt(String::length).max().orElse(0);
         settings.forEach(
             (name, value) -> out.println(name + " ".repeat(width + 1 - name.length()) + value));
+        if (changes.containsKey(HistorySettings.BLOCK_ENCODING)) {
+          out.print(effectOf(BlockEncoding.parse(changes.get(HistorySettings.BLOCK_ENCODING))));
+        }
       }
       return ExitCode.OK;
+    }
+
+    private static String effectOf(BlockEncoding encoding) {
+      return switch (encoding) {
+        case DENSE ->
+            """
+
+            Merged and imported blocks are now dense, and existing ones are converted in the background.
+            No sample changes. Prometheus and promtool can't open dense blocks, so run `raft-tsdb convert`
+            on a snapshot first; scheduled and pulled backups are converted by default.
+            Changing this setting back converts nothing. See docs/history.md.
+            """;
+        case PROMETHEUS ->
+            """
+
+            New blocks are in Prometheus's encoding. Any dense blocks stay dense, and so does whatever is
+            merged with them. See "Going back" in docs/history.md.
+            """;
+      };
     }
   }
 }

@@ -221,6 +221,19 @@ final class DamageTest {
     }
   }
 
+  @Test
+  void aFlippedBitInADenseSegmentCostsAtMostItsBlock() throws Exception {
+    List<Path> dense = new ArrayList<>();
+    for (Path segment : Kind.BLOCK_CHUNKS.filesIn(fresh(Stop.CLEAN))) {
+      if (Files.readAllBytes(segment)[Integer.BYTES] == 2) { // the version follows the magic number
+        dense.add(segment);
+      }
+    }
+    String _ = Damage.FLIPPED_BIT.inflict(dense.getFirst(), new Random(SEED));
+
+    assertThat(missingAfterTheSteps()).hasSizeLessThanOrEqualTo(5 * KnownHistory.BLOCK_SERIES);
+  }
+
   /** Both snapshots link the file. */
   @Test
   void aFlippedBitInTheHeadsChunksCostsOneChunk() throws Exception {

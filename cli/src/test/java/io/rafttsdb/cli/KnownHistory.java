@@ -24,8 +24,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Gives a cluster a bit of everything, and remembers its samples: blocks older than the configured
- * retention, a longer retention, a pending delete, a rule, and full chunks in the Head.
+ * Gives a cluster a bit of everything, and remembers its samples: blocks of both encodings older
+ * than the configured retention, a longer retention, a pending delete, a rule, and full chunks in
+ * the Head.
  */
 final class KnownHistory {
 
@@ -65,7 +66,9 @@ final class KnownHistory {
         .atMost(NodesInProcess.LIMIT)
         .until(() -> run(0, "rules", "load", rules.toString()).exitCode() == 0);
     succeed(0, "settings", "retention_time=100d");
+    succeed(0, "settings", "block_encoding=dense");
     importBlock(80);
+    succeed(0, "settings", "block_encoding=prometheus");
     importBlock(60);
     String delete = "/api/v1/admin/tsdb/delete_series?match%5B%5D=m%7Bn%3D%2210%22%7D";
     assertThat(nodes.post(0, delete, new byte[0]).statusCode()).isEqualTo(204);

@@ -139,6 +139,7 @@ final class SettingsCommandTest {
                 + "k8s.cronjob.name,k8s.hpa.name",
             "otlp_instance_from_host      true",
             "start_time_zeros             true",
+            "block_encoding               prometheus",
             "evaluation_interval          1m",
             "rule_query_offset            10s",
             "rules_catch_up               1h",
@@ -161,6 +162,11 @@ final class SettingsCommandTest {
       await().atMost(START_MAX).until(() -> asked(asked).out().contains("31d"));
     }
     assertThat(asked(0, "--json").out()).containsPattern("\"appliedIndex\" : \\d+");
+
+    assertThat(asked(1, "block_encoding=dense").out())
+        .containsPattern("block_encoding +dense")
+        .contains("raft-tsdb convert");
+    assertThat(asked(0, "block_encoding=prometheus").out()).contains("stay dense");
 
     HttpResponse<String> form = post(1, "retention_size=10GB&retention_time=none");
     assertThat(form.statusCode()).isEqualTo(200);

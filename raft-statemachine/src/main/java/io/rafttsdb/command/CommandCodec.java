@@ -2,6 +2,7 @@ package io.rafttsdb.command;
 
 import io.rafttsdb.command.ByteReader.Decoder;
 import io.rafttsdb.command.ByteReader.MalformedBytes;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
@@ -94,11 +95,11 @@ public final class CommandCodec {
                 encode(ulid, out);
                 encode(facts, out);
               });
-      case LogCommand.Compact(Ulid result, List<Ulid> sources) ->
+      case LogCommand.Compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) ->
           encoded(
               KIND_COMPACT,
               out -> {
-                out.u8(BlockFacts.BUILDER_VERSION);
+                out.u8(builderOf(encoding));
                 encode(result, out);
                 encode(sources, out);
               });
@@ -106,7 +107,7 @@ public final class CommandCodec {
           encoded(
               KIND_SPLIT,
               out -> {
-                out.u8(BlockFacts.BUILDER_VERSION);
+                out.u8(builderOf(split.encoding()));
                 encode(split.source(), out);
                 out.list(split.atMs(), out::signed);
                 encode(split.results(), out);
@@ -127,13 +128,21 @@ public final class CommandCodec {
       case LogCommand.ClusterVersion(int version) ->
           encoded(KIND_CLUSTER_VERSION, out -> out.uvarint(version));
       case LogCommand.Freeze(Ulid name) -> encoded(KIND_FREEZE, out -> encode(name, out));
-      case LogCommand.ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) ->
+      case LogCommand.ImportBlock(
+              Ulid ulid,
+              long minMs,
+              long endMs,
+              BlockFacts facts,
+              var encoding) ->
           encoded(
               KIND_IMPORT_BLOCK,
               out -> {
                 encode(ulid, out);
                 encodeRange(minMs, endMs, out);
                 encode(facts, out);
+                if (encoding != BlockEncoding.PROMETHEUS) {
+                  out.u8(builderOf(encoding));
+                }
               });
       case LogCommand.Restore(long upToMs, long newestMs) ->
           encoded(KIND_RESTORE, out -> encodeRange(upToMs, newestMs, out));
@@ -373,14 +382,14 @@ public final class CommandCodec {
   }
 
   private static LogCommand compact(ByteReader in) throws MalformedBytes, UnknownFormat {
-    checkWriter(in);
-    return new LogCommand.Compact(ulid(in), ulids(in));
+    BlockEncoding encoding = encodingOfBuilder(in);
+    return new LogCommand.Compact(ulid(in), ulids(in), encoding);
   }
 
   private static LogCommand split(ByteReader in) throws MalformedBytes, UnknownFormat {
-    checkWriter(in);
+    BlockEncoding encoding = encodingOfBuilder(in);
     return new LogCommand.Split(
-        new BlockSplit(ulid(in), in.list("boundary", 1, in::signed), ulids(in)));
+        new BlockSplit(ulid(in), in.list("boundary", 1, in::signed), ulids(in), encoding));
   }
 
   private static LogCommand delete(ByteReader in) throws MalformedBytes, UnknownFormat {
@@ -402,7 +411,37 @@ public final class CommandCodec {
   }
 
   private static LogCommand importBlock(ByteReader in) throws MalformedBytes, UnknownFormat {
-    return new LogCommand.ImportBlock(ulid(in), in.signed(), in.signed(), facts(in));
+    return new LogCommand.ImportBlock(
+        ulid(in), in.signed(), in.signed(), facts(in), encodingOfImport(in));
+  }
+
+  /** Prometheus's encoding is left out, as it is by earlier releases. */
+  private static BlockEncoding encodingOfImport(ByteReader in) throws MalformedBytes {
+    if (in.remaining() == 0) {
+      return BlockEncoding.PROMETHEUS;
+    }
+    int version = in.u8();
+    if (version != BlockFacts.DENSE_BUILDER_VERSION) {
+      throw new MalformedBytes("imported block of builder " + version + ", expected 2 or none");
+    }
+    return BlockEncoding.DENSE;
+  }
+
+  private static int builderOf(BlockEncoding encoding) {
+    return switch (encoding) {
+      case PROMETHEUS -> BlockFacts.BUILDER_VERSION;
+      case DENSE -> BlockFacts.DENSE_BUILDER_VERSION;
+    };
+  }
+
+  private static BlockEncoding encodingOfBuilder(ByteReader in)
+      throws MalformedBytes, UnknownFormat {
+    int version = in.u8();
+    return switch (version) {
+      case BlockFacts.BUILDER_VERSION -> BlockEncoding.PROMETHEUS;
+      case BlockFacts.DENSE_BUILDER_VERSION -> BlockEncoding.DENSE;
+      default -> throw new UnknownFormat("block writer", version, "versions 1 and 2");
+    };
   }
 
   /** Checks the block builder's version: another builder would write different bytes. */

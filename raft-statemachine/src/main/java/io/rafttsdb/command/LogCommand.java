@@ -1,5 +1,6 @@
 package io.rafttsdb.command;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.Settings;
@@ -47,9 +48,13 @@ public sealed interface LogCommand {
   record BlockBuilt(Ulid ulid, BlockFacts facts) implements LogCommand {}
 
   /** Schedules a compaction into {@code result}; the sources are in manifest order. */
-  record Compact(Ulid result, List<Ulid> sources) implements LogCommand {
+  record Compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) implements LogCommand {
     public Compact {
       sources = List.copyOf(sources);
+    }
+
+    public Compact(Ulid result, List<Ulid> sources) {
+      this(result, sources, BlockEncoding.PROMETHEUS);
     }
   }
 
@@ -97,12 +102,17 @@ public sealed interface LogCommand {
   record Freeze(Ulid name) implements LogCommand {}
 
   /** Adds an external block that a majority has on disk; {@code endMs} is exclusive. */
-  record ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) implements LogCommand {
+  record ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts, BlockEncoding encoding)
+      implements LogCommand {
     public ImportBlock {
       if (minMs >= endMs) {
         throw new IllegalArgumentException(
             "invalid time range of block " + ulid + " from " + minMs + " to " + endMs);
       }
+    }
+
+    public ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
+      this(ulid, minMs, endMs, facts, BlockEncoding.PROMETHEUS);
     }
   }
 

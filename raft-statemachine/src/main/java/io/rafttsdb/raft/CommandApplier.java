@@ -5,6 +5,7 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.AppendResult.Attached;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
@@ -77,8 +78,8 @@ final class CommandApplier {
               reported(index, command, result(tsdb.cutOutOfOrder(ranges)));
           case LogCommand.BlockBuilt(Ulid ulid, BlockFacts facts) ->
               reported(index, command, result(tsdb.built(ulid, facts)));
-          case LogCommand.Compact(Ulid result, List<Ulid> sources) ->
-              reported(index, command, result(tsdb.compact(result, sources)));
+          case LogCommand.Compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) ->
+              reported(index, command, result(tsdb.compact(result, sources, encoding)));
           case LogCommand.Split(BlockSplit split) ->
               reported(index, command, result(tsdb.split(split)));
           case LogCommand.DropBlocks(List<Ulid> ulids) ->
@@ -97,8 +98,14 @@ final class CommandApplier {
                               + ", got "
                               + version));
           case LogCommand.Freeze freeze -> reported(index, command, new CommandResult.Done());
-          case LogCommand.ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) ->
-              reported(index, command, result(tsdb.importBlock(ulid, minMs, endMs, facts)));
+          case LogCommand.ImportBlock(
+                  Ulid ulid,
+                  long minMs,
+                  long endMs,
+                  BlockFacts facts,
+                  var encoding) ->
+              reported(
+                  index, command, result(tsdb.importBlock(ulid, minMs, endMs, facts, encoding)));
           case LogCommand.Restore(long upToMs, long newestMs) ->
               reported(index, command, result(tsdb.restore(upToMs, newestMs)));
         };

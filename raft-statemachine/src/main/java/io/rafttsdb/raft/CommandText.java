@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,7 +47,11 @@ final class CommandText {
           new Action(
               "schedule",
               "scheduled",
-              "the compaction of " + blocks(compact.sources()) + " into " + compact.result());
+              "the compaction of "
+                  + blocks(compact.sources())
+                  + " into "
+                  + compact.result()
+                  + (compact.encoding() == BlockEncoding.DENSE ? " (dense)" : ""));
       case LogCommand.Split(var split) ->
           new Action(
               "schedule",

@@ -520,7 +520,8 @@ public final class ShardReplica implements AutoCloseable {
   /** Adds an external block that a majority has on disk. */
   public CompletableFuture<CommandResult> importBlock(BackupBlock block) {
     return propose(
-        new LogCommand.ImportBlock(block.ulid(), block.minMs(), block.endMs(), block.facts()));
+        new LogCommand.ImportBlock(
+            block.ulid(), block.minMs(), block.endMs(), block.facts(), block.encoding()));
   }
 
   /** Removes a block from the manifest, and with it its samples. */

@@ -12,7 +12,9 @@ import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -123,7 +125,10 @@ final class ShardSettings {
     }
     compared = true;
     warnOfUpgrade(present);
-    SettingsChange differing = configured.differingFrom(present);
+    // These keys give only the first value, even on a single node, so they are never adopted.
+    Map<String, String> history = new TreeMap<>(configured.history());
+    history.entrySet().removeAll(present.history().texts().entrySet());
+    SettingsChange differing = configured.differingFrom(present).withHistory(history);
     if (!differing.equals(SettingsChange.NONE)) {
       LOG.warn(
           "this node's configuration differs from the cluster's settings, which stay as they are;"

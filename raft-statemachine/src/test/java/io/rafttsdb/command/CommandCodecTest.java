@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
@@ -118,6 +119,34 @@ class CommandCodecTest {
           assertThat(reencoded(decoded)).isEqualTo(decoded);
         }
       }
+    }
+  }
+
+  @Test
+  void entriesOfDenseBlocksDifferOnlyInTheBuilderVersion() throws UnknownFormat {
+    for (LogCommand command : goldenBlockCommands().values()) {
+      LogCommand dense =
+          switch (command) {
+            case LogCommand.Compact merge ->
+                new LogCommand.Compact(merge.result(), merge.sources(), BlockEncoding.DENSE);
+            case LogCommand.Split(BlockSplit split) ->
+                new LogCommand.Split(
+                    new BlockSplit(
+                        split.source(), split.atMs(), split.results(), BlockEncoding.DENSE));
+            case LogCommand.ImportBlock block ->
+                new LogCommand.ImportBlock(
+                    block.ulid(), block.minMs(), block.endMs(), block.facts(), BlockEncoding.DENSE);
+            default -> command;
+          };
+      byte[] expected = CommandCodec.encode(command);
+      if (command instanceof LogCommand.ImportBlock) {
+        expected = Arrays.copyOf(expected, expected.length + 1);
+        expected[expected.length - 1] = 2;
+      } else if (!dense.equals(command)) {
+        expected[2] = 2;
+      }
+      assertThat(CommandCodec.encode(dense)).isEqualTo(expected);
+      assertThat(CommandCodec.decode(expected)).isEqualTo(dense);
     }
   }
 

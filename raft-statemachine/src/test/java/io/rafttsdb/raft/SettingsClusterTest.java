@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
@@ -14,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,6 +29,8 @@ class SettingsClusterTest {
   private static final Duration TURNS_OF_THE_DUTIES = Duration.ofSeconds(1);
   private static final SettingsChange FIVE_DAYS = retention(5);
   private static final SettingsChange THREE_DAYS = retention(3);
+  private static final SettingsChange DENSE =
+      SettingsChange.NONE.withHistory(Map.of(HistorySettings.BLOCK_ENCODING, "dense"));
 
   @TempDir private Path root;
   private TestCluster cluster;
@@ -223,6 +228,35 @@ class SettingsClusterTest {
     cluster.awaitReady();
     assertThat(cluster.leader().storage().clusterVersion()).isEqualTo(ClusterVersions.KNOWN);
     awaitSettings(TestCluster.SETTINGS);
+  }
+
+  @Test
+  void denseBlocksWaitForAllMembersEvenIfTheyAreConfigured() throws Exception {
+    cluster.knownVersion = ClusterVersions.HISTORY - 1;
+    cluster.settings = TestCluster.SETTINGS.with(BlockEncoding.DENSE);
+    start();
+    awaitSettings(TestCluster.SETTINGS);
+    assertThatThrownBy(() -> change(DENSE)).hasMessageContaining("upgrade them first");
+
+    cluster.knownVersion = ClusterVersions.KNOWN;
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() -> cluster.leader().storage().clusterVersion() == ClusterVersions.KNOWN);
+    change(DENSE);
+    awaitSettings(DENSE.over(TestCluster.SETTINGS));
+    cluster.assertEqualStates();
+  }
+
+  @Test
+  void theConfiguredEncodingIsOnlyTheFirstValue() throws Exception {
+    cluster = new TestCluster(root, 1);
+    cluster.settings = DENSE.over(TestCluster.SETTINGS);
+    start();
+    awaitSettings(DENSE.over(TestCluster.SETTINGS));
+
+    cluster.configured = SettingsChange.NONE.withHistory(HistorySettings.DEFAULT.texts());
+    restart();
+    assertStays(DENSE.over(TestCluster.SETTINGS));
   }
 
   @Test

@@ -100,6 +100,7 @@ class ShardSimulationTest {
               "block swept",
               "chunks flushed",
               "cut off",
+              "dense merge",
               "exemplars and metadata",
               "installed",
               "killed",

@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Settings;
@@ -35,6 +36,7 @@ final class SimulatedShard implements AutoCloseable {
   private final SplittableRandom random;
   private final SplittableRandom names;
   private final Mutant mutant;
+  private final Settings settings;
   private final SimulatedHistory history = new SimulatedHistory();
   private final SimulatedWrites writes;
   private final List<SimulatedNode> nodes = new ArrayList<>();
@@ -63,7 +65,7 @@ final class SimulatedShard implements AutoCloseable {
     this.names = random.split();
     this.mutant = mutant;
     this.tally = tally;
-    Settings settings =
+    this.settings =
         new Settings(
             RANGE_MS,
             random.nextBoolean() ? 2 * RANGE_MS : 0,
@@ -160,6 +162,9 @@ final class SimulatedShard implements AutoCloseable {
   }
 
   private void commit(LogCommand command) {
+    if (command instanceof LogCommand.Compact merge) {
+      count(merge.encoding() + " merge");
+    }
     history.add(command, term);
     leader.receiveUpTo(history.lastIndex());
     nodes.forEach(this::replicate);
@@ -192,6 +197,11 @@ final class SimulatedShard implements AutoCloseable {
         && version < ClusterVersions.KNOWN
         && append(new LogCommand.ClusterVersion(version + 1))) {
       version++;
+    }
+    if (version >= ClusterVersions.HISTORY && random.nextInt(100) == 0) {
+      BlockEncoding encoding =
+          random.nextBoolean() ? BlockEncoding.DENSE : BlockEncoding.PROMETHEUS;
+      boolean _ = append(new LogCommand.Configure(settings.with(encoding)));
     }
     eventOn(nodes.get(random.nextInt(nodes.size())));
   }

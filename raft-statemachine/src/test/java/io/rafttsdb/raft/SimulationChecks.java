@@ -117,9 +117,13 @@ final class SimulationChecks {
       throw new AssertionError("answer of " + node + ": " + difference(answer, expected));
     }
     List<Labels> named = node.tsdb().series(List.of(ALL));
-    assertThat(series.computeIfAbsent(index, first -> named))
-        .as("series of %s", node)
-        .isEqualTo(named);
+    assertThat(named).as("series of %s", node).containsAll(answer.keySet());
+    // A dense block and the parents that stand in for it may list other series without samples.
+    if (!node.tsdb().manifest().hasDenseBlocks() || node.tsdb().manifest().deletes().isEmpty()) {
+      assertThat(series.computeIfAbsent(index, first -> named))
+          .as("series of %s", node)
+          .isEqualTo(named);
+    }
     Attachments answered = Attachments.of(node.tsdb());
     assertThat(attachments.computeIfAbsent(index, first -> answered))
         .as("exemplars and metadata of %s", node)

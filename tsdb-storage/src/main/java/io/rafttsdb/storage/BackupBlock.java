@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -13,7 +14,13 @@ import java.util.List;
 import java.util.Optional;
 
 /** A block of a backup, or one that is to be imported, with samples in [minMs, endMs). */
-public record BackupBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
+public record BackupBlock(
+    Ulid ulid, long minMs, long endMs, BlockFacts facts, BlockEncoding encoding) {
+
+  /** A block in Prometheus's encoding. */
+  public BackupBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
+    this(ulid, minMs, endMs, facts, BlockEncoding.PROMETHEUS);
+  }
 
   /** Whether all its files exist in a backup with the right size. Reads none of them. */
   public boolean isIn(Path backup) {

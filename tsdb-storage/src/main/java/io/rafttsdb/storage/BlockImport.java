@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.Settings;
@@ -180,6 +181,7 @@ public final class BlockImport implements AutoCloseable {
     private final MissingSamples samples;
     private final Supplier<Ulid> names;
     private final @Nullable ImportNames recognizable;
+    private final BlockEncoding encoding;
     private final List<BackupBlock> written = new ArrayList<>();
 
     Pieces(
@@ -191,6 +193,8 @@ public final class BlockImport implements AutoCloseable {
       this.samples = samples;
       this.names = names;
       this.recognizable = recognizable;
+      // Only this node builds the pieces. Others fetch them, and each entry names the encoding.
+      this.encoding = settings(directory).history().blockEncoding();
     }
 
     @Override
@@ -201,13 +205,14 @@ public final class BlockImport implements AutoCloseable {
       held.put(name, directory);
       directory.sweeper.hold(name);
       BlockFacts facts =
-          directory.builder.rewrite(name, foreign.meta().withRange(minMs, endMs), samples);
+          directory.builder.rewrite(
+              name, foreign.meta().withRange(minMs, endMs), samples, encoding);
       if (facts.isEmpty()) {
         throw new IOException(
             "its index lists samples that are missing from its chunks, or different"
                 + " values were written at the same timestamps during the import");
       }
-      written.add(new BackupBlock(name, minMs, endMs, facts));
+      written.add(new BackupBlock(name, minMs, endMs, facts, encoding));
       if (directory.setup.room().bytes() < 0) {
         throw new IOException(
             "not enough disk space on this node to split the block: free some space,"

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockFile;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
@@ -79,6 +80,13 @@ final class BlockSalvage {
       return Optional.of(Block.readMeta(block));
     } catch (IOException damaged) {
       return Optional.empty();
+    }
+  }
+
+  /** The encoding of a block that was brought. */
+  BlockEncoding encodingOf(Ulid ulid) {
+    try (var lease = store.acquire(ulid).orElseThrow()) {
+      return lease.block().encoding();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
@@ -16,6 +17,7 @@ import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.TombstoneCounts;
 import io.rafttsdb.storage.shard.compact.BlockEntry;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner;
+import io.rafttsdb.storage.shard.compact.ConversionPlanner;
 import io.rafttsdb.storage.shard.compact.CutPlanner;
 import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner;
@@ -223,6 +225,7 @@ public final class BlockWork {
     Manifest manifest = state.manifest();
     BlockLimits limits = limitsOf(settings);
     int version = state.published().clusterVersion();
+    BlockEncoding wanted = settings.history().blockEncoding();
     return new RetentionSplit(manifest, limits, splits)
         .due(retentionOf(settings), version)
         .or(() ->
@@ -233,7 +236,12 @@ public final class BlockWork {
                 ulid -> tombstones.of(manifest, ulid),
                 overdue,
                 cleanUpTo))
-        .map(plan -> new Compaction(plan.sources(), plan.splitAtMs()));
+        .or(() -> ConversionPlanner.next(manifest, limits, wanted, overdue))
+        .map(plan ->
+            new Compaction(
+                plan.sources(),
+                plan.splitAtMs(),
+                manifest.encodingOfResult(plan.sources(), wanted)));
   }
 
   /** Any thread. */
@@ -265,7 +273,7 @@ public final class BlockWork {
       List<Ulid> expired, Optional<ManifestPart> heldBackBy, Optional<ManifestPart> toSplit) {}
 
   /** Sources to merge into one block or, if there are boundaries, one source to split. */
-  public record Compaction(List<Ulid> sources, List<Long> splitAtMs) {}
+  public record Compaction(List<Ulid> sources, List<Long> splitAtMs, BlockEncoding encoding) {}
 
   /**
    * Blocks since the shard was opened.

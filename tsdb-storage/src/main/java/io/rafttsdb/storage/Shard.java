@@ -1,6 +1,7 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
@@ -293,15 +294,28 @@ public final class Shard implements ShardReader, Closeable {
    * Plans a merge. Sources are in manifest order, and stay in use until the result is {@link
    * #built}.
    */
+  public ManifestChange compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) {
+    return applyLayoutChange(
+        ifReadable(encoding, state.head().manifest().compact(result, sources, encoding)));
+  }
+
+  /** Plans a merge that keeps the encoding of its sources. */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
-    return applyLayoutChange(state.head().manifest().compact(result, sources));
+    return compact(result, sources, BlockEncoding.PROMETHEUS);
+  }
+
+  private ManifestChange ifReadable(BlockEncoding encoding, ManifestChange change) {
+    return encoding == BlockEncoding.DENSE
+            && state.head().clusterVersion() < ClusterVersions.HISTORY
+        ? new Refused("not all members can read dense blocks: upgrade them")
+        : change;
   }
 
   /** Plans a split. The source stays in use until all pieces are {@link #built}. */
   public ManifestChange split(BlockSplit split) {
     return state.head().clusterVersion() < ClusterVersions.RECOVERY
         ? new Refused("not all members can split blocks: upgrade them")
-        : applyLayoutChange(split.orderIn(state.head().manifest()));
+        : applyLayoutChange(ifReadable(split.encoding(), split.orderIn(state.head().manifest())));
   }
 
   public ManifestChange drop(List<Ulid> ulids) {
@@ -315,8 +329,15 @@ public final class Shard implements ShardReader, Closeable {
    *
    * <p>Refused if another block has the same name. Idempotent.
    */
+  public ManifestChange importBlock(
+      Ulid ulid, long minMs, long endMs, BlockFacts facts, BlockEncoding encoding) {
+    return applySampleChange(
+        ifReadable(encoding, state.head().manifest().enter(ulid, minMs, endMs, facts, encoding)));
+  }
+
+  /** Adds an external block in Prometheus's encoding. */
   public ManifestChange importBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
-    return applySampleChange(state.head().manifest().enter(ulid, minMs, endMs, facts));
+    return importBlock(ulid, minMs, endMs, facts, BlockEncoding.PROMETHEUS);
   }
 
   /**

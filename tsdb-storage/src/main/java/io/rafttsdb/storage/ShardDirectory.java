@@ -26,6 +26,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -157,12 +158,18 @@ final class ShardDirectory implements Closeable {
     this.served = new ServedFiles(snapshots, store, nanoTime);
     long rate = setup.policy().bytesPerSecond();
     Compactor compactor = compactor(machine, new RateLimiter(rate, nanoTime));
-    this.builder = new PartBuilder(store, compactor, reading(rate));
+    this.builder = new PartBuilder(store, compactor, reading(rate), this::blockRangeMs);
     this.keeper = new BlockKeeper(state, store, builder, this::fetch, setup.room(), nanoTime);
     PartBuilder slow =
-        new PartBuilder(store, compactor, reading(Math.max(1, rate / SCRUB_RATE_DIVISOR)));
+        new PartBuilder(
+            store, compactor, reading(Math.max(1, rate / SCRUB_RATE_DIVISOR)), this::blockRangeMs);
     this.scrubber = new BlockScrubber(state, store, slow, keeper);
     this.missing = new MissingBlocks(state, store, snapshots, keeper, setup.room(), reading(rate));
+  }
+
+  private long blockRangeMs() {
+    return Objects.requireNonNull(state.published().settings(), "the shard has no settings yet")
+        .blockRangeMs();
   }
 
   /** Bounds background reading, so that the log and the queries get the disk first. */

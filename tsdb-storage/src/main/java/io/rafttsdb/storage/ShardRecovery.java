@@ -1,6 +1,8 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.StoppedShard.Origin;
+import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.LostSamples;
 import io.rafttsdb.storage.block.BlockDirectory;
@@ -207,8 +209,7 @@ public final class ShardRecovery implements Closeable {
       if (block.isReplacedBy(all)) {
         store.remove(block.ulid());
       } else {
-        BlockFacts facts = blocks.bring(block.ulid(), null).orElseThrow();
-        require(shard.importBlock(block.ulid(), block.minMs(), block.endMs(), facts));
+        adopt(block);
         adopted.add(block.ulid());
       }
     }
@@ -216,6 +217,17 @@ public final class ShardRecovery implements Closeable {
     damaged.forEach(ulid -> lossOfUnnamed(ulid, all).ifPresent(lost::add));
     publish();
     return new Outcome(lost, adopted);
+  }
+
+  private void adopt(BlockLineage block) throws IOException {
+    BlockFacts facts = blocks.bring(block.ulid(), null).orElseThrow();
+    BlockEncoding encoding = blocks.encodingOf(block.ulid());
+    // A dense block proves that the cluster had this version, though those entries may be lost.
+    while (encoding == BlockEncoding.DENSE && shard.clusterVersion() < ClusterVersions.HISTORY) {
+      boolean _ = shard.raiseClusterVersion(shard.clusterVersion() + 1);
+      publish();
+    }
+    require(shard.importBlock(block.ulid(), block.minMs(), block.endMs(), facts, encoding));
   }
 
   /**

@@ -54,7 +54,11 @@ final class BlockExportTest {
     Path blocks = Files.createDirectory(directory.resolve("blocks"));
     store = StrictStore.open(blocks);
     builder =
-        new PartBuilder(store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {});
+        new PartBuilder(
+            store,
+            new Compactor(new LocalDisk(), blocks, bytes -> {}),
+            bytes -> {},
+            () -> RANGE_MS);
     tsdb = Shards.over(store);
     tsdb.configure(new Settings(RANGE_MS, 0));
     tsdb.publish(++index);

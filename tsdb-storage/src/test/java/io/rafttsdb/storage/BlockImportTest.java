@@ -1,9 +1,11 @@
 package io.rafttsdb.storage;
 
+import static io.rafttsdb.storage.BlockShard.BASE_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.rafttsdb.storage.BlockImport.Staged;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.CutResult;
@@ -36,12 +38,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** After an import the shard has the block's samples, in blocks that are within its limits. */
@@ -129,7 +133,9 @@ final class BlockImportTest {
       Staged staged = begun.stage(0, this::name);
       for (BackupBlock piece : staged.pieces().stream().limit(piecesMax).toList()) {
         assertThat(entered.add(piece.ulid())).as("a new name").isTrue();
-        assertThat(tsdb.importBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts()))
+        assertThat(
+                tsdb.importBlock(
+                    piece.ulid(), piece.minMs(), piece.endMs(), piece.facts(), piece.encoding()))
             .isInstanceOf(Accepted.class);
         publish();
       }
@@ -668,5 +674,66 @@ final class BlockImportTest {
     assertWithin(limits, blocks);
     assertThat(sampleCount(blocks)).isEqualTo(45);
     assertThat(root.resolve("backup").toFile().list()).hasSize(2);
+  }
+
+  @Test
+  void anInterruptedImportIsCompletedInTheEncodingThatIsSetThen() throws Exception {
+    var _ = retain(20 * RANGE_MS, Settings.UNLIMITED);
+    Foreign foreign = foreign(samples(3, BASE_MS, BASE_MS + 6 * RANGE_MS, RANGE_MS / 10));
+    shard.setEncoding(BlockEncoding.DENSE);
+    var _ = importBlock(foreign.directory, 1);
+    shard.setEncoding(BlockEncoding.PROMETHEUS);
+    var _ = importBlock(foreign.directory);
+
+    assertThat(stored()).isEqualTo(foreign.samples);
+    assertThat(tsdb.manifest().parts())
+        .allMatch(part -> part.encoding() == shard.encodingOnDisk(part.ulid()))
+        .extracting(ManifestPart::encoding)
+        .startsWith(BlockEncoding.DENSE, BlockEncoding.PROMETHEUS);
+    shard.setEncoding(BlockEncoding.DENSE);
+    assertThat(importBlock(foreign.directory).pieces()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(BlockEncoding.class)
+  void aDenseBlockIsImportedInTheShardsEncoding(BlockEncoding encoding) throws Exception {
+    Foreign foreign = foreign(samples(3, BASE_MS, BASE_MS + RANGE_MS, 5000));
+    shard.setEncoding(BlockEncoding.DENSE);
+    Path dense =
+        shard.store.directory().of(importBlock(foreign.directory).pieces().getFirst().ulid());
+    shard.close();
+    shard = BlockShard.open(root.resolve("second"));
+    tsdb = shard.tsdb();
+    shard.setEncoding(encoding);
+
+    assertThat(importBlock(dense).pieces())
+        .extracting(piece -> shard.encodingOnDisk(piece.ulid()))
+        .containsExactly(encoding);
+    assertThat(stored()).isEqualTo(foreign.samples);
+  }
+
+  @Test
+  void aDenseBlockListsASeriesOnlyWithinABlockRangeOfItsSamples() throws Exception {
+    var _ = retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    TreeSet<Long> times = new TreeSet<>();
+    Map<Place, Long> samples = new LinkedHashMap<>();
+    for (long ms = BASE_MS; times.size() < 50; ms += 1 + random.nextLong(4 * RANGE_MS)) {
+      times.add(ms);
+      samples.put(new Place("s", ms), 1L);
+    }
+    shard.setEncoding(BlockEncoding.DENSE);
+    var _ = importBlock(foreign(samples).directory);
+
+    for (long minMs = BASE_MS; minMs < times.last(); minMs += RANGE_MS / 4) {
+      long maxMs = minMs + random.nextLong(RANGE_MS / 2);
+      List<Selection> asked = List.of(new Selection(List.of(), minMs, maxMs));
+      List<Labels> listed = tsdb.series(asked);
+      if (listed.isEmpty()) {
+        assertThat(times.subSet(minMs, true, maxMs, true)).isEmpty();
+      } else {
+        assertThat(times.subSet(minMs - RANGE_MS, true, maxMs + RANGE_MS, true)).isNotEmpty();
+        assertThat(tsdb.labelValues("__name__", asked)).containsExactly("s");
+      }
+    }
   }
 }

@@ -2,7 +2,9 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.ShardDirectory.Machine;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.RemoteShard;
@@ -34,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -128,6 +131,25 @@ final class BlockShard implements AutoCloseable {
 
   private void publish() {
     tsdb.publish(applied() + 1);
+  }
+
+  void raiseVersionTo(int version) {
+    while (tsdb.clusterVersion() < version) {
+      boolean _ = tsdb.raiseClusterVersion(tsdb.clusterVersion() + 1);
+      publish();
+    }
+  }
+
+  void setEncoding(BlockEncoding encoding) {
+    raiseVersionTo(ClusterVersions.HISTORY);
+    boolean _ = tsdb.configure(Objects.requireNonNull(tsdb.settings()).with(encoding));
+    publish();
+  }
+
+  BlockEncoding encodingOnDisk(Ulid ulid) {
+    try (var lease = store.acquire(ulid).orElseThrow()) {
+      return lease.block().encoding();
+    }
   }
 
   private void append(String series, long timestampMs, double value) {

@@ -34,7 +34,11 @@ class CarriedOutDeleteTest {
     Path blocks = Files.createDirectory(directory.resolve("blocks"));
     try (PartStore store = StrictStore.open(blocks)) {
       PartBuilder builder =
-          new PartBuilder(store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {});
+          new PartBuilder(
+              store,
+              new Compactor(new LocalDisk(), blocks, bytes -> {}),
+              bytes -> {},
+              () -> RANGE_MS);
       Shard tsdb = Shards.over(store);
       tsdb.configure(new Settings(RANGE_MS, 0));
       SampleBatch.Builder batch = new SampleBatch.Builder();

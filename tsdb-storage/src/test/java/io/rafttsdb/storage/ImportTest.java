@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.AppendResult.Reason;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
@@ -73,7 +74,7 @@ final class ImportTest {
       store = StrictStore.open(blocks);
       builder =
           new PartBuilder(
-              store, new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED), bytes -> {});
+              store, new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED), bytes -> {}, () -> R);
       tsdb = Shards.over(store);
       tsdb.configure(settings);
       publish();
@@ -149,7 +150,7 @@ final class ImportTest {
       try (Block open = Block.open(block);
           Lease lease = open.acquire()) {
         BlockMeta meta = open.meta();
-        return builder.rewrite(meta.ulid(), meta, lease.block());
+        return builder.rewrite(meta.ulid(), meta, lease.block(), BlockEncoding.PROMETHEUS);
       }
     }
 

@@ -56,7 +56,11 @@ final class ShardBlocksTest {
     store = StrictStore.open(blocks);
     store.listenTo((block, problem) -> unreadable.add(block));
     builder =
-        new PartBuilder(store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {});
+        new PartBuilder(
+            store,
+            new Compactor(new LocalDisk(), blocks, bytes -> {}),
+            bytes -> {},
+            () -> RANGE_MS);
     tsdb = Shards.over(store);
     tsdb.configure(new Settings(RANGE_MS, 0));
     tsdb.publish(++index);

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.ShardNode.Chunks;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
@@ -138,6 +140,13 @@ final class ShardModelTest {
             new ShardNode(directory.resolve("two"), random.split(), facts, Chunks.ON_DISK)) {
       List<ShardNode> nodes = List.of(one, two);
       nodes.forEach(node -> node.tsdb().configure(new Settings(R, WINDOW_MS)));
+      if (seed % 2 == 0) { // otherwise the first release's rules apply, without dense blocks
+        for (int version = 1; version <= ClusterVersions.HISTORY; version++) {
+          for (ShardNode node : nodes) {
+            assertThat(node.tsdb().raiseClusterVersion(version)).isTrue();
+          }
+        }
+      }
       if (random.nextBoolean()) {
         assertThat(same(nodes, node -> node.tsdb().restore(RESTORED_MS, RESTORED_MS - 1)))
             .isInstanceOf(ManifestChange.Accepted.class);
@@ -197,7 +206,8 @@ final class ShardModelTest {
       case 1, 2 -> built(nodes, manifest, facts);
       case 3 -> {
         List<Ulid> sources = run(manifest, random);
-        same(nodes, node -> node.tsdb().compact(new Ulid(index, 7), sources).toString());
+        BlockEncoding encoding = encoding(nodes, random);
+        same(nodes, node -> node.tsdb().compact(new Ulid(index, 7), sources, encoding).toString());
       }
       case 4 -> {
         if (random.nextInt(6) == 0) {
@@ -208,6 +218,13 @@ final class ShardModelTest {
       }
       default -> append(model, nodes, random, clockMs);
     }
+  }
+
+  private static BlockEncoding encoding(List<ShardNode> nodes, SplittableRandom random) {
+    return nodes.getFirst().tsdb().clusterVersion() >= ClusterVersions.HISTORY
+            && random.nextBoolean()
+        ? BlockEncoding.DENSE
+        : BlockEncoding.PROMETHEUS;
   }
 
   private interface Command {
@@ -320,9 +337,13 @@ final class ShardModelTest {
         minMs = open.meta().minMs();
         endMs = open.meta().endMs();
       }
-      BlockFacts facts = nodes.getFirst().rewrite(block);
-      assertThat(nodes.getLast().rewrite(block)).isEqualTo(facts);
-      assertThat(same(nodes, node -> node.tsdb().importBlock(ulid, minMs, endMs, facts).getClass()))
+      BlockEncoding encoding = encoding(nodes, random);
+      BlockFacts facts = nodes.getFirst().rewrite(block, encoding);
+      assertThat(nodes.getLast().rewrite(block, encoding)).isEqualTo(facts);
+      assertThat(
+              same(
+                  nodes,
+                  node -> node.tsdb().importBlock(ulid, minMs, endMs, facts, encoding).getClass()))
           .isEqualTo(ManifestChange.Accepted.class);
     } finally {
       new LocalDisk().delete(directory);
@@ -423,7 +444,12 @@ final class ShardModelTest {
       });
       assertThat(found.values()).as("series without samples there").allMatch(Map::isEmpty);
     }
-    assertThat(node.tsdb().series(List.of(selection))).containsAll(must);
+    assertThat(node.tsdb().series(List.of(selection)))
+        .containsAll(must)
+        .allSatisfy(labels ->
+            assertThat(model.times.getOrDefault(labels, new TreeSet<>()))
+                .as("stored times of the listed %s", labels)
+                .anyMatch(ms -> ms + R >= fromMs && ms - R <= toMs));
     List<String> values = new ArrayList<>();
     must.forEach(labels -> values.add(labels.get("n")));
     assertThat(node.tsdb().labelValues("n", List.of(selection))).containsAll(values);

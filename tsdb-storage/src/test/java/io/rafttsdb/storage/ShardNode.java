@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.file.LocalDisk;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 
@@ -83,7 +85,11 @@ final class ShardNode implements AutoCloseable {
   private void openBlocks() throws IOException {
     store = StrictStore.open(blocks());
     builder =
-        new PartBuilder(store, new Compactor(new LocalDisk(), blocks(), bytes -> {}), bytes -> {});
+        new PartBuilder(
+            store,
+            new Compactor(new LocalDisk(), blocks(), bytes -> {}),
+            bytes -> {},
+            () -> Objects.requireNonNull(tsdb.settings()).blockRangeMs());
   }
 
   Shard tsdb() {
@@ -101,10 +107,11 @@ final class ShardNode implements AutoCloseable {
   }
 
   /** Writes a foreign block anew, as an import does before its entry. */
-  BlockFacts rewrite(Path foreign) throws IOException, InterruptedException {
+  BlockFacts rewrite(Path foreign, BlockEncoding encoding)
+      throws IOException, InterruptedException {
     try (Block open = Block.open(foreign);
         Lease lease = open.acquire()) {
-      BlockFacts facts = builder.rewrite(open.meta().ulid(), open.meta(), lease.block());
+      BlockFacts facts = builder.rewrite(open.meta().ulid(), open.meta(), lease.block(), encoding);
       note(open.meta().ulid(), facts);
       return facts;
     }

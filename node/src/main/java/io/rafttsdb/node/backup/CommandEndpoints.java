@@ -10,6 +10,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
@@ -174,17 +175,28 @@ public final class CommandEndpoints {
 
   static Map<String, String> blockParameters(BackupBlock block) {
     return Map.of(
-        "ulid", block.ulid().toString(),
-        "min", Long.toString(block.minMs()),
-        "max", Long.toString(block.endMs()),
-        "checksum", block.facts().checksum().toString(),
-        "size", Long.toString(block.facts().sizeBytes()),
-        "series", Long.toString(block.facts().series()),
-        "chunks", Long.toString(block.facts().chunks()),
-        "samples", Long.toString(block.facts().samples()));
+        "ulid",
+        block.ulid().toString(),
+        "min",
+        Long.toString(block.minMs()),
+        "max",
+        Long.toString(block.endMs()),
+        "checksum",
+        block.facts().checksum().toString(),
+        "size",
+        Long.toString(block.facts().sizeBytes()),
+        "series",
+        Long.toString(block.facts().series()),
+        "chunks",
+        Long.toString(block.facts().chunks()),
+        "samples",
+        Long.toString(block.facts().samples()),
+        "encoding",
+        block.encoding().toString());
   }
 
   static BackupBlock block(HttpRequest request) {
+    String encoding = request.parameter("encoding"); // earlier releases send none
     return new BackupBlock(
         Ulid.parse(text(request, "ulid")),
         number(request, "min"),
@@ -194,7 +206,8 @@ public final class CommandEndpoints {
             number(request, "size"),
             number(request, "series"),
             number(request, "chunks"),
-            number(request, "samples")));
+            number(request, "samples")),
+        encoding == null ? BlockEncoding.PROMETHEUS : BlockEncoding.parse(encoding));
   }
 
   static String text(HttpRequest request, String name) {

@@ -12,7 +12,9 @@ import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -230,11 +232,14 @@ public final class ConfigReader {
   private SettingsChange settings() throws ConfigError {
     Duration window = optional("storage.out-of-order-window", PrometheusDuration::parse);
     Duration time = optional("storage.retention-time", PrometheusDuration::parse);
+    BlockEncoding encoding = optional("storage.block-encoding", BlockEncoding::parse);
     return new SettingsChange(
         window == null ? null : window.toMillis(),
         time == null ? null : time.toMillis(),
         optional("storage.retention-size", PrometheusSize::parse),
-        optional("storage.block-range-factor", Integer::parseInt));
+        optional("storage.block-range-factor", Integer::parseInt),
+        Map.of(),
+        encoding == null ? Map.of() : Map.of(HistorySettings.BLOCK_ENCODING, encoding.toString()));
   }
 
   private BlockPolicy blockPolicy() throws ConfigError {

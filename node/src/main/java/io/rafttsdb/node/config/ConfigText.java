@@ -2,6 +2,7 @@ package io.rafttsdb.node.config;
 
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.time.Duration;
@@ -55,6 +56,7 @@ public final class ConfigText {
     values.put("storage.retention-size", map(named.retentionBytes(), PrometheusSize::format));
     values.put("storage.out-of-order-window", map(named.outOfOrderWindowMs(), Duration::ofMillis));
     values.put("storage.block-range-factor", named.rangeFactor());
+    values.put("storage.block-encoding", named.history().get(HistorySettings.BLOCK_ENCODING));
     values.put("storage.background-bytes-per-second", config.blockPolicy().bytesPerSecond());
     values.put("storage.head-bytes-max", config.headBytesMax());
     values.put("storage.snapshot-log-bytes", config.snapshotLogBytes());
@@ -127,6 +129,7 @@ public final class ConfigText {
       texts.put(
           "storage.out-of-order-window", SettingsText.duration(settings.outOfOrderWindowMs()));
       texts.put("storage.block-range-factor", Integer.toString(settings.rangeFactor()));
+      texts.put("storage.block-encoding", settings.history().blockEncoding().toString());
     }
     return texts;
   }

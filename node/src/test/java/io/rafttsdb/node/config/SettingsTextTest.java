@@ -3,6 +3,7 @@ package io.rafttsdb.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
@@ -24,6 +25,7 @@ class SettingsTextTest {
             new Settings(7_200_000, 0).with(IngestSettings.NEW_CLUSTER),
             new Settings(1000, 90_061_001, Settings.UNLIMITED, Settings.UNLIMITED, 16),
             new Settings(7_200_000, 0, 1, 1, 2),
+            new Settings(7_200_000, 0).with(BlockEncoding.DENSE),
             new Settings(7_200_000, 0, 1, 10L << 30, 3))) {
       Map<String, List<String>> values = new TreeMap<>();
       SettingsText.of(settings).forEach((name, text) -> values.put(name, List.of(text)));
@@ -57,6 +59,7 @@ class SettingsTextTest {
     "influx_bucket_label, false, an empty value for no label",
     "promote_resource_attributes, '[a, b]', expected comma-separated attribute names",
     "start_time_zeros, no, expected true or false",
+    "block_encoding, zstd, expected prometheus or dense",
     "block_range, 2h, cannot be changed",
     "wal, 1, 'expected one or more of [out_of_order_window, retention_time, retention_size,'",
   })

@@ -15,6 +15,7 @@ import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.Settings;
@@ -108,7 +109,8 @@ class RangeCacheTest {
               throw new AssertionError(refused.toString(), refused.reason());
             });
     builder =
-        new PartBuilder(store, new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED), bytes -> {});
+        new PartBuilder(
+            store, new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED), bytes -> {}, () -> R);
     state = ShardState.empty(store);
     shard = new Shard(state);
     for (Shard each : List.of(shard, other)) {
@@ -265,7 +267,8 @@ class RangeCacheTest {
     }
     try (Block open = Block.open(foreign.resolve(ulid.toString()));
         Lease lease = open.acquire()) {
-      BlockFacts facts = builder.rewrite(ulid, open.meta(), lease.block());
+      BlockFacts facts =
+          builder.rewrite(ulid, open.meta(), lease.block(), BlockEncoding.PROMETHEUS);
       var _ = shard.importBlock(ulid, open.meta().minMs(), open.meta().endMs(), facts);
     }
   }

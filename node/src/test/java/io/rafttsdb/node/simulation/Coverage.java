@@ -6,6 +6,7 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.EntryApplier.Result;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -32,6 +33,8 @@ final class Coverage {
   enum Event {
     RESTORED_FROM_A_SNAPSHOT,
     CHUNKS_FLUSHED,
+    DENSE_MERGE,
+    DENSE_IMPORT,
     DIGEST_CONFIRMED,
     REF_DROPPED_IN_FLIGHT,
     START_ZERO_REPLACED,
@@ -61,6 +64,16 @@ final class Coverage {
             || result.command() instanceof CommandResult.Committed(Outcome.Taken _);
     if (tookEffect || command instanceof LogCommand.Malformed) {
       count("command " + command.getClass().getSimpleName());
+    }
+    if (tookEffect
+        && command instanceof LogCommand.Compact merge
+        && merge.encoding() == BlockEncoding.DENSE) {
+      add(Event.DENSE_MERGE);
+    }
+    if (tookEffect
+        && command instanceof LogCommand.ImportBlock block
+        && block.encoding() == BlockEncoding.DENSE) {
+      add(Event.DENSE_IMPORT);
     }
     if (command instanceof LogCommand.Append append) {
       append.batches().forEach(this::addSections);

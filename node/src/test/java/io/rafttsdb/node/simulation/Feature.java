@@ -26,6 +26,8 @@ enum Feature {
   RETENTION_BY_TIME,
   RETENTION_BY_SIZE,
   COMPACTION,
+  /** Merged and imported blocks are dense while the setting says so. */
+  DENSE_BLOCKS,
   /** Cuts as early as apply allows, as when the Head is large. */
   EARLY_CUTS,
   SEVERAL_SHARDS,

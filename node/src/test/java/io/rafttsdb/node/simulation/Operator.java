@@ -147,7 +147,8 @@ record Operator(
     BlockSource source = new BlockSource(shard.steady.storage().servedFiles());
     shard.twin.storage().blocks().stage(piece.ulid(), piece.facts(), source);
     var command =
-        new LogCommand.ImportBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts());
+        new LogCommand.ImportBlock(
+            piece.ulid(), piece.minMs(), piece.endMs(), piece.facts(), piece.encoding());
     assertThat(shard.commit(command).command()).isEqualTo(new CommandResult.Done());
   }
 

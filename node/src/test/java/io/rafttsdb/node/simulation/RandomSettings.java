@@ -1,5 +1,6 @@
 package io.rafttsdb.node.simulation;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -25,17 +26,25 @@ final class RandomSettings {
 
   Settings next(int clusterVersion, long nowMs) {
     return new Settings(
-        blockRangeMs,
-        chance.mostly(Feature.OUT_OF_ORDER_WINDOW) ? windowMs() : 0,
-        chance.mostly(Feature.RETENTION_BY_TIME) ? ranges(3, 10) : Settings.UNLIMITED,
-        chance.mostly(Feature.RETENTION_BY_SIZE)
-            ? chance.between(4000, 20_000)
-            : Settings.UNLIMITED,
-        2 + chance.below(3),
-        clusterVersion < ClusterVersions.REPLICAS
-            ? IngestSettings.OFF
-            : ingest(nowMs).knownAt(clusterVersion),
-        HistorySettings.DEFAULT);
+            blockRangeMs,
+            chance.mostly(Feature.OUT_OF_ORDER_WINDOW) ? windowMs() : 0,
+            chance.mostly(Feature.RETENTION_BY_TIME) ? ranges(3, 10) : Settings.UNLIMITED,
+            chance.mostly(Feature.RETENTION_BY_SIZE)
+                ? chance.between(4000, 20_000)
+                : Settings.UNLIMITED,
+            2 + chance.below(3),
+            clusterVersion < ClusterVersions.REPLICAS
+                ? IngestSettings.OFF
+                : ingest(nowMs).knownAt(clusterVersion),
+            HistorySettings.DEFAULT)
+        .with(encoding(clusterVersion));
+  }
+
+  /** Often off, so that blocks of both encodings meet. */
+  private BlockEncoding encoding(int clusterVersion) {
+    return clusterVersion >= ClusterVersions.HISTORY && chance.oneIn(2, Feature.DENSE_BLOCKS)
+        ? BlockEncoding.DENSE
+        : BlockEncoding.PROMETHEUS;
   }
 
   /** Mostly so long that a series with a late sample stays in the Head through several cuts. */

@@ -117,7 +117,7 @@ final class Simulation implements Closeable {
   private void raiseVersion() {
     commitToAll(new LogCommand.ClusterVersion(++version));
     // No release ends between these, and further draws would leave few steps at the last version.
-    if (version >= ClusterVersions.RECOVERY && version < ClusterVersions.SENDERS) {
+    if (version >= ClusterVersions.RECOVERY && version < ClusterVersions.HISTORY) {
       raiseVersion();
     }
   }

@@ -135,10 +135,11 @@ public final class LeaderDuties {
 
   private LogCommand commandOf(BlockWork.Compaction due) {
     if (due.splitAtMs().isEmpty()) {
-      return new LogCommand.Compact(names.next(), due.sources());
+      return new LogCommand.Compact(names.next(), due.sources(), due.encoding());
     }
     List<Ulid> pieces = Stream.generate(names::next).limit(due.splitAtMs().size() + 1).toList();
-    return new LogCommand.Split(new BlockSplit(due.sources().getFirst(), due.splitAtMs(), pieces));
+    return new LogCommand.Split(
+        new BlockSplit(due.sources().getFirst(), due.splitAtMs(), pieces, due.encoding()));
   }
 
   /** Thread-safe. Done when no earlier delete is pending; refused if leadership is lost. */

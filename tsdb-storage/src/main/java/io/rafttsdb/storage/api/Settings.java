@@ -240,6 +240,7 @@ public record Settings(
       add(given, "retention_time", retentionMs, "ms");
       add(given, "retention_size", retentionBytes, "B");
       add(given, "block_range_factor", rangeFactor, "");
+      new TreeMap<>(history).forEach((name, value) -> given.add(name + "=" + value));
       return String.join(" ", given);
     }
 

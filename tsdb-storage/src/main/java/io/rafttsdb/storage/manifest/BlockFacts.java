@@ -12,11 +12,14 @@ import java.util.List;
 public record BlockFacts(Digest checksum, long sizeBytes, long series, long chunks, long samples) {
 
   /**
-   * Version of the code that builds blocks; raise it whenever the same input would give different
-   * bytes. Entries that order a block carry it, and a node with another version stops at such an
-   * entry so that replicas don't diverge.
+   * Version of the code that builds XOR blocks; raise it whenever the same input would give
+   * different bytes. Entries that order a block carry it, and a node with another version stops at
+   * such an entry so that replicas don't diverge.
    */
   public static final int BUILDER_VERSION = 1;
+
+  /** The version of the builder of dense blocks. Both versions stay in use. */
+  public static final int DENSE_BUILDER_VERSION = 2;
 
   public BlockFacts {
     List<Long> counts = List.of(sizeBytes, series, chunks, samples);

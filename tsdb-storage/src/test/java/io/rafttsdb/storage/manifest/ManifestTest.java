@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
@@ -197,6 +198,19 @@ final class ManifestTest {
   private static BlockSplit split(int source, long atMs, int firstPiece) {
     return new BlockSplit(
         ulid(source), List.of(atMs), List.of(ulid(firstPiece), ulid(firstPiece + 1)));
+  }
+
+  @Test
+  void onlyAManifestWithDenseBlocksHasVersion3() {
+    assertThat(ManifestCodec.encode(sampleWithSplits(), ClusterVersions.HISTORY))
+        .isEqualTo(ManifestCodec.encode(sampleWithSplits(), ClusterVersions.RECOVERY));
+
+    Manifest dense =
+        accepted(sampleWithSplits().enter(ulid(30), 0, 10, facts(1), BlockEncoding.DENSE));
+    dense = accepted(dense.compact(ulid(31), List.of(ulid(30))));
+    byte[] written = ManifestCodec.encode(dense, ClusterVersions.HISTORY);
+    assertThat(written).startsWith(3);
+    assertThat(ManifestCodec.decode(written)).isEqualTo(dense);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.Settings;
@@ -96,7 +97,8 @@ class BlockKeeperTest {
   }
 
   private PartBuilder builder(Path blocks) {
-    return new PartBuilder(store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {});
+    return new PartBuilder(
+        store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {}, () -> RANGE_MS);
   }
 
   private BlockKeeper keeper(PartBuilder by) {
@@ -158,7 +160,12 @@ class BlockKeeperTest {
     BlockFacts second;
     try (Lease old = store.acquire(PART).orElseThrow()) {
       store.remove(PART);
-      second = builder.rewrite(PART, old.block().meta().withRange(0, RANGE_MS / 2), old.block());
+      second =
+          builder.rewrite(
+              PART,
+              old.block().meta().withRange(0, RANGE_MS / 2),
+              old.block(),
+              BlockEncoding.PROMETHEUS);
     }
     assertThat(second).isNotEqualTo(first);
     assertThat(tsdb.importBlock(PART, 0, RANGE_MS / 2, second))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
@@ -96,7 +97,8 @@ class ForeignBlockTest {
       for (int shard : block.shards()) {
         Ulid name = block.idIn(shard);
         names.add(name);
-        BlockFacts facts = builder(store).rewrite(name, block.meta(), block.part(shard));
+        BlockFacts facts =
+            builder(store).rewrite(name, block.meta(), block.part(shard), BlockEncoding.PROMETHEUS);
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
         found.addAll(series);
         assertThat(series)
@@ -122,7 +124,8 @@ class ForeignBlockTest {
         byte[] meta = Sha256.newDigest().digest(Files.readAllBytes(foreign.resolve("meta.json")));
         assertThat(name)
             .isEqualTo(ShardRouting.partOf(external.nameOf(NAME).derived(meta), shard, 16));
-        BlockFacts _ = builder(store).rewrite(name, block.meta(), block.part(shard));
+        BlockFacts _ =
+            builder(store).rewrite(name, block.meta(), block.part(shard), BlockEncoding.PROMETHEUS);
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
         assertThat(series).allMatch(labels -> ShardRouting.shardOf(labels, shards) == shard);
         found.addAll(series);
@@ -158,7 +161,8 @@ class ForeignBlockTest {
         PartStore store = store()) {
       assertThat(block.shards()).containsExactly(0);
       assertThat(block.idIn(0)).isEqualTo(ForeignBlock.idOf(foreign, BlockLabels.NONE));
-      BlockFacts facts = builder(store).rewrite(NAME, block.meta(), block.part(0));
+      BlockFacts facts =
+          builder(store).rewrite(NAME, block.meta(), block.part(0), BlockEncoding.PROMETHEUS);
       assertThat(facts.samples()).isEqualTo(2 * SERIES);
     }
   }
@@ -210,6 +214,9 @@ class ForeignBlockTest {
 
   private PartBuilder builder(PartStore store) {
     return new PartBuilder(
-        store, new Compactor(new LocalDisk(), root.resolve("parts"), Pace.UNBOUNDED), bytes -> {});
+        store,
+        new Compactor(new LocalDisk(), root.resolve("parts"), Pace.UNBOUNDED),
+        bytes -> {},
+        () -> Settings.BLOCK_RANGE_DEFAULT_MS);
   }
 }

@@ -39,7 +39,7 @@ import java.util.function.ToLongFunction;
  *       checks this only in the second step, and would retry a failing overlap forever), nor is a
  *       block that overlaps one, directly or transitively. So the blocks outside of a plan never
  *       overlap its sources, and the result may take the place of the first source in the manifest
- *       without changing which duplicate sample wins: a compaction never changes a query result.
+ *       without changing which duplicate sample wins: a compaction never changes a sample.
  *   <li>Blocks with equal starts are ordered by ULID, not arbitrarily.
  *   <li>The ladder's factor is the caller's, and has no limit of ten ranges.
  *   <li>No merge exceeds the {@link BlockLimits}. A run of overlaps that is too long or too large
@@ -312,7 +312,8 @@ public final class CompactionPlanner {
       OVERLAP,
       RANGE,
       TOMBSTONES,
-      SPLIT
+      SPLIT,
+      ENCODING
     }
 
     public CompactionPlan {

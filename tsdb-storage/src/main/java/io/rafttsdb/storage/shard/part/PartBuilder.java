@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard.part;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -26,17 +27,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * Builds the blocks that a manifest orders, on this node and into its {@link PartStore}. The inputs
  * are read as of the entry that ordered the block, so that all nodes write the same bytes: a
- * compaction carries out exactly the deletes that preceded it.
+ * compaction carries out exactly the deletes that preceded it, and writes the encoding that was
+ * ordered, whatever the setting is now.
  *
  * <p>Thread-safe, as long as the threads build different blocks.
  *
  * @param beforeRead gets the size of each read while a built block is verified, and may block
+ * @param blockRangeMs of the shard, where it never changes once set; dense chunks are cut by it
  */
-public record PartBuilder(PartStore store, Compactor compactor, LongConsumer beforeRead) {
+public record PartBuilder(
+    PartStore store, Compactor compactor, LongConsumer beforeRead, LongSupplier blockRangeMs) {
 
   /** The facts of a block without samples, which has no files. */
   private static final BlockFacts EMPTY =
@@ -69,15 +74,16 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
     }
     Piece piece = ordered.piece();
     return piece == null
-        ? merge(ordered.result(), parents)
-        : piece(ordered.result(), parents.getFirst(), piece.minMs(), piece.endMs());
+        ? merge(ordered.result(), parents, ordered.encoding())
+        : piece(
+            ordered.result(), parents.getFirst(), piece.minMs(), piece.endMs(), ordered.encoding());
   }
 
   /** Rebuilds a certified block from its parents. */
   public BlockFacts rebuild(ManifestPart part) throws IOException, InterruptedException {
     return part.origin() == ManifestPart.Origin.SPLIT
-        ? piece(part.ulid(), part.parents().getFirst(), part.minMs(), part.endMs())
-        : merge(part.ulid(), part.parents());
+        ? piece(part.ulid(), part.parents().getFirst(), part.minMs(), part.endMs(), part.encoding())
+        : merge(part.ulid(), part.parents(), part.encoding());
   }
 
   /**
@@ -85,13 +91,13 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
    * keeps the time range, and leaves out deleted samples, those outside the range, and unused
    * symbols. If no sample is left, no block is written and the facts are empty.
    */
-  public BlockFacts rewrite(Ulid name, BlockMeta foreign, BlockReader part)
+  public BlockFacts rewrite(Ulid name, BlockMeta foreign, BlockReader part, BlockEncoding encoding)
       throws IOException, InterruptedException {
     Compactor.Source source = new Compactor.Source(foreign, part);
-    return added(name, compactor.piece(name, source, foreign.minMs(), foreign.endMs()));
+    return added(name, writing(encoding).piece(name, source, foreign.minMs(), foreign.endMs()));
   }
 
-  private BlockFacts merge(Ulid result, List<Parent> parents)
+  private BlockFacts merge(Ulid result, List<Parent> parents, BlockEncoding encoding)
       throws IOException, InterruptedException {
     List<Lease> leases = new ArrayList<>();
     try {
@@ -100,17 +106,22 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
         leases.add(acquire(parent));
         sources.add(sourceOf(parent, leases.getLast()));
       }
-      return added(result, compactor.compact(result, sources));
+      return added(result, writing(encoding).compact(result, sources));
     } finally {
       leases.forEach(Lease::close);
     }
   }
 
-  private BlockFacts piece(Ulid result, Parent parent, long minMs, long endMs)
+  private BlockFacts piece(
+      Ulid result, Parent parent, long minMs, long endMs, BlockEncoding encoding)
       throws IOException, InterruptedException {
     try (Lease lease = acquire(parent)) {
-      return added(result, compactor.piece(result, sourceOf(parent, lease), minMs, endMs));
+      return added(result, writing(encoding).piece(result, sourceOf(parent, lease), minMs, endMs));
     }
+  }
+
+  private Compactor writing(BlockEncoding encoding) {
+    return compactor.writing(encoding, blockRangeMs.getAsLong());
   }
 
   private Lease acquire(Parent parent) {
