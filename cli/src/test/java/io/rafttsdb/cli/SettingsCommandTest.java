@@ -54,6 +54,7 @@ final class SettingsCommandTest {
             raft-address = "127.0.0.1:%d"
             storage.path = "%s"
             storage.retention-size = 3GB
+            storage.block-encoding = dense
             self-monitoring.enabled = false
             members = [
               { name = node0, http = "127.0.0.1:%d", raft = "127.0.0.1:%d" }
@@ -139,7 +140,7 @@ final class SettingsCommandTest {
                 + "k8s.cronjob.name,k8s.hpa.name",
             "otlp_instance_from_host      true",
             "start_time_zeros             true",
-            "block_encoding               prometheus",
+            "block_encoding               dense",
             "evaluation_interval          1m",
             "rule_query_offset            10s",
             "rules_catch_up               1h",
