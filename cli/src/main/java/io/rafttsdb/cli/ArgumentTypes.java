@@ -1,6 +1,8 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.DateTimeException;
@@ -29,6 +31,8 @@ final class ArgumentTypes {
         .registerConverter(Instant.class, new TimeConverter(clock))
         .registerConverter(Since.class, text -> Since.parse(text, clock))
         .registerConverter(Duration.class, ArgumentTypes::positiveDuration)
+        .registerConverter(BlockEncoding.class, BlockEncoding::parse)
+        .registerConverter(BackupEncoding.class, BackupEncoding::parse)
         .registerConverter(URI.class, new UrlConverter());
   }
 

@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.BackupChoice.Chosen;
 import io.rafttsdb.cli.ClusterOptions.Request;
+import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
@@ -19,6 +20,7 @@ final class BackupCheck {
   private final Chosen chosen;
   private final Path directory;
   private boolean isAnyUnverified;
+  private boolean asksNode;
 
   BackupCheck(ClusterOptions cluster, Chosen chosen) {
     this.cluster = cluster;
@@ -30,7 +32,7 @@ final class BackupCheck {
   List<BackupBlock> intactBlocks() throws IOException, InterruptedException {
     List<BackupBlock> all = chosen.backup().description().blocks();
     boolean isHere = BackupChoice.lookHere(directory) instanceof BackupCatalog.One;
-    boolean asksNode = !isHere || isCompleteOnNode();
+    asksNode = !isHere || isCompleteOnNode();
     List<BackupBlock> intact = new ArrayList<>();
     long bytes = all.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)) {
@@ -62,6 +64,36 @@ final class BackupCheck {
               + " command on the machine that has it");
     }
     return intact;
+  }
+
+  /** The {@link #intactBlocks} with their sizes in the cluster's encoding, where that matters. */
+  List<Span> spans(List<BackupBlock> blocks, RetentionCheck retention)
+      throws IOException, InterruptedException {
+    List<Span> spans = new ArrayList<>();
+    blocks.forEach(
+        each -> spans.add(new Span(each.minMs(), each.endMs(), each.facts().sizeBytes())));
+    if (!retention.needsConvertedSizes(spans)) {
+      return spans;
+    }
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BLOCKS, blocks.size())) {
+      progress.step("measuring converted sizes");
+      for (int i = 0; i < blocks.size(); i++) {
+        if (blocks.get(i).encoding() != retention.encoding()) {
+          spans.set(i, spans.get(i).withSize(convertedSize(blocks.get(i), retention)));
+        }
+        progress.add(1);
+      }
+    }
+    return spans;
+  }
+
+  private long convertedSize(BackupBlock block, RetentionCheck retention)
+      throws IOException, InterruptedException {
+    if (!asksNode) {
+      return retention.convertedSize(directory.resolve(block.ulid().toString()));
+    }
+    Request request = request().with("block", block.ulid()).with("encoding", retention.encoding());
+    return request.within(BlockUploader.IMPORT_LIMIT).data().number("sizeBytes");
   }
 
   /** The node then reads its own files, which may be another copy under the same path. */

@@ -7,6 +7,7 @@ import io.rafttsdb.node.backup.BackupCopies;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
@@ -68,6 +69,14 @@ final class BackupCommand implements Callable<Integer> {
       description = "Delete backups older than this, except the newest (default: keep all).")
   private @Nullable Duration keepFor;
 
+  @Option(
+      names = "--encoding",
+      paramLabel = "NAME",
+      description =
+          "prometheus (default) converts dense blocks on this machine, so that Prometheus can open"
+              + " the backup; stored keeps them dense, which is several times smaller.")
+  private BackupEncoding encoding = BackupEncoding.PROMETHEUS;
+
   @Mixin private ClusterOptions cluster;
 
   private final InstantSource clock = InstantSource.system();
@@ -87,12 +96,12 @@ final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** Has a node make a backup on its own disk, and returns the backup's name. */
-  private static String snapshot(
+  /** Has a node make a backup on its own disk, and returns its answer. */
+  private static JsonObject snapshot(
       ClusterOptions cluster, URI node, boolean skipHead, boolean isTemporary)
       throws IOException, InterruptedException {
     Request request = cluster.request("POST", SNAPSHOT).to(node).with("skip_head", skipHead);
-    return request.with("temporary", isTemporary).within(SNAPSHOT_LIMIT).data().text("name");
+    return request.with("temporary", isTemporary).within(SNAPSHOT_LIMIT).data();
   }
 
   /** Has a node make a backup, copies the blocks missing here, then deletes it on the node. */
@@ -108,10 +117,13 @@ final class BackupCommand implements Callable<Integer> {
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final int TRIES = 4;
+    private static final Duration KEEP_ALIVE_PERIOD = Duration.ofMinutes(10);
 
     private final Progress progress;
     private final BackupCopies copies =
-        new BackupCopies(to, bytes -> {}, SILENCE_MAX, clock, System::nanoTime);
+        new BackupCopies(to, _ -> keepAlive(), SILENCE_MAX, clock, System::nanoTime);
+    private @Nullable Remote copying;
+    private long keptAliveNanos = System.nanoTime();
 
     BackupPull(Progress progress) {
       this.progress = progress;
@@ -123,7 +135,7 @@ final class BackupCommand implements Callable<Integer> {
       URI node = choose(members);
       try (Turn turn = claim(members.clusterId())) {
         progress.step("creating the backup on a node");
-        String name = snapshot(cluster, node, false, true);
+        String name = snapshot(cluster, node, false, true).text("name");
         // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
             HttpClient client = cluster.client()) {
@@ -137,9 +149,25 @@ final class BackupCommand implements Callable<Integer> {
       copies.prune(members.clusterId(), keep, keepFor);
     }
 
-    private static Path copy(Turn turn, Remote remote) throws IOException {
+    /** The node deletes a backup that nobody reads, and converting a large block can take hours. */
+    private void keepAlive() {
+      if (copying == null || System.nanoTime() - keptAliveNanos < KEEP_ALIVE_PERIOD.toNanos()) {
+        return;
+      }
+      keptAliveNanos = System.nanoTime();
+      try {
+        var _ = copying.piece(BackupDirectory.DESCRIPTION, Long.MAX_VALUE);
+      } catch (IOException e) {
+        progress.note("warning: " + copying.node + " " + CommandErrors.text(e));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    private Path copy(Turn turn, Remote remote) throws IOException {
+      copying = remote;
       try (InputStream description = remote.open(BackupDirectory.DESCRIPTION)) {
-        return turn.copy(description.readAllBytes(), remote);
+        return turn.copy(description.readAllBytes(), remote, encoding);
       }
     }
 
@@ -362,8 +390,19 @@ final class BackupCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      try (Progress _ = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-        cluster.out().println(snapshot(cluster, cluster.url(), skipHead, false));
+      try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+        JsonObject made = snapshot(cluster, cluster.url(), skipHead, false);
+        progress.say(made.text("name"));
+        if (made.has("dense")) {
+          progress.note(
+              "It has dense blocks. restore reads them, but Prometheus needs a converted copy:");
+          progress.note(
+              "  "
+                  + RaftTsdb.calledAs()
+                  + " convert DATA_DIR/backups/"
+                  + made.text("name")
+                  + " --to DIR");
+        }
         return ExitCode.OK;
       }
     }

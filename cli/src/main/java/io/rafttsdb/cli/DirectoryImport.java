@@ -8,6 +8,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport;
+import io.rafttsdb.storage.ConversionTarget;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -125,9 +126,11 @@ record DirectoryImport(
             .sorted(Comparator.comparingInt(found -> order.indexOf(found.name())))
             .toList();
     List<Span> spans = new ArrayList<>();
+    List<Path> paths = new ArrayList<>();
     for (Found found : kept) {
       if (!found.thanos().isDownsampled()) {
         spans.add(found.span());
+        paths.add(found.path());
       }
     }
     long bytes = spans.stream().mapToLong(Span::sizeBytes).sum();
@@ -156,7 +159,7 @@ record DirectoryImport(
       if (backup == null) {
         warnOfOverlaps(progress, kept);
       }
-      if (!losses.admits(spans, progress)) {
+      if (!losses.admits(losses.asStored(paths, spans, progress), progress)) {
         return false;
       }
       BlockUploader sender = new BlockUploader(cluster, progress);
@@ -181,6 +184,9 @@ record DirectoryImport(
   }
 
   private @Nullable ImportedBackup backupOf(Path directory) {
+    if (Files.exists(directory.resolve(ConversionTarget.UNFINISHED))) {
+      losses.unverified("the conversion into " + directory + " did not finish; run it again");
+    }
     try {
       return ImportedBackup.of(directory, isBlock(directory), losses.keptFrom()).orElse(null);
     } catch (IOException e) {

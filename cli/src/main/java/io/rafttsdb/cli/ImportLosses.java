@@ -104,6 +104,26 @@ final class ImportLosses {
     cluster.say("warning: " + why);
   }
 
+  /** The spans of these blocks with their sizes in the cluster's encoding, where that matters. */
+  List<Span> asStored(List<Path> blocks, List<Span> spans, Progress progress) {
+    if (!retention.needsConvertedSizes(spans)) {
+      return spans;
+    }
+    List<Span> stored = new ArrayList<>(spans);
+    for (int i = 0; i < blocks.size(); i++) {
+      Path block = blocks.get(i);
+      progress.step("measuring " + block.getFileName());
+      try {
+        stored.set(i, spans.get(i).withSize(retention.convertedSize(block)));
+      } catch (IOException e) {
+        // The node still checks its size, and a damaged block must not stop the others.
+        progress.note(
+            "warning: can't measure block " + block.getFileName() + ": " + CommandErrors.text(e));
+      }
+    }
+    return stored;
+  }
+
   /**
    * Reports what retention would drop, and returns whether to go on. Under the retention by size an
    * import also pushes out blocks that the cluster has, so there it stops.

@@ -14,6 +14,7 @@ final class Progress implements AutoCloseable {
   private static final Duration TERMINAL_PAUSE = Duration.ofMillis(250);
   private static final Duration PLAIN_PAUSE = Duration.ofSeconds(10);
   private static final String CLEAR_LINE = "\r\u001b[K";
+  private static final int BAR_WIDTH = 12;
 
   private final PrintWriter out;
   private final PrintWriter err;
@@ -38,6 +39,12 @@ final class Progress implements AutoCloseable {
   static Progress of(CommandSpec spec, Unit unit, long total) {
     Progress progress = new Progress(spec, Terminal.isInteractive(), unit, total);
     return progress.show(progress::text);
+  }
+
+  /** With a bar on a terminal, which leaves no room in the line for a {@link #step}. */
+  static Progress withBar(CommandSpec spec, Unit unit, long total) {
+    Progress progress = new Progress(spec, Terminal.isInteractive(), unit, total);
+    return progress.show(() -> progress.bar() + progress.text());
   }
 
   /** For work that supplies its own progress line. */
@@ -85,6 +92,15 @@ final class Progress implements AutoCloseable {
 
   synchronized void add(long more) {
     done += more;
+  }
+
+  synchronized void advanceTo(long position) {
+    done = position;
+  }
+
+  synchronized String bar() {
+    int filled = Math.clamp(BAR_WIDTH * done / Math.max(1, total), 0, BAR_WIDTH);
+    return isTerminal ? "[" + "#".repeat(filled) + "-".repeat(BAR_WIDTH - filled) + "] " : "";
   }
 
   synchronized void step(String now) {

@@ -55,6 +55,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       BackupCommand.class,
       BackupCommand.Snapshot.class,
       RestoreCommand.class,
+      ConvertCommand.class,
       VerifyCommand.class,
       BenchCommand.class,
       RecoveryCommands.Recover.class,

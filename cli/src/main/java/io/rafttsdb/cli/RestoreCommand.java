@@ -110,8 +110,10 @@ final class RestoreCommand implements Callable<Integer> {
     RetentionCheck retention =
         RetentionCheck.of(cluster, clock.instant()).withSettings(state.plannedSettings());
     cluster.say("restoring " + chosen.directory());
-    List<BackupBlock> blocks = new BackupCheck(cluster, chosen).intactBlocks();
-    if (!mayGoOn(backup, blocks, retention)) {
+    BackupCheck check = new BackupCheck(cluster, chosen);
+    List<BackupBlock> blocks = check.intactBlocks();
+    List<Span> spans = check.spans(blocks, retention.withStoredFrom(backup.upToMs()));
+    if (!mayGoOn(backup, blocks, spans, retention)) {
       return false;
     }
     // This refuses a cluster that is not new, so it comes before any other change.
@@ -134,7 +136,10 @@ final class RestoreCommand implements Callable<Integer> {
 
   /** Prints what would be lost; true if that is nothing, or if the user has accepted it. */
   private boolean mayGoOn(
-      BackupDescription backup, List<BackupBlock> blocks, RetentionCheck retention) {
+      BackupDescription backup,
+      List<BackupBlock> blocks,
+      List<Span> spans,
+      RetentionCheck retention) {
     boolean isIntact = blocks.size() == backup.blocks().size();
     if (!isIntact) {
       cluster.say(
@@ -144,7 +149,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
     // Earlier blocks are from an interrupted run. Later ones come under the restored retention too.
     List<Span> all = new ArrayList<>(retention.withStoredFrom(backup.upToMs()).stored());
-    blocks.forEach(each -> all.add(new Span(each.minMs(), each.endMs(), each.facts().sizeBytes())));
+    all.addAll(spans);
     List<Loss> losses = retention.withStoredFrom(Long.MAX_VALUE).losses(all);
     losses.forEach(loss -> cluster.say(loss.toString()));
     if (acceptsLoss || (isIntact && losses.isEmpty())) {

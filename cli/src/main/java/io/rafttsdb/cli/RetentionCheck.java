@@ -4,9 +4,12 @@ import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.config.PrometheusSize;
 import io.rafttsdb.node.config.SettingsText;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,7 +33,11 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
   private static final long MEBIBYTE = 1 << 20;
 
   /** A block with samples in [minMs, endMs), and the size of its index and chunks. */
-  record Span(long minMs, long endMs, long sizeBytes) {}
+  record Span(long minMs, long endMs, long sizeBytes) {
+    Span withSize(long bytes) {
+      return new Span(minMs, endMs, bytes);
+    }
+  }
 
   /**
    * The blocks that one of the two limits would drop, wholly or in part.
@@ -129,6 +136,27 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
             start(lost),
             end(lost).isBefore(keptFrom) ? end(lost) : keptFrom,
             "retention_time=" + PrometheusDuration.format(sufficient)));
+  }
+
+  /** The encoding in which the cluster stores imported blocks. */
+  BlockEncoding encoding() {
+    return settings.history().blockEncoding();
+  }
+
+  /**
+   * Whether {@link #bySize} needs the sizes in the cluster's encoding, which are slow to measure.
+   * Blocks that fit as they are also fit as dense ones; the node refuses the rare exception.
+   */
+  boolean needsConvertedSizes(List<Span> added) {
+    return settings.retentionBytes() != Settings.UNLIMITED
+        && (encoding() == BlockEncoding.PROMETHEUS || bySize(added).isPresent());
+  }
+
+  /** Measures a block of this machine in the cluster's encoding. */
+  long convertedSize(Path block) throws IOException {
+    try (TemporaryDirectory scratch = new TemporaryDirectory(TemporaryDirectory.defaultParent())) {
+      return ShardFiles.sizeAs(encoding(), block, scratch.path(), _ -> {});
+    }
   }
 
   /** Stored blocks are lost too if the added ones are newer. */

@@ -46,7 +46,8 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
       }
       long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
       try (Progress sending = Progress.of(cluster.command(), Progress.Unit.SAMPLES, samples)) {
-        if (!losses.admits(spans, sending)) {
+        List<Path> paths = built.stream().map(BuiltBlock::path).toList();
+        if (!losses.admits(losses.asStored(paths, spans, sending), sending)) {
           return false;
         }
         send(built, sending);

@@ -100,7 +100,10 @@ class EveryCommandTest {
     String name = launcher.run(0, "snapshot", "--url", url).strip();
     Path backup = node.data().resolve("backups").resolve(name);
     assertThat(backup.resolve("raft-tsdb.json")).exists();
-    return backup;
+    Path dense = workshop.directory().resolve(name);
+    assertThat(launcher.run(0, "convert", backup.toString(), "--to=" + dense, "--encoding=dense"))
+        .contains("dense blocks");
+    return dense;
   }
 
   private void members(Cluster cluster, NodeProcess node, String url) throws Exception {

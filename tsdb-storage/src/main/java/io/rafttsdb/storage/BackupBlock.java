@@ -4,6 +4,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.OutrankedSamples;
 import io.rafttsdb.storage.shard.part.BlockFiles;
@@ -12,14 +13,31 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** A block of a backup, or one that is to be imported, with samples in [minMs, endMs). */
+/**
+ * A block of a backup, or one that is to be imported, with samples in [minMs, endMs).
+ *
+ * @param source null unless it was converted
+ */
 public record BackupBlock(
-    Ulid ulid, long minMs, long endMs, BlockFacts facts, BlockEncoding encoding) {
+    Ulid ulid,
+    long minMs,
+    long endMs,
+    BlockFacts facts,
+    BlockEncoding encoding,
+    @Nullable Source source) {
+
+  /** What a block was converted from. The checksum does not cover the tombstones file. */
+  public record Source(Digest checksum, Digest tombstones) {}
 
   /** A block in Prometheus's encoding. */
   public BackupBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
     this(ulid, minMs, endMs, facts, BlockEncoding.PROMETHEUS);
+  }
+
+  public BackupBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts, BlockEncoding encoding) {
+    this(ulid, minMs, endMs, facts, encoding, null);
   }
 
   /** Whether all its files exist in a backup with the right size. Reads none of them. */

@@ -1,7 +1,11 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.BackupBlock.Source;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -10,6 +14,7 @@ import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -20,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
@@ -43,6 +49,9 @@ public final class BackupTurn {
       Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
 
   private static final int PIECE_BYTES = 1 << 18;
+
+  /** Holds the block that is being converted, in both encodings. */
+  private static final String CONVERTING = "converting";
 
   private final Path work;
   private final Path left;
@@ -74,6 +83,102 @@ public final class BackupTurn {
   public void add(BackupBlock block, BackupSource source, Optional<Path> earlier)
       throws IOException {
     Path target = work.resolve(block.ulid().toString());
+    if (Files.exists(target.resolve(BlockConverter.RECEIPT))) {
+      disk.delete(target); // an earlier attempt wanted another encoding
+    }
+    fetch(block, source, earlier, target);
+  }
+
+  /**
+   * Adds a block in Prometheus's encoding and returns it; empty if all its samples are deleted. The
+   * work is done in the backup directory, so the source needs no space for it.
+   *
+   * @param earlier is linked instead if it was converted from the same block and tombstones
+   */
+  public Optional<BackupBlock> addConverted(
+      BackupBlock block, BackupSource source, Optional<EarlierCopy> earlier) throws IOException {
+    String name = block.ulid().toString();
+    Path target = work.resolve(name);
+    Source origin =
+        BlockConverter.sourceOf(
+            block.facts().checksum(), source.open(block.ulid(), Block.TOMBSTONES));
+    BlockConverter converter =
+        new BlockConverter(
+            disk, BlockEncoding.PROMETHEUS, Settings.BLOCK_RANGE_DEFAULT_MS, beforeRead);
+    Optional<BackupBlock> resumed = converter.resume(target, origin);
+    if (resumed.isPresent()) {
+      return resumed;
+    }
+    disk.delete(target);
+    if (earlier.isPresent()
+        && origin.equals(earlier.get().block.source())
+        && reuse(earlier.get(), target)) {
+      return Optional.of(earlier.get().block);
+    }
+    Path scratch = work.resolve(CONVERTING);
+    Path stored = scratch.resolve("stored");
+    disk.createDirectory(scratch);
+    try {
+      disk.createDirectory(stored);
+      fetch(block, source, Optional.empty(), stored.resolve(name));
+      Optional<BackupBlock> converted = convert(converter, stored.resolve(name), origin, scratch);
+      if (converted.isPresent()) {
+        disk.rename(scratch.resolve(name), target);
+        copiedBytes.addAndGet(converted.get().facts().sizeBytes());
+      }
+      return converted;
+    } finally {
+      disk.delete(scratch);
+    }
+  }
+
+  private static Optional<BackupBlock> convert(
+      BlockConverter converter, Path block, Source origin, Path into) throws IOException {
+    try {
+      return converter.convert(block, origin, into, _ -> {});
+    } catch (CorruptFile | InterruptedIOException | ClosedByInterruptException e) {
+      throw e;
+    } catch (IOException e) {
+      throw new IOException(
+          "converting block "
+              + block.getFileName()
+              + " failed: "
+              + e.getMessage()
+              + ". It takes several times the space in Prometheus's encoding; to keep it dense, use"
+              + " backup.encoding = stored or `backup --encoding stored`",
+          e);
+    }
+  }
+
+  /** Links or copies an earlier conversion; false if it is damaged. */
+  private boolean reuse(EarlierCopy earlier, Path target) throws IOException {
+    Ulid ulid = earlier.block.ulid();
+    Path from = earlier.backup.resolve(ulid.toString());
+    Optional<Refusal> damage;
+    try {
+      BackupSource source = new LocalSource(earlier.backup);
+      Map<String, Long> files = new TreeMap<>(source.files(ulid));
+      // A converted block has no tombstones, whatever has happened to that file since.
+      files
+          .keySet()
+          .removeIf(name -> !FILE.matcher(name).matches() || name.equals(Block.TOMBSTONES));
+      var _ = fill(target, ulid, source, files, Optional.of(from));
+      BlockFiles.complete(disk, target);
+      damage = compare(target, earlier.block);
+    } catch (ClosedByInterruptException e) {
+      throw e;
+    } catch (IOException e) {
+      damage = Refusal.because(e.toString());
+    }
+    if (damage.isPresent()) {
+      log.warn("can't reuse {}; converting the block again: {}", from, damage.get().reason());
+      disk.delete(target);
+    }
+    return damage.isEmpty();
+  }
+
+  private void fetch(BackupBlock block, BackupSource source, Optional<Path> earlier, Path target)
+      throws IOException {
     Map<String, Long> files = source.files(block.ulid());
     for (String name : files.keySet()) {
       if (!FILE.matcher(name).matches()) {
@@ -203,9 +308,8 @@ public final class BackupTurn {
     Set<String> wanted =
         blocks.stream().map(block -> block.ulid().toString()).collect(Collectors.toSet());
     for (Path each : BlockFiles.list(work)) {
-      if (!wanted.contains(BackupDirectory.nameOf(each))) {
-        disk.delete(each);
-      }
+      boolean isWanted = wanted.contains(BackupDirectory.nameOf(each));
+      disk.delete(isWanted ? each.resolve(BlockConverter.RECEIPT) : each);
     }
     return backups.publish(work, name, description);
   }
@@ -223,6 +327,9 @@ public final class BackupTurn {
     }
   }
 
+  /** A block as an earlier backup in the same directory has it. */
+  public record EarlierCopy(Path backup, BackupBlock block) {}
+
   /** The blocks of a backup that is being copied, wherever it is. */
   public interface BackupSource {
 
@@ -230,5 +337,23 @@ public final class BackupTurn {
     Map<String, Long> files(Ulid block) throws IOException;
 
     InputStream open(Ulid block, String file) throws IOException;
+  }
+
+  /** A backup on this machine. */
+  public record LocalSource(Path backup) implements BackupSource {
+    @Override
+    public Map<String, Long> files(Ulid block) throws IOException {
+      Path root = backup.resolve(block.toString());
+      Map<String, Long> sizes = new TreeMap<>();
+      for (Path file : BlockFiles.walk(root, Files::isRegularFile)) {
+        sizes.put(root.relativize(file).toString(), Files.size(file));
+      }
+      return sizes;
+    }
+
+    @Override
+    public InputStream open(Ulid block, String file) throws IOException {
+      return Files.newInputStream(backup.resolve(block.toString()).resolve(file));
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -16,6 +17,7 @@ import io.rafttsdb.storage.shard.MissingSamples;
 import io.rafttsdb.storage.shard.StoredParts;
 import io.rafttsdb.storage.shard.part.BlockSplitter;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -135,7 +137,32 @@ public final class BlockImport implements AutoCloseable {
     Optional<ManifestPart> own = directory.state.manifest().part(foreign.ulid());
     return own.isPresent()
         && !directory.keeper.verify(own.get())
-        && directory.missing.putBack(foreign.ulid(), foreign.directory());
+        && (directory.missing.putBack(foreign.ulid(), foreign.directory())
+            || (own.get().encoding() == BlockEncoding.DENSE
+                && putBackAsDense(directory, own.get())));
+  }
+
+  /**
+   * A converted copy gives the dense block's bytes again, unless deletes were carried out in it.
+   */
+  private boolean putBackAsDense(ShardDirectory directory, ManifestPart own) throws IOException {
+    if (directory.setup.room().bytes() < own.sizeBytes()) {
+      throw new IOException(
+          "not enough disk space on this node to repair the block: free some space, then try again");
+    }
+    Disk disk = directory.store.directory().disk();
+    // Under such a name, a start removes what a crash leaves.
+    Path scratch = directory.store.directory().creation(own.ulid().derived(new byte[0]));
+    disk.delete(scratch);
+    disk.createDirectory(scratch);
+    try {
+      Optional<Path> dense =
+          new BlockConverter(disk, BlockEncoding.DENSE, settings(directory).blockRangeMs(), _ -> {})
+              .write(foreign.directory(), scratch);
+      return dense.isPresent() && directory.missing.putBack(own.ulid(), dense.get());
+    } finally {
+      disk.delete(scratch);
+    }
   }
 
   /** A damaged block of the shard is quarantined, and its samples then count as missing. */

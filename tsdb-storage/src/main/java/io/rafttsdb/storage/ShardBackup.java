@@ -3,6 +3,8 @@ package io.rafttsdb.storage;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,5 +34,24 @@ public record ShardBackup(
       throw new IllegalArgumentException(
           "newest sample at " + newestMs + ", expected one before " + upToMs);
     }
+  }
+
+  /** The shard's block range, or the default one if it has no settings yet. */
+  public long blockRangeMs() {
+    return settings == null ? Settings.BLOCK_RANGE_DEFAULT_MS : settings.blockRangeMs();
+  }
+
+  /** Replaces each block by the one of its name, and drops those that have none. */
+  public ShardBackup withBlocks(Map<Ulid, BackupBlock> replacements) {
+    return new ShardBackup(
+        term,
+        index,
+        settings,
+        upToMs,
+        newestMs,
+        blocks.stream()
+            .flatMap(block -> Stream.ofNullable(replacements.get(block.ulid())))
+            .toList(),
+        precedence.stream().filter(replacements::containsKey).toList());
   }
 }

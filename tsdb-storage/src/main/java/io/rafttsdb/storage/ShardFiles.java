@@ -1,7 +1,9 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -10,6 +12,7 @@ import io.rafttsdb.storage.shard.ForeignBlock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -60,6 +63,22 @@ public final class ShardFiles {
   /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */
   public static BackupDirectory backups(Path root) {
     return new BackupDirectory(root, new LocalDisk());
+  }
+
+  /** Locks a directory for converted blocks, and creates it if need be. Its parent must exist. */
+  public static ConversionTarget convertInto(Path directory, BlockEncoding encoding)
+      throws IOException {
+    return new ConversionTarget(directory, new LocalDisk(), encoding);
+  }
+
+  /**
+   * The size of a block's index and chunks in an encoding. Unless it has that one, this encodes
+   * every sample, and needs room for an index in the directory {@code scratch}.
+   */
+  public static long sizeAs(BlockEncoding encoding, Path block, Path scratch, LongConsumer pace)
+      throws IOException {
+    return new BlockConverter(new LocalDisk(), encoding, Settings.BLOCK_RANGE_DEFAULT_MS, pace)
+        .measure(block, scratch);
   }
 
   /** The blocks of the manifest that this node can neither read nor rebuild. */

@@ -139,7 +139,7 @@ public final class ShardSnapshot implements AutoCloseable {
         certified.isPresent() ? certified.get() : BlockFiles.verify(directory, reading::beforeRead);
     try (Block block = Block.open(directory)) {
       BlockMeta meta = block.meta();
-      return new BackupBlock(ulid, meta.minMs(), meta.endMs(), facts);
+      return new BackupBlock(ulid, meta.minMs(), meta.endMs(), facts, block.encoding());
     }
   }
 

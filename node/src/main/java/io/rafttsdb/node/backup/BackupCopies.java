@@ -1,13 +1,15 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.BackupTurn.EarlierCopy;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -76,18 +78,7 @@ public final class BackupCopies {
 
   /** A backup on this machine, as the source of a copy. */
   static BackupSource sourceOf(Path backup) {
-    return new BackupSource() {
-      @Override
-      public Map<String, Long> files(Ulid block) throws IOException {
-        Path root = backup.resolve(block.toString());
-        return Backups.sizes(root, path -> Files.isRegularFile(root.resolve(path)));
-      }
-
-      @Override
-      public InputStream open(Ulid block, String file) throws IOException {
-        return Files.newInputStream(backup.resolve(block.toString()).resolve(file));
-      }
-    };
+    return new BackupTurn.LocalSource(backup);
   }
 
   public Optional<Instant> newest(String cluster) throws IOException {
@@ -212,23 +203,41 @@ public final class BackupCopies {
     }
 
     /** Copies a backup, reusing the blocks that the newest one in the directory already has. */
-    public Path copy(byte[] description, BackupSource source) throws IOException {
+    public Path copy(byte[] description, BackupSource source, BackupEncoding encoding)
+        throws IOException {
       BackupDescription backup = BackupDescription.parse(description);
       if (!backup.clusterId().equals(cluster)) {
         throw new IOException(
             "expected a backup of cluster " + cluster + ", got one of " + backup.clusterId());
       }
-      Optional<Path> earlier = newestCopy(cluster).map(Copy::path);
-      List<BackupBlock> blocks = backup.blocks();
-      for (BackupBlock block : blocks) {
-        turn.add(block, source, earlier);
+      Map<Ulid, EarlierCopy> earlier = new HashMap<>();
+      newestCopy(cluster)
+          .ifPresent(copy -> {
+            for (BackupBlock block : copy.description.blocks()) {
+              earlier.put(block.ulid(), new EarlierCopy(copy.path, block));
+            }
+          });
+      boolean converts = encoding == BackupEncoding.PROMETHEUS && backup.hasDenseBlocks();
+      List<BackupBlock> blocks = new ArrayList<>();
+      for (BackupBlock block : backup.blocks()) {
+        BlockEncoding wanted = converts ? BlockEncoding.PROMETHEUS : block.encoding();
+        Optional<EarlierCopy> reusable =
+            Optional.ofNullable(earlier.get(block.ulid()))
+                .filter(copy -> copy.block().encoding() == wanted);
+        if (wanted == block.encoding()) {
+          turn.add(block, source, reusable.map(EarlierCopy::backup));
+          blocks.add(block);
+        } else {
+          turn.addConverted(block, source, reusable).ifPresent(blocks::add);
+        }
       }
-      Path made = turn.publish(backup.name(), description, blocks);
+      byte[] described = converts ? backup.withBlocks(blocks).toBytes() : description;
+      Path made = turn.publish(backup.name(), described, blocks);
       isDone = true;
       return made;
     }
 
-    /** Bytes copied so far, not counting reused blocks. */
+    /** Bytes copied or written by conversions so far, not counting reused blocks. */
     public long copiedBytes() {
       return turn.copiedBytes();
     }

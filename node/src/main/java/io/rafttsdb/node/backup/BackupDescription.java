@@ -8,7 +8,9 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +27,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A backup's {@code raft-tsdb.json}, version 1 (docs/format/backup.md).
+ * A backup's {@code raft-tsdb.json} (docs/format/backup.md).
  *
  * @param state null in backups of release 0.1.0 and before
  */
@@ -43,6 +45,15 @@ public record BackupDescription(
 
   private static final String FORMAT = "raft-tsdb backup";
   private static final long VERSION = 1;
+
+  /**
+   * Only for a backup with dense blocks, so that earlier releases refuse it and read all others.
+   */
+  private static final long DENSE_VERSION = 2;
+
+  private static final String ENCODING = "encoding";
+  private static final String SOURCE_CHECKSUM = "sourceChecksum";
+  private static final String SOURCE_TOMBSTONES = "sourceTombstones";
   private static final String PRECEDENCE = "precedence";
 
   /** The checksum covers all bytes before this line. */
@@ -58,6 +69,21 @@ public record BackupDescription(
   /** All that a node needs to take the blocks in. */
   public BackupDescription withoutState() {
     return new BackupDescription(name, clusterId, node, shards, null);
+  }
+
+  /** The backup after a conversion: these blocks replace those of their names, and others go. */
+  public BackupDescription withBlocks(List<BackupBlock> blocks) {
+    Map<Ulid, BackupBlock> byName = new HashMap<>();
+    blocks.forEach(block -> byName.put(block.ulid(), block));
+    List<ShardBackup> replaced = shards.stream().map(shard -> shard.withBlocks(byName)).toList();
+    return new BackupDescription(name, clusterId, node, replaced, state);
+  }
+
+  /** If so, Prometheus can't open the backup. */
+  public boolean hasDenseBlocks() {
+    return shards.stream()
+        .flatMap(shard -> shard.blocks().stream())
+        .anyMatch(block -> block.encoding() == BlockEncoding.DENSE);
   }
 
   /** Exclusive upper bound of the sample times; {@link Long#MIN_VALUE} if there are no samples. */
@@ -158,7 +184,7 @@ public record BackupDescription(
     JsonObject json =
         new JsonObject()
             .with("format", FORMAT)
-            .with("version", VERSION)
+            .with("version", hasDenseBlocks() ? DENSE_VERSION : VERSION)
             .with("name", name)
             .with("clusterId", clusterId)
             .with("node", node)
@@ -190,12 +216,21 @@ public record BackupDescription(
   }
 
   private static JsonObject json(BackupBlock block) {
-    return PeerJson.withFacts(
-        new JsonObject()
-            .with("ulid", block.ulid())
-            .with("minTimeMs", block.minMs())
-            .with("maxTimeMs", block.endMs()),
-        block.facts());
+    JsonObject json =
+        PeerJson.withFacts(
+            new JsonObject()
+                .with("ulid", block.ulid())
+                .with("minTimeMs", block.minMs())
+                .with("maxTimeMs", block.endMs()),
+            block.facts());
+    if (block.encoding() != BlockEncoding.PROMETHEUS) {
+      json.with(ENCODING, block.encoding().toString());
+    }
+    BackupBlock.Source source = block.source();
+    if (source != null) {
+      json.with(SOURCE_CHECKSUM, source.checksum()).with(SOURCE_TOMBSTONES, source.tombstones());
+    }
+    return json;
   }
 
   private static String crc(String body) {
@@ -243,7 +278,8 @@ public record BackupDescription(
   }
 
   static BackupDescription from(JsonObject top) throws IOException {
-    if (!top.text("format").equals(FORMAT) || top.number("version") != VERSION) {
+    if (!top.text("format").equals(FORMAT)
+        || !List.of(VERSION, DENSE_VERSION).contains(top.number("version"))) {
       throw new IOException(
           "description of format "
               + top.text("format")
@@ -252,7 +288,9 @@ public record BackupDescription(
               + "; expected "
               + FORMAT
               + ", version "
-              + VERSION);
+              + VERSION
+              + " or "
+              + DENSE_VERSION);
     }
     return new BackupDescription(
         top.text("name"),
@@ -284,6 +322,15 @@ public record BackupDescription(
         Ulid.parse(block.text("ulid")),
         block.number("minTimeMs"),
         block.number("maxTimeMs"),
-        PeerJson.facts(block));
+        PeerJson.facts(block),
+        block.has(ENCODING) ? BlockEncoding.parse(block.text(ENCODING)) : BlockEncoding.PROMETHEUS,
+        block.has(SOURCE_CHECKSUM)
+            ? new BackupBlock.Source(
+                digest(block, SOURCE_CHECKSUM), digest(block, SOURCE_TOMBSTONES))
+            : null);
+  }
+
+  private static Digest digest(JsonObject block, String name) throws IOException {
+    return Digest.of(HexFormat.of().parseHex(block.text(name)));
   }
 }

@@ -20,6 +20,7 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -160,11 +161,12 @@ public final class BackupEndpoints {
     try {
       ShardMap shards = fit(shardsForBackup());
       Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
-      String name =
+      BackupDescription backup =
           flag(request, "temporary")
               ? backups.takeTemporary(shards, extent)
               : backups.take(shards, extent);
-      return success(new JsonObject().with("name", name));
+      JsonObject data = new JsonObject().with("name", backup.name());
+      return success(backup.hasDenseBlocks() ? data.with("dense", true) : data);
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "the backup could not be written: " + e);
     }
@@ -322,7 +324,8 @@ public final class BackupEndpoints {
 
   /**
    * Describes the backup in {@code dir} on this node, or lists the backups in it. With {@code
-   * block}, verifies that block of the backup instead, or counts its {@code outranked} samples.
+   * block}, verifies that block of the backup instead, counts its {@code outranked} samples, or
+   * measures its size in an {@code encoding}.
    */
   private HttpReply catalog(HttpRequest request) throws ApiError, BackupFailure {
     var _ = admin.shards();
@@ -334,6 +337,12 @@ public final class BackupEndpoints {
             backup
                 .block(ulid(request, "block"))
                 .orElseThrow(() -> ApiError.badParameter("block", "the backup has no such block"));
+        if (request.parameter("encoding") != null) {
+          var _ = shards(); // refuses while the disk is low
+          long sizeBytes =
+              backups.sizeAs(encoding(request), directory.resolve(block.ulid().toString()));
+          return success(new JsonObject().with("sizeBytes", sizeBytes));
+        }
         return success(
             flag(request, "outranked")
                 ? new JsonObject().with("outranked", backup.outrankedSamples(block, directory))
@@ -342,6 +351,14 @@ public final class BackupEndpoints {
       return success(BackupCatalog.of(directory).toJson());
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.EXECUTION, directory + " can't be read: " + e.getMessage());
+    }
+  }
+
+  private static BlockEncoding encoding(HttpRequest request) throws ApiError {
+    try {
+      return BlockEncoding.parse(new ReadParameters(request).text("encoding"));
+    } catch (IllegalArgumentException e) {
+      throw ApiError.badParameter("encoding", e.getMessage());
     }
   }
 

@@ -219,7 +219,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       Path staged = backups.stage(table.current());
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
-        Path copy = turn.copy(description, BackupCopies.sourceOf(staged));
+        Path copy = turn.copy(description, BackupCopies.sourceOf(staged), policy.encoding());
         log.info("created backup {}; copied {} new bytes", copy, turn.copiedBytes());
       } finally {
         copiedBytes.addAndGet(turn.copiedBytes());

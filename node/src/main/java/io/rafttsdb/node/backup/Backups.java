@@ -8,6 +8,7 @@ import io.rafttsdb.raft.SnapshotRequests;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -101,20 +102,20 @@ public final class Backups {
     directory.sweep();
   }
 
-  String take(ShardMap shards, Extent extent)
+  BackupDescription take(ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
-    String name = take(directory, shards, extent);
-    log.info("created backup {}", root.resolve(name));
-    return name;
+    BackupDescription backup = take(directory, shards, extent);
+    log.info("created backup {}", root.resolve(backup.name()));
+    return backup;
   }
 
   /** Makes a backup that expires if it is no longer read, and that a restart removes. */
-  String takeTemporary(ShardMap shards, Extent extent)
+  BackupDescription takeTemporary(ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
-    String name = take(staged, shards, extent);
-    pulled.add(name);
-    return name;
+    BackupDescription backup = take(staged, shards, extent);
+    pulled.add(backup.name());
+    return backup;
   }
 
   PulledBackups pulled() {
@@ -124,11 +125,24 @@ public final class Backups {
   /** Makes a full backup to be copied elsewhere. It stays until {@link #unstage}. */
   Path stage(ShardMap shards) throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
-    return root.resolve(STAGED).resolve(take(staged, shards, Extent.ALL));
+    return root.resolve(STAGED).resolve(take(staged, shards, Extent.ALL).name());
   }
 
   void unstage(Path backup) throws IOException {
     staged.delete(String.valueOf(backup.getFileName()));
+  }
+
+  /** The size of a block in an encoding. Takes the memory of a backup, so it counts as one. */
+  long sizeAs(BlockEncoding encoding, Path block) throws BackupFailure, IOException {
+    if (!exclusive.tryAcquire()) {
+      throw new BackupFailure(Kind.NOT_NOW, "this node is busy with another backup; try again");
+    }
+    try {
+      return ShardFiles.sizeAs(
+          encoding, block, Files.createDirectories(root.resolve(STAGED)), this::beforeRead);
+    } finally {
+      exclusive.release();
+    }
   }
 
   List<String> names() throws IOException {
@@ -199,7 +213,7 @@ public final class Backups {
     return TIME.parse(name.substring(0, name.indexOf('-')), Instant::from);
   }
 
-  private String take(BackupDirectory into, ShardMap shards, Extent extent)
+  private BackupDescription take(BackupDirectory into, ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
@@ -211,7 +225,7 @@ public final class Backups {
     }
   }
 
-  private String takeExclusively(BackupDirectory into, ShardMap shards, Extent extent)
+  private BackupDescription takeExclusively(BackupDirectory into, ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     String suffix = HexFormat.of().toHexDigits(shards.home().newUlid().low());
     String name = TIME.format(clock.instant()) + "-" + suffix;
@@ -226,7 +240,7 @@ public final class Backups {
       for (SnapshotRequests.Ticket ticket : tickets) {
         ticket.await(APPLY_LIMIT);
       }
-      write(into, name, shards, tickets, extent);
+      return write(into, name, shards, tickets, extent);
     } catch (TimeoutException e) {
       throw new BackupFailure(
           Kind.NOT_NOW,
@@ -236,10 +250,9 @@ public final class Backups {
     } finally {
       tickets.forEach(SnapshotRequests.Ticket::close);
     }
-    return name;
   }
 
-  private static void write(
+  private static BackupDescription write(
       BackupDirectory into,
       String name,
       ShardMap shards,
@@ -266,6 +279,7 @@ public final class Backups {
             "the backup's description of " + bytes.length + " bytes would be too large to restore");
       }
       var _ = into.publish(name, bytes);
+      return description;
     } catch (IOException | InterruptedException | RuntimeException e) {
       into.abandon(name);
       throw e;

@@ -199,6 +199,7 @@ public final class ConfigReader {
         value("backup.interval", PrometheusDuration::parse),
         value("backup.keep", Integer::parseInt),
         optional("backup.keep-for", PrometheusDuration::parse),
+        value("backup.encoding", BackupEncoding::parse),
         bool("backup.api"));
   }
 

@@ -76,6 +76,7 @@ public final class ConfigText {
     values.put("backup.interval", config.backups().interval());
     values.put("backup.keep", config.backups().keep());
     values.put("backup.keep-for", config.backups().keepFor());
+    values.put("backup.encoding", config.backups().encoding().toString());
     values.put("self-monitoring.enabled", config.selfMonitoringInterval() != null);
     values.put("self-monitoring.interval", config.selfMonitoringInterval());
     return values;

@@ -219,6 +219,7 @@ public record NodeConfig(
       Duration interval,
       int keep,
       @Nullable Duration keepFor,
+      BackupEncoding encoding,
       boolean isApiEnabled) {
 
     private static final Duration INTERVAL_MIN = Duration.ofSeconds(1);
@@ -227,7 +228,7 @@ public record NodeConfig(
     /** A schedule alone, without {@code backup.api}. */
     public BackupPolicy(
         @Nullable Path directory, Duration interval, int keep, @Nullable Duration keepFor) {
-      this(directory, interval, keep, keepFor, false);
+      this(directory, interval, keep, keepFor, BackupEncoding.PROMETHEUS, false);
     }
 
     public BackupPolicy {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
+import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
@@ -93,7 +94,8 @@ final class BackupCopiesTest {
   /** How many bytes that took. */
   private long copy(int day) throws IOException {
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
-      assertThat(turn.copy(described(day), BackupCopies.sourceOf(backup)))
+      assertThat(
+              turn.copy(described(day), BackupCopies.sourceOf(backup), BackupEncoding.PROMETHEUS))
           .isEqualTo(archive.resolve(name(day)));
       return turn.copiedBytes();
     }
@@ -137,7 +139,7 @@ final class BackupCopiesTest {
                 description.state())
             .toBytes();
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
-      turn.copy(described, BackupCopies.sourceOf(backup));
+      turn.copy(described, BackupCopies.sourceOf(backup), BackupEncoding.PROMETHEUS);
     }
 
     copies.prune(description.clusterId(), 1, null);
@@ -182,7 +184,8 @@ final class BackupCopiesTest {
   @Test
   void theBlocksOfAnInterruptedBackupAreReused() throws Exception {
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
-      assertThatThrownBy(() -> turn.copy(described(1), without("tombstones")))
+      assertThatThrownBy(
+              () -> turn.copy(described(1), without("tombstones"), BackupEncoding.PROMETHEUS))
           .hasMessage("lost tombstones");
     }
     assertThat(copies.newest(description.clusterId())).isEmpty();
@@ -204,10 +207,11 @@ final class BackupCopiesTest {
     nanos.addAndGet(SILENCE_MAX.toNanos() + 1);
     try (Turn next = other.claim(cluster).orElseThrow()) {
       assertThat(copies.claim(cluster)).isEmpty();
-      assertThatThrownBy(() -> ended.copy(described(1), BackupCopies.sourceOf(backup)))
+      assertThatThrownBy(() ->
+              ended.copy(described(1), BackupCopies.sourceOf(backup), BackupEncoding.PROMETHEUS))
           .isInstanceOf(IOException.class);
       ended.close();
-      next.copy(described(2), BackupCopies.sourceOf(backup));
+      next.copy(described(2), BackupCopies.sourceOf(backup), BackupEncoding.PROMETHEUS);
     }
     assertThat(list(archive)).containsExactly(archive.resolve(name(2)));
   }

@@ -144,6 +144,7 @@ final class ConfigReaderTest {
           query.lookback-delta = 2y                 | query.lookback-delta of 730d, expected 1ms to 366d
           query.max-samples = 0                     | query.max-samples of 0, expected 1 or more
           query.max-concurrency = 0                 | query.max-concurrency of 0, expected 1 to 1000
+          backup.encoding = dense                   | expected prometheus or stored
           backup.keep = 0                           | backup.keep of 0, expected 1 or more
           backup.interval = 0s                      | backup.interval of 0s, expected 1s to 366d
           backup.keep-for = 1h                      | backup.keep-for of 1h, expected at least backup.interval, 6h

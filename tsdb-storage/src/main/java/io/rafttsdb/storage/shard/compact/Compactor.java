@@ -112,6 +112,16 @@ public final class Compactor {
     return build(ulid, new TimeSlice(part, minMs, endMs), minMs, endMs, hints);
   }
 
+  /**
+   * Writes a block of another directory again, with the same name, range and lineage, but without
+   * its deleted samples; empty if no sample is left.
+   */
+  public Optional<BlockMeta> copy(Source source) throws IOException, InterruptedException {
+    BlockMeta meta = source.meta;
+    SeriesMerge samples = new SeriesMerge(List.of(source.chunks), meta.minMs(), meta.endMs());
+    return write(meta.ulid(), samples, meta.minMs(), meta.endMs(), meta.compaction());
+  }
+
   /** Prometheus's rules (tsdb/compact.go, CompactBlockMetas); hints common to all are kept. */
   private static Compaction mergedFrom(List<BlockMeta> blocks) {
     int level = 0;
