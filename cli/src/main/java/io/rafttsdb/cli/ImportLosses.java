@@ -135,6 +135,7 @@ final class ImportLosses {
           isAnyTooOld = true;
           progress.say(loss + ". To keep them, import again after: " + command(loss));
         });
+    retention.filtersReaching(blocks).forEach(filter -> progress.say(retention.describe(filter)));
     // Where blocks overlap, the cluster may have the samples already. It checks those itself.
     List<Span> surelyNew =
         blocks.stream()

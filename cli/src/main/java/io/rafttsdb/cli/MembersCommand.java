@@ -11,7 +11,8 @@ import io.rafttsdb.storage.api.HistorySettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
-import java.util.LinkedHashMap;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -361,6 +362,8 @@ final class MembersCommand implements Callable<Integer> {
         "Ingestion: ha_replica_label, ha_cluster_label, ha_failover_timeout,"
             + " ha_max_clusters, receive_relabel_configs, max_global_series_per_user,"
             + " max_global_series_per_metric.",
+        "Retention by selector: retention_filter, once for each filter. A call replaces the whole"
+            + " list, and an empty value clears it. See docs/retention.md.",
         "Protocols: influx_bucket_label, promote_resource_attributes, otlp_instance_from_host,"
             + " start_time_zeros.",
         "Rules: evaluation_interval, rule_query_offset, rules_catch_up, rule_lookback_delta,"
@@ -368,7 +371,8 @@ final class MembersCommand implements Callable<Integer> {
       },
       footer = {
         "  raft-tsdb settings",
-        "  raft-tsdb settings retention_time=30d retention_size=none"
+        "  raft-tsdb settings retention_time=30d retention_size=none",
+        "  raft-tsdb settings retention_filter='{env=\"dev\"}:7d'"
       })
   static final class SettingsCommand implements Callable<Integer> {
 
@@ -378,14 +382,43 @@ final class MembersCommand implements Callable<Integer> {
     private boolean json;
 
     @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Settings to change.")
-    private Map<String, String> changes = new LinkedHashMap<>();
+    private List<String> assignments = new ArrayList<>();
+
+    @Option(names = "--yes", description = "Change retention_filter without asking.")
+    private boolean isConfirmed;
+
+    /** Repeated filters add up; any other setting may be given once. */
+    private Map<String, String> changes() {
+      Map<String, String> changes = new TreeMap<>();
+      for (String assignment : assignments) {
+        String[] parts = assignment.split("=", 2);
+        if (parts.length < 2) {
+          throw cluster.usage("expected NAME=VALUE, got '" + assignment + "'");
+        }
+        if (parts[0].isBlank()) {
+          throw cluster.usage("expected NAME=VALUE, got " + assignment);
+        }
+        if (changes.containsKey(parts[0]) && !parts[0].equals(HistorySettings.RETENTION_FILTER)) {
+          throw cluster.usage(parts[0] + " is given twice, the second time in " + assignment);
+        }
+        changes.merge(parts[0], parts[1], (first, next) -> first + ", " + next);
+      }
+      return changes;
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
       PrintWriter out = cluster.out();
+      Map<String, String> changes = changes();
+      String filters = changes.get(HistorySettings.RETENTION_FILTER);
+      if (filters != null
+          && !isConfirmed
+          && !new FilterConfirmation(cluster, InstantSource.system().instant()).confirms(filters)) {
+        return ExitCode.NOT_DONE;
+      }
       Request request =
           cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
-      new TreeMap<>(changes).forEach(request::with);
+      changes.forEach(request::with);
       if (json) {
         out.print(request.text());
       } else {

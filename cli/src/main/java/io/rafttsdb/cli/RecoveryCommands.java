@@ -258,6 +258,9 @@ final class RecoveryCommands {
               + " and retention_size="
               + texts.get("retention_size")
               + ".");
+      if (!kept.history().retentionFilters().isEmpty()) {
+        out.println("The retention filters are " + texts.get("retention_filter") + ".");
+      }
       SettingsChange differing = configured.differingFrom(kept);
       if (!differing.equals(SettingsChange.NONE)) {
         out.println(

@@ -8,9 +8,12 @@ import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.config.RetentionFilterText;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.RetentionFilter;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Path;
@@ -152,8 +155,16 @@ final class RestoreCommand implements Callable<Integer> {
     all.addAll(spans);
     List<Loss> losses = retention.withStoredFrom(Long.MAX_VALUE).losses(all);
     losses.forEach(loss -> cluster.say(loss.toString()));
-    if (acceptsLoss || (isIntact && losses.isEmpty())) {
+    List<RetentionFilter> filters = retention.filtersReaching(all);
+    filters.forEach(filter -> cluster.say(retention.describe(filter)));
+    boolean filtersLoseMore =
+        filters.stream().anyMatch(filter -> losesMore(filter, backup, retention));
+    if (acceptsLoss || (isIntact && losses.isEmpty() && !filtersLoseMore)) {
       return true;
+    }
+    if (filtersLoseMore) {
+      cluster.say("To keep those samples, first set longer filters, or none:");
+      cluster.say("  " + StateRestore.settingsCommand(cluster, "retention_filter="));
     }
     if (!losses.isEmpty()) {
       String changes =
@@ -164,6 +175,19 @@ final class RestoreCommand implements Callable<Integer> {
     cluster.say(
         "not done: nothing was changed. To restore without those samples, add --accept-loss");
     return false;
+  }
+
+  /** Whether a filter deletes more than the backup's cluster had deleted, or was about to. */
+  private static boolean losesMore(
+      RetentionFilter filter, BackupDescription backup, RetentionCheck retention) {
+    BackupState state = Objects.requireNonNullElse(backup.state(), BackupState.NONE);
+    long oneStepAgoMs =
+        retention.now().toEpochMilli() - filter.stepMs(retention.settings().blockRangeMs());
+    return RetentionFilterText.parse(
+            state.settings().getOrDefault(HistorySettings.RETENTION_FILTER, ""))
+        .stream()
+        .filter(saved -> saved.matchers().equals(filter.matchers()))
+        .noneMatch(saved -> saved.keptFromMs(backup.upToMs()) >= filter.keptFromMs(oneStepAgoMs));
   }
 
   private void warnOfLostWinners(BackupDescription backup, List<BackupBlock> intact) {

@@ -2,11 +2,13 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.config.PrometheusSize;
+import io.rafttsdb.node.config.RetentionFilterText;
 import io.rafttsdb.node.config.SettingsText;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -157,6 +159,22 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
     try (TemporaryDirectory scratch = new TemporaryDirectory(TemporaryDirectory.defaultParent())) {
       return ShardFiles.sizeAs(encoding(), block, scratch.path(), _ -> {});
     }
+  }
+
+  /** The filters for which some of the blocks are too old. Their series are not looked at. */
+  List<RetentionFilter> filtersReaching(List<Span> added) {
+    return settings.history().retentionFilters().stream()
+        .filter(filter -> filter.ageMs() < settings.retentionMs())
+        .filter(filter ->
+            added.stream().anyMatch(block -> block.minMs < filter.keptFromMs(now.toEpochMilli())))
+        .toList();
+  }
+
+  String describe(RetentionFilter filter) {
+    return "retention_filter "
+        + RetentionFilterText.format(filter)
+        + " will delete any matching samples from before "
+        + Instant.ofEpochMilli(filter.keptFromMs(now.toEpochMilli()));
   }
 
   /** Stored blocks are lost too if the added ones are newer. */

@@ -110,6 +110,23 @@ final class RepairCommandTest {
     }
   }
 
+  @Test
+  void filtersAreTurnedOffIfALostEntryMayHaveRemovedThem() throws Exception {
+    try (ImportCluster cluster = new ImportCluster(directory, 1, "")) {
+      cluster.ran("settings", "--yes", "retention_filter=a{}:7d");
+      cluster.nodes.stop(0);
+      for (Path file : DataFiles.files(cluster.nodes.dataOf(0))) {
+        if (file.getFileName().toString().matches("log_.*|commit-mark")) {
+          Files.delete(file);
+        }
+      }
+
+      assertThat(repair(cluster)).contains("the retention filters are turned off", "a{}:7d");
+      start(cluster);
+      assertThat(cluster.ran("settings")).doesNotContain("a{}");
+    }
+  }
+
   /** As with a flag of the server, recover itself is not given the value. */
   @Test
   void theFirstStartAfterRecoverAppliesNothing() throws Exception {

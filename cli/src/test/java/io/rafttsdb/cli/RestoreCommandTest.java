@@ -442,4 +442,45 @@ final class RestoreCommandTest {
     assertThat(saved.resolve("shop.yml")).content().startsWith("groups:");
     assertThat(ran(old, "rules", "diff", saved.toString())).contains("no difference");
   }
+
+  @Test
+  void retentionFiltersAreConfirmedAppliedToOldBlocksAndRestored() throws Exception {
+    NodesInProcess first = start("shards = 2");
+    ran(first, "settings", "--yes", "retention_filter=m{}:150d", "retention_filter={a=\"b\"}:300d");
+    assertThat(refused(first, "restore", "--from", backup.toString()))
+        .contains("m{}:150d will delete any matching samples", "settings retention_filter= ")
+        .doesNotContain("300d");
+    ran(first, "restore", "--from", backup.toString(), "--accept-loss");
+    await().atMost(NodesInProcess.LIMIT).until(() -> !samples(first).contains("m 200"));
+
+    String line = "m 250 " + (NOW_MS - Duration.ofDays(250).toMillis()) + "\n";
+    assertThat(
+            ran(first, "import", Files.writeString(directory.resolve("old.prom"), line).toString()))
+        .contains("m{}:150d will delete");
+    await().atMost(NodesInProcess.LIMIT).until(() -> !samples(first).contains("m 250"));
+    assertThat(samples(first)).contains("m 100").hasLineCount(3);
+
+    Program.Run asked =
+        Program.run(
+            "settings", "--url=" + first.uri(0, ""), "retention_filter={__name__!~\".+:.+\"}:30d");
+    assertThat(asked.exitCode()).isEqualTo(ExitCode.NOT_DONE);
+    assertThat(asked.err())
+        .containsSubsequence("remove m{}:150d", "series; 1 with samples before", "add --yes");
+    assertThat(refused(first, "settings", "--yes", "retention_filter=m{}:1h"))
+        .contains("400", "at least the block range");
+
+    String saved =
+        ran(
+                first,
+                "backup",
+                "--to",
+                Files.createDirectory(directory.resolve("filtered")).toString())
+            .strip();
+    NodesInProcess second = start("");
+    ran(second, "restore", "--from", saved);
+    assertThat(samples(second)).isEqualTo(samples(first));
+    assertThat(settings(second)).containsEntry("retention_filter", "m{}:150d, {a=\"b\"}:300d");
+    ran(second, "settings", "--yes", "retention_filter=");
+    assertThat(settings(second)).containsEntry("retention_filter", "");
+  }
 }

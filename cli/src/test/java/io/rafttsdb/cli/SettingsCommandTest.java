@@ -141,6 +141,7 @@ final class SettingsCommandTest {
             "otlp_instance_from_host      true",
             "start_time_zeros             true",
             "block_encoding               dense",
+            "retention_filter             ",
             "evaluation_interval          1m",
             "rule_query_offset            10s",
             "rules_catch_up               1h",

@@ -23,6 +23,7 @@ final class Targets {
           Map.entry("promql", PromQlTarget::new),
           Map.entry("remote-write-1", RemoteWrite1Target::new),
           Map.entry("remote-write-2", RemoteWrite2Target::new),
+          Map.entry("retention-filter", RetentionFilterTarget::new),
           Map.entry("snappy", SnappyTarget::new),
           Map.entry("template", TemplateTarget::new),
           Map.entry("text-formats", TextFormatsTarget::new));

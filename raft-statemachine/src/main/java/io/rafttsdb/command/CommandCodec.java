@@ -7,6 +7,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
@@ -14,6 +15,7 @@ import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -45,6 +47,7 @@ public final class CommandCodec {
   private static final int KIND_RESTORE = 12;
   private static final int KIND_COMMIT = 13;
   private static final int KIND_SPLIT = 14;
+  private static final int KIND_EXPIRE = 15;
 
   private static final int KEY_GOES = 0;
   private static final int KEY_HAS_VALUE = 1;
@@ -125,6 +128,7 @@ public final class CommandCodec {
                   out.text(matcher.value());
                 }
               });
+      case LogCommand.Expire(Expiry expiry) -> encoded(KIND_EXPIRE, out -> encode(expiry, out));
       case LogCommand.ClusterVersion(int version) ->
           encoded(KIND_CLUSTER_VERSION, out -> out.uvarint(version));
       case LogCommand.Freeze(Ulid name) -> encoded(KIND_FREEZE, out -> encode(name, out));
@@ -184,6 +188,12 @@ public final class CommandCodec {
     if (samples != null) {
       out.sized(encodeRequest(samples));
     }
+  }
+
+  private static void encode(Expiry expiry, ByteWriter out) {
+    out.text(expiry.filter().encode());
+    encodeRange(expiry.fromMs(), expiry.upToMs(), out);
+    encode(expiry.unaffected(), out);
   }
 
   private static void encodeRange(long fromMs, long toMs, ByteWriter out) {
@@ -271,7 +281,8 @@ public final class CommandCodec {
             case KIND_RESTORE -> new LogCommand.Restore(in.signed(), in.signed());
             case KIND_COMMIT -> new LogCommand.Commit(transaction(in));
             case KIND_SPLIT -> valid("split: ", () -> split(in));
-            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_SPLIT);
+            case KIND_EXPIRE -> valid("expiry: ", () -> expire(in));
+            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_EXPIRE);
           };
       in.expectEnd("the entry");
       return command;
@@ -390,6 +401,11 @@ public final class CommandCodec {
     BlockEncoding encoding = encodingOfBuilder(in);
     return new LogCommand.Split(
         new BlockSplit(ulid(in), in.list("boundary", 1, in::signed), ulids(in), encoding));
+  }
+
+  private static LogCommand expire(ByteReader in) throws MalformedBytes, UnknownFormat {
+    return new LogCommand.Expire(
+        new Expiry(RetentionFilter.decode(in.text()), in.signed(), in.signed(), ulids(in)));
   }
 
   private static LogCommand delete(ByteReader in) throws MalformedBytes, UnknownFormat {

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Texts;
@@ -87,6 +88,9 @@ public sealed interface LogCommand {
       }
     }
   }
+
+  /** One step of a retention filter; from {@link ClusterVersions#HISTORY} on. */
+  record Expire(Expiry expiry) implements LogCommand {}
 
   /** Raises the cluster version by one, once every member supports it. */
   record ClusterVersion(int version) implements LogCommand {

@@ -13,6 +13,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -86,6 +87,8 @@ final class CommandApplier {
               reported(index, command, result(tsdb.drop(ulids)));
           case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
               reported(index, command, result(tsdb.delete(matchers, minMs, maxMs)));
+          case LogCommand.Expire(Expiry expiry) ->
+              reported(index, command, result(tsdb.expire(expiry)));
           case LogCommand.ClusterVersion(int version) ->
               reported(
                   index,

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,6 +62,14 @@ final class CommandText {
       case LogCommand.Delete(var matchers, long minMs, long maxMs) ->
           new Action(
               "delete", "deleted", "the samples of {" + list(matchers) + "} " + span(minMs, maxMs));
+      case LogCommand.Expire(var expiry) ->
+          new Action(
+              "delete",
+              "deleted",
+              "the samples "
+                  + span(expiry.fromMs(), expiry.upToMs())
+                  + " for the retention filter "
+                  + filters(List.of(expiry.filter())));
       case LogCommand.ClusterVersion(int version) ->
           new Action("raise", "raised", "the cluster version to " + version);
       case LogCommand.Freeze freeze ->
@@ -83,13 +92,20 @@ final class CommandText {
 
   private static String settings(Settings settings) {
     long bytes = settings.retentionBytes();
+    List<RetentionFilter> filters = settings.history().retentionFilters();
     return "the settings (retention time "
         + duration(settings.retentionMs())
         + ", retention size "
         + (bytes == Long.MAX_VALUE ? "unlimited" : bytes + " bytes")
+        + (filters.isEmpty() ? "" : ", retention filters " + filters(filters))
         + ", out-of-order window "
         + duration(settings.outOfOrderWindowMs())
         + "; raft-tsdb settings shows all)";
+  }
+
+  static String filters(List<RetentionFilter> filters) {
+    return list(
+        filters.stream().map(each -> each.selector() + ":" + duration(each.ageMs())).toList());
   }
 
   private static String duration(long ms) {

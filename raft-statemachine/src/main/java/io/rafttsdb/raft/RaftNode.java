@@ -5,6 +5,7 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import java.io.Closeable;
 import java.io.IOException;
@@ -31,6 +32,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftNode implements AutoCloseable {
   private static final Duration SETTINGS_PAUSE = Duration.ofMillis(500);
+
+  /** Short, since a shard's other work on blocks waits meanwhile. */
+  private static final Duration FILTER_BARRIER_LIMIT = Duration.ofSeconds(1);
 
   private final RaftServer server;
   private final List<ShardReplica> shards = new ArrayList<>();
@@ -168,6 +172,18 @@ public final class RaftNode implements AutoCloseable {
     } catch (IOException e) {
       failure.addSuppressed(e);
     }
+  }
+
+  /** Whether the first shard has a retention filter, after a read barrier. */
+  boolean confirmsFilter(RetentionFilter filter) throws InterruptedException {
+    ShardReplica home = shards.getFirst();
+    try {
+      long _ = home.awaitReadable(FILTER_BARRIER_LIMIT);
+    } catch (Unavailable e) {
+      return false; // the next round asks again, and the filter's lag shows the wait
+    }
+    Settings present = home.storage().settings();
+    return present != null && present.history().retentionFilters().contains(filter);
   }
 
   /** The replicas, in the order of the shards' numbers. */

@@ -236,6 +236,14 @@ public final class ReplicaMetrics {
         "retention_waits_for_split",
         "1 while retention by size waits for a large block to be split.",
         () -> leader.isRetentionWaitingForSplit() ? 1 : 0);
+    gauge(
+        "retention_filter_lag_seconds",
+        "Time span of samples that the slowest retention filter should have deleted, but has not.",
+        () -> work.filterLagMs() / 1000);
+    gauge(
+        "retention_filter_pending_blocks",
+        "Blocks that wait to be rewritten without the samples that retention filters deleted.",
+        work::filterRewrites);
   }
 
   private void addCheck(

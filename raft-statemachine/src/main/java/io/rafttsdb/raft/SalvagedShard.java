@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.LostSamples;
 import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -299,7 +300,7 @@ final class SalvagedShard implements Closeable {
     for (SalvagedShard each : shards) {
       if (certain == null) {
         if (each.lacksEntries()) {
-          each.configure(each.guessSettings(configured, areBlocksAtRisk));
+          each.configure(each.withoutFilters(each.guessSettings(configured, areBlocksAtRisk)));
         }
       } else if (areBlocksAtRisk && certain.retentionBytes() != Settings.UNLIMITED) {
         // The first shard too, even if it is intact: the others copy its settings.
@@ -310,6 +311,17 @@ final class SalvagedShard implements Closeable {
         each.configure(certain);
       }
     }
+  }
+
+  private Settings withoutFilters(Settings settings) {
+    List<RetentionFilter> filters = settings.history().retentionFilters();
+    if (!filters.isEmpty()) {
+      warnings.add(
+          "the retention filters are turned off, since a lost entry may have removed them. Set them"
+              + " again with `raft-tsdb settings retention_filter=...`; the last known ones are "
+              + CommandText.filters(filters));
+    }
+    return settings.withFilters(List.of());
   }
 
   private Settings withoutSizeLimit(Settings settings) {

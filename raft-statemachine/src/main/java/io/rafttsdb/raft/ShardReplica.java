@@ -126,7 +126,8 @@ public final class ShardReplica implements AutoCloseable {
     this.peerWatch = new PeerWatch(raft, membership);
     this.deletes =
         new DeleteAdmission(storage, () -> Runtime.getRuntime().maxMemory() / node.shards().size());
-    this.leaderDuties = new LeaderDuties(storage, raft, prepared.names, System::nanoTime);
+    this.leaderDuties =
+        new LeaderDuties(storage, raft, node::confirmsFilter, prepared.names, System::nanoTime);
     this.check = new ConsistencyCheck(prepared, raft, membership);
     this.decisions =
         new DecisionCheck(

@@ -1,6 +1,7 @@
 package io.rafttsdb.command;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +9,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
@@ -15,6 +17,7 @@ import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.Exemplar;
@@ -540,5 +543,17 @@ class CommandCodecTest {
     }
     assertThat(CommandCodec.decode(golden)).isEqualTo(command);
     assertThat(CommandCodec.encode(command)).isEqualTo(golden);
+  }
+
+  @Test
+  void aStepOfARetentionFilterHasAFixedForm() throws UnknownFormat {
+    RetentionFilter filter =
+        new RetentionFilter("{a!=''}", List.of(new Matcher(Matcher.Type.NOT_EQUAL, "a", "")), 5);
+    LogCommand command = new LogCommand.Expire(new Expiry(filter, -1, 1, List.of()));
+    byte[] entry = ("\1\17\037" + "5 %7Ba%21%3D%27%27%7D %21%3D a \1\2\0").getBytes(UTF_8);
+    assertThat(CommandCodec.encode(command)).isEqualTo(entry);
+    assertThat(CommandCodec.decode(entry)).isEqualTo(command);
+    entry[3] = 'x';
+    assertThat(CommandCodec.decode(entry)).isInstanceOf(LogCommand.Malformed.class);
   }
 }

@@ -79,7 +79,7 @@ class StoredDeleteTest {
 
   private static Matcher throughManifest(Matcher matcher) {
     BlockDelete delete = new BlockDelete(1, List.of(matcher), 0, 1);
-    Manifest manifest = new Manifest(List.of(PART), List.of(), List.of(delete), 1);
+    Manifest manifest = new Manifest(List.of(PART), List.of(), List.of(delete), 1, List.of());
     Manifest read = ManifestCodec.decode(ManifestCodec.encode(manifest, ClusterVersions.KNOWN));
     return read.deletes().getFirst().matchers().getFirst();
   }

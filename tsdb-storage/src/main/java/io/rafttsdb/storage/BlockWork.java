@@ -5,14 +5,17 @@ import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper.BlockCounts;
 import io.rafttsdb.storage.shard.BlockScrubber;
+import io.rafttsdb.storage.shard.ExpiryScan;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.TombstoneCounts;
 import io.rafttsdb.storage.shard.compact.BlockEntry;
@@ -20,6 +23,7 @@ import io.rafttsdb.storage.shard.compact.CompactionPlanner;
 import io.rafttsdb.storage.shard.compact.ConversionPlanner;
 import io.rafttsdb.storage.shard.compact.CutPlanner;
 import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
+import io.rafttsdb.storage.shard.compact.ExpiryPlanner;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionSplit;
@@ -206,6 +210,36 @@ public final class BlockWork {
     };
   }
 
+  /** The retention filters that should take a step, by a time that other nodes agree with. */
+  public List<RetentionFilter> dueFilters(Settings settings, long trustedNowMs) {
+    return new ExpiryPlanner(state.manifest(), settings).due(trustedNowMs);
+  }
+
+  /** The step for {@link Shard#expire}, if the filter is still due. Reads the blocks' indexes. */
+  public Optional<Expiry> dueExpiry(Settings settings, RetentionFilter filter, long trustedNowMs) {
+    Manifest manifest = state.manifest();
+    ExpiryPlanner planner = new ExpiryPlanner(manifest, settings);
+    return planner.due(trustedNowMs).contains(filter)
+        ? Optional.of(
+            new ExpiryScan(directory.store, manifest, filter).upTo(planner.targetMs(filter)))
+        : Optional.empty();
+  }
+
+  /** How far the slowest retention filter is behind. Any thread. */
+  public double filterLagMs() {
+    return expiryPlanner().map(ExpiryPlanner::lagMs).orElse(0.0);
+  }
+
+  /** How many blocks wait to be rewritten for retention filters. Any thread. */
+  public int filterRewrites() {
+    return expiryPlanner().map(planner -> planner.toRewrite().size()).orElse(0);
+  }
+
+  private Optional<ExpiryPlanner> expiryPlanner() {
+    return Optional.ofNullable(state.published().settings())
+        .map(settings -> new ExpiryPlanner(state.manifest(), settings));
+  }
+
   private RetentionPlanner.Limits retentionOf(Settings settings) {
     long shareBytes = directory.setup.policy().shareOf(settings.retentionBytes());
     return new RetentionPlanner.Limits(settings.retentionMs(), shareBytes);
@@ -236,6 +270,8 @@ public final class BlockWork {
                 ulid -> tombstones.of(manifest, ulid),
                 overdue,
                 cleanUpTo))
+        .or(() ->
+            CompactionPlanner.ofExpired(new ExpiryPlanner(manifest, settings), limits, overdue))
         .or(() -> ConversionPlanner.next(manifest, limits, wanted, overdue))
         .map(plan ->
             new Compaction(

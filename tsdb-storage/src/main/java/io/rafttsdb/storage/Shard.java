@@ -23,6 +23,7 @@ import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.DeleteLimits;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
@@ -69,11 +70,11 @@ import org.jspecify.annotations.Nullable;
  * {@link ShardReader} or its {@link #files}.
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseClusterVersion}, {@link
- * #append}, {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built},
- * {@link #compact}, {@link #split}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link
- * #publish}, {@link #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All
- * other methods may be called on any thread, and answer from the state after the last published
- * entry, never from a partly applied one.
+ * #append}, {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link
+ * #expire}, {@link #built}, {@link #compact}, {@link #split}, {@link #drop}, {@link #importBlock},
+ * {@link #restore}, {@link #publish}, {@link #snapshot} and {@link #snapshotForBackup}; no reader
+ * ever makes it wait. All other methods may be called on any thread, and answer from the state
+ * after the last published entry, never from a partly applied one.
  *
  * <p>The apply thread reads from disk in only one case: a repeated sample older than its series'
  * open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link
@@ -157,7 +158,15 @@ public final class Shard implements ShardReader, Closeable {
 
   /** Applies settings. Returns false if they would change the block range, which is set once. */
   public boolean configure(Settings settings) {
-    return state.head().configure(settings);
+    Head head = state.head();
+    if (!head.configure(settings)) {
+      return false;
+    }
+    if (!head.manifest().marks().isEmpty()) {
+      head.setManifestWithSameSamples(
+          head.manifest().withMarksOf(settings.history().retentionFilters()));
+    }
+    return true;
   }
 
   /**
@@ -277,6 +286,19 @@ public final class Shard implements ShardReader, Closeable {
         DeleteLimits.apply(head.manifest(), matchers, minMs, maxMs, head.clusterVersion());
     if (change instanceof Accepted) {
       head.delete(matchers, minMs, maxMs);
+    }
+    return applySampleChange(change);
+  }
+
+  /** Carries out one step of a retention filter, with the effect of a {@link #delete}. */
+  public ManifestChange expire(Expiry expiry) {
+    Head head = state.head();
+    Settings settings = settings();
+    ManifestChange change =
+        expiry.applyTo(
+            head.manifest(), settings == null ? List.of() : settings.history().retentionFilters());
+    if (change instanceof Accepted) {
+      head.delete(expiry.filter().matchers(), expiry.fromMs(), expiry.upToMs() - 1);
     }
     return applySampleChange(change);
   }

@@ -239,7 +239,12 @@ public final class ShardRecovery implements Closeable {
     Manifest manifest = loaded.state.head().manifest();
     long lastDelete = Math.max(manifest.lastDelete(), adopted.high() >>> Short.SIZE);
     Manifest skipped =
-        new Manifest(manifest.parts(), manifest.compactions(), manifest.deletes(), lastDelete);
+        new Manifest(
+            manifest.parts(),
+            manifest.compactions(),
+            manifest.deletes(),
+            lastDelete,
+            manifest.marks());
     loaded.state.head().setManifestWithSameSamples(skipped);
   }
 

@@ -116,6 +116,12 @@ final class RouteRows {
         "POST /api/v1/cluster/settings",
         "nested YAML aliases for alerts",
         limits -> parameter("alert_relabel_configs", nestedAliases(limits)));
+    withParameters(
+        "POST /api/v1/cluster/settings",
+        "retention filters with large regular expressions",
+        _ ->
+            parameter(
+                "retention_filter", ("{a=~\"" + "b{1000}".repeat(60) + "\"}:1d ").repeat(32)));
   }
 
   /** Relabeling rules that take ten times the memory for reads once their aliases are expanded. */

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.config;
 
 import static io.rafttsdb.storage.api.HistorySettings.BLOCK_ENCODING;
+import static io.rafttsdb.storage.api.HistorySettings.RETENTION_FILTER;
 import static io.rafttsdb.storage.api.IngestSettings.CLUSTERS_MAX;
 import static io.rafttsdb.storage.api.IngestSettings.CLUSTER_LABEL;
 import static io.rafttsdb.storage.api.IngestSettings.FAILOVER_TIMEOUT;
@@ -18,6 +19,7 @@ import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.time.Duration;
@@ -57,7 +59,8 @@ public final class SettingsText {
           PROMOTED_ATTRIBUTES,
           INSTANCE_FROM_HOST,
           START_TIME_ZEROS,
-          BLOCK_ENCODING);
+          BLOCK_ENCODING,
+          RETENTION_FILTER);
 
   /** Converts user input to the form that {@link IngestSettings} stores. */
   private static final Map<String, UnaryOperator<String>> INGEST =
@@ -76,7 +79,11 @@ public final class SettingsText {
 
   /** Converts user input to the form that {@link HistorySettings} stores. */
   private static final Map<String, UnaryOperator<String>> HISTORY =
-      Map.of(BLOCK_ENCODING, text -> BlockEncoding.parse(text).toString());
+      Map.of(
+          BLOCK_ENCODING,
+          text -> BlockEncoding.parse(text).toString(),
+          RETENTION_FILTER,
+          text -> RetentionFilter.encodeAll(RetentionFilterText.parse(text)));
 
   private static final String NO_LIMIT = "none";
 
@@ -99,10 +106,10 @@ public final class SettingsText {
     }
     Map<String, String> single = new TreeMap<>();
     values.forEach((name, all) -> {
-      if (all.size() != 1) {
+      if (all.size() != 1 && !name.equals(RETENTION_FILTER)) {
         throw new IllegalArgumentException(name + ": expected one value, got " + all);
       }
-      single.put(name, all.getFirst());
+      single.put(name, all.size() == 1 ? all.getFirst() : String.join(", ", all));
     });
     SettingsChange change =
         new SettingsChange(
@@ -112,7 +119,7 @@ public final class SettingsText {
             value(single, BLOCK_RANGE_FACTOR, SettingsText::number),
             stored(INGEST, single),
             stored(HISTORY, single));
-    Settings _ = change.over(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0)); // checks the values
+    Settings _ = change.over(new Settings(Settings.BLOCK_RANGE_MIN_MS, 0)); // checks the values
     return change;
   }
 
@@ -196,6 +203,7 @@ public final class SettingsText {
     texts.put(SERIES_OF_METRIC_MAX, limit(ingest.seriesOfMetricMax()));
     texts.putAll(ingest.protocols().texts());
     texts.putAll(settings.history().texts());
+    texts.put(RETENTION_FILTER, RetentionFilterText.format(settings.history().retentionFilters()));
     return texts;
   }
 

@@ -9,6 +9,7 @@ import io.rafttsdb.raft.duty.Quorum;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
@@ -20,7 +21,8 @@ import java.util.concurrent.CompletableFuture;
 record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements Quorum {
 
   void round() throws InterruptedException {
-    LeaderDuties duties = new LeaderDuties(shard.leader(), this, names, () -> 0);
+    LeaderDuties duties =
+        new LeaderDuties(shard.leader(), this, _ -> canConfirmFilters(), names, () -> 0);
     duties.cutEarly(chance.oneIn(25, Feature.EARLY_CUTS));
     if (chance.oneIn(10, Feature.DELETES)) {
       var _ = duties.cleanTombstones();
@@ -34,6 +36,9 @@ record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements 
     if (command instanceof LogCommand.Compact && !chance.uses(Feature.COMPACTION)) {
       return CompletableFuture.completedFuture(new CommandResult.Refused("not in this seed"));
     }
+    if (command instanceof LogCommand.Expire(Expiry expiry)) {
+      return CompletableFuture.completedFuture(expire(expiry));
+    }
     Manifest before = shard.leader().manifest();
     CommandResult result = shard.commit(command).command();
     if (command instanceof LogCommand.DropBlocks(List<Ulid> dropped)) {
@@ -43,6 +48,27 @@ record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements 
       shard.checkAnswers(); // what is left of the range must stay from now on
     }
     return CompletableFuture.completedFuture(result);
+  }
+
+  /** Now and then the first shard, which has the settings, does not answer. */
+  private boolean canConfirmFilters() {
+    return shard.leader().publishedIndex() % 4 != 0;
+  }
+
+  private CommandResult expire(Expiry expiry) {
+    assertThat(canConfirmFilters()).isTrue();
+    assertThat(expiry.upToMs() + expiry.filter().ageMs())
+        .isLessThanOrEqualTo(shard.leader().manifest().newestBlockEndMs());
+    shard.checkAnswers();
+    CommandResult result = shard.commit(new LogCommand.Expire(expiry)).command();
+    assertThat(result).isEqualTo(new CommandResult.Done());
+    shard.ledger.deleted(place ->
+        place.timestampMs() >= expiry.fromMs()
+            && place.timestampMs() < expiry.upToMs()
+            && expiry.filter().matchers().stream()
+                .allMatch(each -> each.matches(place.labels().get(each.name()))));
+    shard.checkAnswers();
+    return result;
   }
 
   @Override

@@ -23,6 +23,7 @@ enum Feature {
   RESTORE,
   /** Key-values and samples in one entry, as rules write them, and the lookback of rules. */
   TRANSACTIONS,
+  /** Also by selector. */
   RETENTION_BY_TIME,
   RETENTION_BY_SIZE,
   COMPACTION,

@@ -6,10 +6,13 @@ import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.IngestSettings.Preference;
 import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.Matcher;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /** Draws the replicated settings of a seed, with limits so low that its few series reach them. */
 final class RandomSettings {
@@ -80,5 +83,22 @@ final class RandomSettings {
         List.of("host.name", "é").subList(0, random.nextInt(3)),
         random.nextBoolean(),
         random.nextInt(8) > 0);
+  }
+
+  /** Drawn apart, like the settings of the protocols. */
+  List<RetentionFilter> filters(int clusterVersion, long nowMs) {
+    if (clusterVersion < ClusterVersions.HISTORY || !chance.uses(Feature.RETENTION_BY_TIME)) {
+      return List.of();
+    }
+    SplittableRandom random = new SplittableRandom(~nowMs);
+    return Stream.of(
+            new Matcher(Matcher.Type.EQUAL, "instance", "i0"),
+            new Matcher(Matcher.Type.REGEX, "pod", "p[12]"),
+            new Matcher(Matcher.Type.NOT_REGEX, "__name__", "temp.*"))
+        .filter(_ -> random.nextBoolean())
+        .map(each ->
+            new RetentionFilter(
+                "{" + each + "}", List.of(each), random.nextLong(blockRangeMs, 4 * blockRangeMs)))
+        .toList();
   }
 }

@@ -124,7 +124,10 @@ final class Simulation implements Closeable {
 
   private void configure() {
     Settings before = shards.getFirst().leader().settings();
-    Settings next = settings.next(version, scrapers.nowMs());
+    Settings next =
+        settings
+            .next(version, scrapers.nowMs())
+            .withFilters(settings.filters(version, scrapers.nowMs()));
     commitToAll(new LogCommand.Configure(next));
     coverage.addSettings(before, next);
   }

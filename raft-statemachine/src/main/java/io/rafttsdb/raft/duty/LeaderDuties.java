@@ -6,9 +6,11 @@ import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
@@ -53,6 +55,7 @@ public final class LeaderDuties {
   private final Shard storage;
   private final BlockWork blocks;
   private final Quorum quorum;
+  private final ClusterFilters filters;
   private final UlidSource names;
   private final OverdueCompactions overdue;
 
@@ -66,10 +69,16 @@ public final class LeaderDuties {
 
   private final Queue<Cleaning> cleanings = new ConcurrentLinkedQueue<>();
 
-  public LeaderDuties(Shard storage, Quorum quorum, UlidSource names, LongSupplier nanoTime) {
+  public LeaderDuties(
+      Shard storage,
+      Quorum quorum,
+      ClusterFilters filters,
+      UlidSource names,
+      LongSupplier nanoTime) {
     this.storage = storage;
     this.blocks = storage.blocks();
     this.quorum = quorum;
+    this.filters = filters;
     this.names = names;
     this.overdue = new OverdueCompactions(nanoTime);
   }
@@ -128,6 +137,10 @@ public final class LeaderDuties {
     }
     if (!expired.isEmpty()) {
       return Optional.of(new LogCommand.DropBlocks(expired));
+    }
+    Optional<Expiry> expiry = expiry(settings);
+    if (expiry.isPresent()) {
+      return Optional.of(new LogCommand.Expire(expiry.get()));
     }
     long cleanUpTo = cleanings.stream().mapToLong(Cleaning::lastDelete).max().orElse(0);
     return blocks.dueCompaction(settings, late, cleanUpTo).map(this::commandOf);
@@ -205,6 +218,19 @@ public final class LeaderDuties {
     retentionHeldBack = newest != null;
     report(due.toSplit().orElse(null));
     return due.expired().stream().limit(DROPS_MAX).toList();
+  }
+
+  /** The next step of a retention filter; none while the clock is untrusted. */
+  private Optional<Expiry> expiry(Settings settings) throws InterruptedException {
+    OptionalLong nowMs = names.trustedNowMs();
+    List<RetentionFilter> due =
+        nowMs.isEmpty() ? List.of() : blocks.dueFilters(settings, nowMs.getAsLong());
+    if (due.isEmpty() || !filters.confirms(due.getFirst())) {
+      return Optional.empty();
+    }
+    Optional<Expiry> step = blocks.dueExpiry(settings, due.getFirst(), nowMs.getAsLong());
+    // Again, since searching many blocks takes a while.
+    return filters.confirms(due.getFirst()) ? step : Optional.empty();
   }
 
   private void report(@Nullable ManifestPart large) {

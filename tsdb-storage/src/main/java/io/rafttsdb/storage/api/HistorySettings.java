@@ -11,20 +11,35 @@ import java.util.function.UnaryOperator;
  *
  * @param blockEncoding of merged and imported blocks. It is read when a block is ordered, never
  *     when it is built, so that replicas agree even if it changes in between
+ * @param retentionFilters in the order in which they were given
  */
-public record HistorySettings(BlockEncoding blockEncoding) {
+public record HistorySettings(BlockEncoding blockEncoding, List<RetentionFilter> retentionFilters) {
 
   public static final String BLOCK_ENCODING = "block_encoding";
+  public static final String RETENTION_FILTER = "retention_filter";
 
-  public static final List<String> NAMES = List.of(BLOCK_ENCODING);
+  public static final List<String> NAMES = List.of(BLOCK_ENCODING, RETENTION_FILTER);
 
   /** What releases without these settings do. */
-  public static final HistorySettings DEFAULT = new HistorySettings(BlockEncoding.PROMETHEUS);
+  public static final HistorySettings DEFAULT =
+      new HistorySettings(BlockEncoding.PROMETHEUS, List.of());
 
-  /** The values by name. */
+  public HistorySettings {
+    retentionFilters = List.copyOf(retentionFilters);
+    if (retentionFilters.size() > RetentionFilter.COUNT_MAX) {
+      throw new IllegalArgumentException(
+          "expected at most "
+              + RetentionFilter.COUNT_MAX
+              + " retention filters, got "
+              + retentionFilters.size());
+    }
+  }
+
+  /** The stored values by name. */
   public Map<String, String> texts() {
     Map<String, String> texts = new LinkedHashMap<>();
     texts.put(BLOCK_ENCODING, blockEncoding.toString());
+    texts.put(RETENTION_FILTER, RetentionFilter.encodeAll(retentionFilters));
     return texts;
   }
 
@@ -50,6 +65,7 @@ public record HistorySettings(BlockEncoding blockEncoding) {
   static HistorySettings of(UnaryOperator<String> texts) {
     String encoding = texts.apply(BLOCK_ENCODING);
     return new HistorySettings(
-        encoding.isEmpty() ? BlockEncoding.PROMETHEUS : BlockEncoding.parse(encoding));
+        encoding.isEmpty() ? BlockEncoding.PROMETHEUS : BlockEncoding.parse(encoding),
+        RetentionFilter.decodeAll(texts.apply(RETENTION_FILTER)));
   }
 }

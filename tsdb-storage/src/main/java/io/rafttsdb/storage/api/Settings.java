@@ -44,7 +44,7 @@ public record Settings(
    */
   private static final long BACKLOG_MS = Duration.ofHours(3).toMillis();
 
-  private static final long BLOCK_RANGE_MIN_MS = 1000;
+  public static final long BLOCK_RANGE_MIN_MS = 1000;
   private static final long BLOCK_RANGE_MAX_MS = 31L * 24 * 60 * 60 * 1000;
   private static final int RANGE_FACTOR_MIN = 2;
   private static final int RANGE_FACTOR_MAX = 16;
@@ -69,6 +69,16 @@ public record Settings(
     if (rangeFactor < RANGE_FACTOR_MIN || rangeFactor > RANGE_FACTOR_MAX) {
       throw new IllegalArgumentException(
           "invalid block range factor of " + rangeFactor + ", expected 2 to 16");
+    }
+    for (RetentionFilter filter : history.retentionFilters()) {
+      if (filter.ageMs() < blockRangeMs) {
+        throw new IllegalArgumentException(
+            "retention_filter: the age of "
+                + filter.selector()
+                + " must be at least the block range of "
+                + blockRangeMs / 1000
+                + " s");
+      }
     }
   }
 
@@ -127,6 +137,10 @@ public record Settings(
 
   public Settings with(BlockEncoding encoding) {
     return with(history.with(Map.of(HistorySettings.BLOCK_ENCODING, encoding.toString())));
+  }
+
+  public Settings withFilters(List<RetentionFilter> filters) {
+    return with(new HistorySettings(history.blockEncoding(), filters));
   }
 
   /** These settings without those that members of a cluster version may not know. */

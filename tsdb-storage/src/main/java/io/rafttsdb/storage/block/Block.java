@@ -280,6 +280,11 @@ public final class Block implements BlockReader, Closeable {
     return Tombstones.of(series, Intervals.NONE.with(minMs, maxMs));
   }
 
+  /** Whether a matching series has a chunk that overlaps [minMs, maxMs]. Reads only the index. */
+  public boolean hasChunks(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
+    return reading(() -> query(Tombstones.NONE).hasChunks(matchers, minMs, maxMs));
+  }
+
   /** The value cached last, which may be for a different list of deletes than the current one. */
   public HiddenSamples cachedHidden() {
     return cachedHidden;

@@ -257,6 +257,18 @@ final class BlockQuery {
     return new Tombstones(bySeries);
   }
 
+  boolean hasChunks(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
+    BudgetScope budget = BudgetScope.unlimited();
+    Refs found = index.select(matchers, budget);
+    for (int i = 0; i < found.count(); i++) {
+      Intervals _ = moveTo(found.get(i), budget);
+      if (!cursor.chunks(minMs, maxMs).isEmpty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   record BlockChunk(Path directory, SegmentReader segments, ChunkMeta meta)
       implements ChunkPointer {
 

@@ -37,7 +37,11 @@ public final class DeleteLimits {
     if (clusterVersion < ClusterVersions.RECOVERY || !isStored(change, manifest)) {
       return change;
     }
-    Manifest changed = ((Accepted) change).manifest();
+    return enforce(((Accepted) change).manifest());
+  }
+
+  /** Applies the limits on bytes to a manifest that has gained a delete. */
+  static ManifestChange enforce(Manifest changed) {
     return pendingBytes(changed) > PENDING_BYTES_MAX
         ? tooManyBytes(changed)
         : new Accepted(withoutOldParents(changed));
@@ -112,8 +116,12 @@ public final class DeleteLimits {
     return regexBytes(manifest.deletes());
   }
 
+  /** The deletes of a filter share its expressions, which the setting limits. */
   private static long regexBytes(Collection<BlockDelete> deletes) {
-    return deletes.stream().mapToLong(each -> regexBytesOf(each.matchers())).sum();
+    return deletes.stream()
+        .filter(each -> !each.isByFilter())
+        .mapToLong(each -> regexBytesOf(each.matchers()))
+        .sum();
   }
 
   private static long regexBytesOf(List<Matcher> matchers) {
@@ -173,7 +181,9 @@ public final class DeleteLimits {
             rest.parts().stream()
                 .map(part -> refersTo(part, oldest) ? part.withoutParents() : part)
                 .toList();
-        rest = new Manifest(parts, rest.compactions(), rest.deletes(), rest.lastDelete());
+        rest =
+            new Manifest(
+                parts, rest.compactions(), rest.deletes(), rest.lastDelete(), rest.marks());
       }
     }
     return rest;

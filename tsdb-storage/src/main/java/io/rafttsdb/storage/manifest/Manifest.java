@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.manifest;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.manifest.BlockSplit.Piece;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
@@ -40,14 +41,16 @@ import org.jspecify.annotations.Nullable;
  * @param compactions ordered and not yet built, oldest first
  * @param deletes that still apply to at least one part or ordered compaction, ascending
  * @param lastDelete number of the newest delete ever, 0 before the first
+ * @param marks of the retention filters, the one that advanced last at the end
  */
 public record Manifest(
     List<ManifestPart> parts,
     List<OrderedCompaction> compactions,
     List<BlockDelete> deletes,
-    long lastDelete) {
+    long lastDelete,
+    List<FilterMark> marks) {
 
-  public static final Manifest EMPTY = new Manifest(List.of(), List.of(), List.of(), 0);
+  public static final Manifest EMPTY = new Manifest(List.of(), List.of(), List.of(), 0, List.of());
 
   /** Limit on parts waiting for their blocks, not counting out-of-order parts. */
   public static final int WAITING_MAX = 2;
@@ -59,6 +62,7 @@ public record Manifest(
     parts = List.copyOf(parts);
     compactions = List.copyOf(compactions);
     deletes = List.copyOf(deletes);
+    marks = List.copyOf(marks);
   }
 
   /** The blocks still to be built: first those of parts, then those of ordered compactions. */
@@ -111,6 +115,42 @@ public record Manifest(
     return stored.values();
   }
 
+  /** The end of the newest built block; {@link Long#MIN_VALUE} if there is none. */
+  public long newestBlockEndMs() {
+    return parts.stream()
+        .filter(ManifestPart::isBuilt)
+        .mapToLong(ManifestPart::endMs)
+        .max()
+        .orElse(Long.MIN_VALUE);
+  }
+
+  /** The time of the mark of a filter's selector, or {@link FilterMark#NONE}. */
+  public long markMs(List<Matcher> matchers) {
+    return marks.stream()
+        .filter(mark -> mark.matchers().equals(matchers))
+        .mapToLong(FilterMark::upToMs)
+        .findFirst()
+        .orElse(FilterMark.NONE);
+  }
+
+  /** Forgets the marks of all other filters. Their deletes stay. */
+  public Manifest withMarksOf(List<RetentionFilter> filters) {
+    List<List<Matcher>> selectors = filters.stream().map(RetentionFilter::matchers).toList();
+    return withMarks(marks.stream().filter(mark -> selectors.contains(mark.matchers())).toList());
+  }
+
+  /** Moves marks back to the start of a new part, since earlier deletes do not apply to it. */
+  private Manifest withMarksUpTo(long minMs) {
+    return withMarks(
+        marks.stream()
+            .map(mark -> new FilterMark(mark.matchers(), Math.min(mark.upToMs(), minMs)))
+            .toList());
+  }
+
+  Manifest withMarks(List<FilterMark> changed) {
+    return new Manifest(parts, compactions, deletes, lastDelete, changed);
+  }
+
   public int waitingCount() {
     return (int)
         parts.stream().filter(part -> !part.isBuilt() && part.origin() == Origin.HEAD).count();
@@ -145,7 +185,7 @@ public record Manifest(
             List.of(),
             null,
             BlockEncoding.PROMETHEUS));
-    return accepted(more, compactions, deletes, lastDelete);
+    return withMarksUpTo(minMs).accepted(more, compactions, deletes, lastDelete);
   }
 
   /** Whether a part or compaction has this ULID, or a part was made from a block that had it. */
@@ -341,7 +381,7 @@ public record Manifest(
             List.of(),
             facts,
             encoding));
-    return accepted(more, compactions, deletes, lastDelete);
+    return withMarksUpTo(minMs).accepted(more, compactions, deletes, lastDelete);
   }
 
   /** Drops built parts for good, and cancels the compactions that have one of them as a source. */
@@ -380,14 +420,14 @@ public record Manifest(
     return accepted(changed, ordered, deletes, lastDelete);
   }
 
-  private static ManifestChange accepted(
+  private ManifestChange accepted(
       List<ManifestPart> parts,
       List<OrderedCompaction> compactions,
       List<BlockDelete> deletes,
       long lastDelete) {
     List<BlockDelete> pending =
         deletes.stream().filter(delete -> parts.stream().anyMatch(delete::concerns)).toList();
-    return new Accepted(new Manifest(parts, compactions, pending, lastDelete));
+    return new Accepted(new Manifest(parts, compactions, pending, lastDelete, marks));
   }
 
   /** The outcome of a command; the same on every replica. */
@@ -426,13 +466,28 @@ public record Manifest(
   }
 
   /** A delete of samples in [minMs, maxMs] that is pending on some parts; numbered from 1. */
-  public record BlockDelete(long number, List<Matcher> matchers, long minMs, long maxMs) {
+  public record BlockDelete(
+      long number, List<Matcher> matchers, long minMs, long maxMs, Cause cause) {
+
+    public enum Cause {
+      USER,
+      FILTER
+    }
+
+    public BlockDelete(long number, List<Matcher> matchers, long minMs, long maxMs) {
+      this(number, matchers, minMs, maxMs, Cause.USER);
+    }
+
     public BlockDelete {
       matchers = matchers.stream().map(Matcher::toStored).toList();
       if (number < 1 || minMs > maxMs) {
         throw new IllegalArgumentException(
             "invalid delete " + number + " of [" + minMs + ", " + maxMs + "]");
       }
+    }
+
+    public boolean isByFilter() {
+      return cause == Cause.FILTER;
     }
 
     public boolean concerns(ManifestPart part) {

@@ -36,7 +36,7 @@ public final class ManifestCodec {
   /** Each delete is stored once, and blocks can be split. */
   private static final int VERSION_OF_SPLITS = 2;
 
-  /** Parts and ordered compactions name their encoding. */
+  /** Parts and ordered compactions name their encoding, deletes their cause; filters have marks. */
   private static final int VERSION_OF_HISTORY = 3;
 
   /** In the order of their codes, from 0. */
@@ -49,6 +49,9 @@ public final class ManifestCodec {
 
   private static final List<BlockEncoding> ENCODINGS =
       List.of(BlockEncoding.PROMETHEUS, BlockEncoding.DENSE);
+
+  private static final List<BlockDelete.Cause> CAUSES =
+      List.of(BlockDelete.Cause.USER, BlockDelete.Cause.FILTER);
 
   private static final int WITHOUT_FACTS = 0;
   private static final int WITH_FACTS = 1;
@@ -65,8 +68,11 @@ public final class ManifestCodec {
 
   private final int version;
 
-  /** While decoding: the deletes so far, so that copies share their compiled matchers. */
+  /** While decoding: the deletes so far, by number. */
   private final Map<Long, BlockDelete> known = new HashMap<>();
+
+  /** While decoding: the matchers so far, so that equal ones are compiled once. */
+  private final Map<List<String>, Matcher> compiled = new HashMap<>();
 
   private ManifestCodec(int version) {
     this.version = version;
@@ -86,7 +92,9 @@ public final class ManifestCodec {
 
   /** A manifest that uses nothing of version 3 keeps its bytes, and so its state hash. */
   private static int versionOf(Manifest manifest, int clusterVersion) {
-    if (manifest.hasDenseBlocks()) {
+    if (manifest.hasDenseBlocks()
+        || !manifest.marks().isEmpty()
+        || manifest.storedDeletes().stream().anyMatch(BlockDelete::isByFilter)) {
       return VERSION_OF_HISTORY;
     }
     return clusterVersion >= ClusterVersions.RECOVERY ? VERSION_OF_SPLITS : VERSION_FIRST;
@@ -117,6 +125,13 @@ public final class ManifestCodec {
       encode(compaction, out);
     }
     encodeDeletes(manifest.deletes(), out);
+    if (version >= VERSION_OF_HISTORY) {
+      out.writeInt(manifest.marks().size());
+      for (FilterMark mark : manifest.marks()) {
+        encodeMatchers(mark.matchers(), out);
+        out.writeLong(mark.upToMs());
+      }
+    }
   }
 
   private void encode(OrderedCompaction compaction, DataOutputStream out) throws IOException {
@@ -194,12 +209,20 @@ public final class ManifestCodec {
     }
   }
 
-  private static void encode(BlockDelete delete, DataOutputStream out) throws IOException {
+  private void encode(BlockDelete delete, DataOutputStream out) throws IOException {
     out.writeLong(delete.number());
     out.writeLong(delete.minMs());
     out.writeLong(delete.maxMs());
-    out.writeInt(delete.matchers().size());
-    for (Matcher matcher : delete.matchers()) {
+    encodeMatchers(delete.matchers(), out);
+    if (version >= VERSION_OF_HISTORY) {
+      out.writeByte(CAUSES.indexOf(delete.cause()));
+    }
+  }
+
+  private static void encodeMatchers(List<Matcher> matchers, DataOutputStream out)
+      throws IOException {
+    out.writeInt(matchers.size());
+    for (Matcher matcher : matchers) {
       out.writeByte(TYPES.indexOf(matcher.type()));
       encode(matcher.name(), out);
       encode(matcher.value(), out);
@@ -251,11 +274,17 @@ public final class ManifestCodec {
         version >= VERSION_OF_SPLITS ? list(in, Long.BYTES, () -> delete(in)) : null;
     List<ManifestPart> parts = list(in, PART_BYTES_MIN, () -> part(in));
     List<OrderedCompaction> compactions = list(in, Long.BYTES, () -> compaction(in));
-    Manifest manifest = new Manifest(parts, compactions, deletes(in), lastDelete);
+    Manifest manifest = new Manifest(parts, compactions, deletes(in), lastDelete, marks(in));
     if (stored != null && !stored.equals(List.copyOf(manifest.storedDeletes()))) {
       throw new IllegalArgumentException("manifest has unused or unsorted deletes");
     }
     return manifest;
+  }
+
+  private List<FilterMark> marks(ByteBuffer in) {
+    return version >= VERSION_OF_HISTORY
+        ? list(in, Long.BYTES, () -> new FilterMark(list(in, 1, () -> matcher(in)), in.getLong()))
+        : List.of();
   }
 
   private OrderedCompaction compaction(ByteBuffer in) {
@@ -316,24 +345,22 @@ public final class ManifestCodec {
     long minMs = in.getLong();
     long maxMs = in.getLong();
     BlockDelete earlier = known.get(number);
-    List<Matcher> compiled = earlier == null ? List.of() : earlier.matchers();
-    BlockDelete delete =
-        new BlockDelete(number, list(in, 1, () -> matcher(in, compiled)), minMs, maxMs);
+    List<Matcher> matchers = list(in, 1, () -> matcher(in));
+    BlockDelete.Cause cause =
+        version >= VERSION_OF_HISTORY ? constant(in, CAUSES, "cause") : BlockDelete.Cause.USER;
+    BlockDelete delete = new BlockDelete(number, matchers, minMs, maxMs, cause);
     if (earlier != null && !earlier.equals(delete)) {
       throw new IllegalArgumentException("two different deletes with the number " + number);
     }
     return known.computeIfAbsent(number, _ -> delete);
   }
 
-  private static Matcher matcher(ByteBuffer in, List<Matcher> compiled) {
+  private Matcher matcher(ByteBuffer in) {
     Matcher.Type type = constant(in, TYPES, "matcher type");
     String name = text(in);
     String value = text(in);
-    return compiled.stream()
-        .filter(each -> each.type() == type && each.name().equals(name))
-        .filter(each -> each.value().equals(value))
-        .findFirst()
-        .orElseGet(() -> Matcher.stored(type, name, value));
+    return compiled.computeIfAbsent(
+        List.of(type.symbol(), name, value), _ -> Matcher.stored(type, name, value));
   }
 
   private static <T> List<T> list(ByteBuffer in, int bytesEach, Supplier<T> element) {

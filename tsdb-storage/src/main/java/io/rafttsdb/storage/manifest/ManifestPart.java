@@ -132,4 +132,9 @@ public record ManifestPart(
     return new ManifestPart(
         ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, found, encoding);
   }
+
+  ManifestPart withBakedDelete(long number) {
+    return new ManifestPart(
+        ulid, origin, minMs, endMs, level, sources, number, parents, facts, encoding);
+  }
 }

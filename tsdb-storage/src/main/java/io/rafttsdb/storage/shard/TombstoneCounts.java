@@ -34,7 +34,11 @@ public final class TombstoneCounts {
   /** Deleted intervals of a block's series; 0 while it is not here. */
   public long of(Manifest manifest, Ulid ulid) {
     ManifestPart part = manifest.part(ulid).orElse(null);
-    List<BlockDelete> deletes = part == null ? List.of() : manifest.deletesOf(part);
+    // Counting those of retention filters would rewrite a block at every step of a mark.
+    List<BlockDelete> deletes =
+        part == null
+            ? List.of()
+            : manifest.deletesOf(part).stream().filter(each -> !each.isByFilter()).toList();
     if (deletes.isEmpty()) {
       counts.remove(ulid);
       return 0;

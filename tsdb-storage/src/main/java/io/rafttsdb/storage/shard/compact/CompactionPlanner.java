@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Chooses the next compaction of a shard from its manifest: a pure function. The steps are those of
@@ -104,6 +105,28 @@ public final class CompactionPlanner {
     CompactionPlanner planner = new CompactionPlanner(blocks, limits, isSplittable);
     return blocks.stream()
         .filter(block -> block.ulid().equals(unclean.get()))
+        .findFirst()
+        .map(planner::rewrite);
+  }
+
+  /**
+   * Rewrites the first free one of the blocks that {@link ExpiryPlanner} names. Ask {@link #next}
+   * first: a merge removes deleted samples too. Empty while another compaction runs.
+   */
+  public static Optional<CompactionPlan> ofExpired(
+      ExpiryPlanner expiry, BlockLimits limits, Set<Ulid> overdue) {
+    Manifest manifest = expiry.manifest();
+    if (manifest.compactions().stream().anyMatch(each -> !overdue.contains(each.result()))) {
+      return Optional.empty();
+    }
+    Set<Ulid> wanted =
+        expiry.toRewrite().stream().map(ManifestPart::ulid).collect(Collectors.toSet());
+    List<BlockEntry> blocks = BlockEntry.built(manifest);
+    CompactionPlanner planner =
+        new CompactionPlanner(
+            blocks, limits, ulid -> manifest.part(ulid).orElseThrow().isSplittable());
+    return blocks.stream()
+        .filter(block -> wanted.contains(block.ulid()) && !manifest.isSource(block.ulid()))
         .findFirst()
         .map(planner::rewrite);
   }

@@ -120,7 +120,7 @@ public final class RetentionPlanner {
         .toList();
   }
 
-  private static boolean isAhead(long endMs, long nowMs) {
+  static boolean isAhead(long endMs, long nowMs) {
     return endMs > nowMs && (endMs - nowMs > AHEAD_MAX_MS || endMs - nowMs < 0);
   }
 
