@@ -20,6 +20,11 @@ storage:
   # Empty for the default storage class.
   className: ""
 
+# How a new cluster stores merged and imported blocks: dense or prometheus. Dense blocks are lossless and several times
+# smaller, but Prometheus and promtool open them only after `raft-tsdb convert`. Scheduled and pulled backups are converted
+# for you. Change it later with `raft-tsdb settings block_encoding=...`. Release 0.1.0 needs prometheus.
+blockEncoding: dense
+
 # TLS and users: name both Secrets or neither.
 security:
   # Holds authority.crt, and POD.crt and POD.key for each pod, from `raft-tsdb certificates`.

@@ -17,6 +17,10 @@ data:
         {{- end }}
       ]
       storage.path = /var/lib/raft-tsdb/data
+      {{- if eq .Values.blockEncoding "dense" }}
+      # Lossless and several times smaller, but Prometheus opens such blocks only after `raft-tsdb convert`.
+      storage.block-encoding = dense
+      {{- end }}
       {{- if not .Values.hostMetrics }}
       host-metrics = false
       {{- end }}

@@ -46,6 +46,11 @@ final class InitTemplates {
           # The node's user must be able to write here. The systemd unit allows /var/lib/raft-tsdb.
           storage.path = %5$s
 
+          # Dense blocks are lossless and several times smaller, but Prometheus and promtool open
+          # them only after `raft-tsdb convert`. Scheduled and pulled backups are converted for you.
+          # This is the initial value: change it with `raft-tsdb settings block_encoding=prometheus`.
+          storage.block-encoding = dense
+
           # TLS and users. These files are reloaded when they change.
           security {
             certificate = ${RAFT_TSDB_CONFIG_DIR}"/%1$s.crt"

@@ -124,6 +124,13 @@ final class DeployFilesTest {
   }
 
   @Test
+  void onlyTheChartChoosesDenseBlocks() {
+    assertThat(at(yaml("helm/raft-tsdb/values.yaml").getFirst(), "blockEncoding"))
+        .isEqualTo("dense");
+    assertThat(text("kubernetes/raft-tsdb.yaml")).doesNotContain("block-encoding");
+  }
+
+  @Test
   void onlyTheChartTurnsHostMetricsOff() {
     assertThat(at(yaml("helm/raft-tsdb/values.yaml").getFirst(), "hostMetrics")).isEqualTo(false);
     assertThat(text("kubernetes/raft-tsdb.yaml"))
