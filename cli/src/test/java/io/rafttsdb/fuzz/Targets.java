@@ -16,6 +16,7 @@ final class Targets {
   private static final Map<String, Supplier<FuzzTarget>> ALL =
       Map.ofEntries(
           Map.entry("csv", CsvTarget::new),
+          Map.entry("dense-chunk", DenseChunkTarget::new),
           Map.entry("import-file", ImportFileTarget::new),
           Map.entry("line-protocol", LineProtocolTarget::new),
           Map.entry("otlp-json", OtlpJsonTarget::new),

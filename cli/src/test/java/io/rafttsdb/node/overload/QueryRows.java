@@ -40,6 +40,7 @@ final class QueryRows {
     table.labels();
     table.texts();
     table.longHistogram();
+    table.denseBlocks();
     return table.rows;
   }
 
@@ -190,6 +191,26 @@ final class QueryRows {
     }
     rows.add(ofLongHistogram("latency[30d]"));
     rows.add(ofLongHistogram("rate(latency[30d:10ms])"));
+  }
+
+  private void denseBlocks() {
+    rows.add(ofDenseBlocks("sum(rate(wide[2d]))").answered());
+    for (String query :
+        List.of(
+            "long[2d]",
+            "wide[2d]",
+            "sum_over_time(long[2d])",
+            "quantile_over_time(0.5, long[2d])",
+            "topk(3, wide offset 23h59m)",
+            "max_over_time(sum(wide)[2d:1m])")) {
+      rows.add(ofDenseBlocks(query));
+    }
+  }
+
+  private static Row ofDenseBlocks(String query) {
+    return Row.of(
+            "dense blocks: " + query, Setup.DENSE, limits -> instantQuery("POST", limits, query))
+        .inFamily("dense blocks");
   }
 
   private static Row ofLongHistogram(String query) {

@@ -171,6 +171,14 @@ final class RouteRows {
               name + "a long histogram",
               Setup.LONG_HISTOGRAM,
               _ -> remoteRead(responseType, "latency", Long.BYTES))); // a bucket is sent as a byte
+      for (String metric : List.of("long", "wide")) {
+        rows.add(
+            Row.of(
+                    name + "dense blocks, " + metric,
+                    Setup.DENSE,
+                    _ -> remoteRead(responseType, metric, 1))
+                .inFamily("remote read"));
+      }
     }
   }
 

@@ -2,6 +2,7 @@ package io.rafttsdb.node.overload;
 
 import io.rafttsdb.node.ingest.RawRequest;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 
 /**
@@ -19,6 +20,12 @@ enum Setup {
   SERIES(96, 41),
   /** One native histogram, {@code latency}, whose buckets take ten times the memory for reads. */
   LONG_HISTOGRAM(96, 41),
+  /**
+   * A dense block with one series {@code long} and many series {@code wide}. Decoded, either metric
+   * takes ten times the memory for reads.
+   */
+  DENSE(96, 41),
+
   /** The same series as {@link #SERIES}, but more of them. */
   MORE_SERIES(256, 64),
   /** As many rules as the cluster stores. */
@@ -45,10 +52,12 @@ enum Setup {
     return limits.tenTimesReadMemory((long) STEPS * Double.BYTES);
   }
 
-  void load(NodeProcess node, Limits limits) throws IOException, InterruptedException {
+  void load(NodeProcess node, Limits limits, Path scratch)
+      throws IOException, InterruptedException {
     switch (this) {
       case SERIES, MORE_SERIES -> loadSeries(node, limits);
       case LONG_HISTOGRAM -> loadLongHistogram(node, limits);
+      case DENSE -> DenseHistory.load(node, limits, scratch);
       case MANY_RULES -> RuleRows.fillStore(node);
       case EMPTY -> {}
     }

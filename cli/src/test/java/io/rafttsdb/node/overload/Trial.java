@@ -90,7 +90,7 @@ final class Trial implements AutoCloseable {
       assertThat(Limits.TIMES * limits.readBytes())
           .as("ten times the memory for reads, against the heap")
           .isGreaterThan((long) setup.heapMebibytes << 20);
-      setup.load(node, limits);
+      setup.load(node, limits, directory);
       running = new Running(node, setup, limits, node.status("term"));
       print("started", startNanos, cpuTime(node).minus(cpuBefore), setup + " with " + limits);
       return running;
