@@ -407,7 +407,13 @@ test("the cluster, its blocks and the configuration", async () => {
   await see(/None yet: all samples are in the Head/);
   const hours = (from, to, here) => {
     const now = Date.now();
-    const size = { sizeBytes: 2_000_000, series: 500, samples: 360_000, chunks: 4000 };
+    const size = {
+      sizeBytes: 2_000_000,
+      series: 500,
+      samples: 360_000,
+      chunks: 4000,
+      encoding: from > 5 ? "dense" : "prometheus",
+    };
     return { ulid: `${from}-${to}`, minTimeMs: now - from * 3_600_000, maxTimeMs: now - to * 3_600_000, level: 1, here, ...size };
   };
   await page.route(/cluster\/blocks/, (route) =>
@@ -419,7 +425,9 @@ test("the cluster, its blocks and the configuration", async () => {
     await page.locator(".blocks .absent title").textContent(),
     /360,000 samples of 500 series, 1.91 MiB.*not on this node yet/s,
   );
-  await see("3 blocks with 1,080,000 samples, 5.72 MiB in total. Retention: 15d.");
+  await see("3 blocks with 1,080,000 samples, 5.72 MiB in total. 5.56 bytes per sample. Retention: 15d.");
+  assert.equal(await page.getByRole("cell", { name: "dense" }).count(), 1);
+  assert.equal(await page.getByRole("cell", { name: "5.56" }).count(), 3);
   assert.equal(await page.getByRole("cell", { name: "1.91 MiB" }).count(), 3);
   await page.getByRole("link", { name: "Configuration" }).click();
   await page.getByRole("row", { name: "retention_time 15d" }).waitFor();

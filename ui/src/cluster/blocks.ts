@@ -8,6 +8,7 @@ export interface Block {
   minTimeMs: number;
   maxTimeMs: number;
   level: number;
+  encoding: "prometheus" | "dense";
   here: boolean;
   sizeBytes?: number;
   series?: number;
@@ -87,10 +88,14 @@ function shape(block: Block, x: (at: number) => number, y: number): SVGElement {
     svg(
       "title",
       {},
-      `${time(from)} to ${time(to)}\n${size}\n${block.ulid}, level ${block.level}${block.here ? "" : "\nnot on this node yet"}`,
+      `${time(from)} to ${time(to)}\n${size}\n${block.ulid}, level ${block.level}, ${block.encoding} encoding${block.here ? "" : "\nnot on this node yet"}`,
     ),
   );
   return rect;
+}
+
+function perSample(sizeBytes: number, samples: number): string {
+  return (sizeBytes / samples).toFixed(2);
 }
 
 export function blockTotals(lanes: Block[][], settings: Settings | null): HTMLElement {
@@ -102,6 +107,7 @@ export function blockTotals(lanes: Block[][], settings: Settings | null): HTMLEl
     { class: "totals" },
     all.length > 0 &&
       `${many(all.length, "block")} with ${many(sum("samples"), "sample")}, ${bytes(sum("sizeBytes"))} in total. `,
+    sum("samples") > 0 && `${perSample(sum("sizeBytes"), sum("samples"))} bytes per sample. `,
     `Retention: ${limits.join(" or ") || "unlimited"}.`,
   );
 }
@@ -115,8 +121,10 @@ export function blockRows(lanes: Block[][]): HTMLElement | null {
     ["Start", "", ({ minTimeMs, here }) => time(minTimeMs / 1000) + (here ? "" : " (not on this node yet)")],
     ["Duration", "word", ({ minTimeMs, maxTimeMs }) => duration(Math.ceil((maxTimeMs - minTimeMs) / 60_000) * 60)],
     ["ID", "extra", ({ ulid }) => ulid],
+    ["Encoding", "word extra", ({ encoding }) => encoding],
     ["Series", "number extra", ({ series }) => (series === undefined ? "" : count(series))],
     ["Samples", "number extra", ({ samples }) => (samples === undefined ? "" : count(samples))],
+    ["Bytes/sample", "number extra", ({ sizeBytes = 0, samples }) => (samples ? perSample(sizeBytes, samples) : "")],
     ["Size", "number", ({ sizeBytes }) => (sizeBytes === undefined ? "being built" : bytes(sizeBytes))],
   ];
   if (lanes.length > 1) columns.unshift(["Shard", "", ({ shard }) => String(shard)]);

@@ -91,8 +91,19 @@ final class MembersCommand implements Callable<Integer> {
     private static final String UNKNOWN = "?";
     private static final List<String> HEAD =
         List.of(
-            "NODE", "ROLE", "TERM", "COMMIT", "APPLIED", "BEHIND", "SERIES", "BLOCKS", "DISK",
-            "CLOCK", "VERSION", "HEALTH");
+            "NODE",
+            "ROLE",
+            "TERM",
+            "COMMIT",
+            "APPLIED",
+            "BEHIND",
+            "SERIES",
+            "BLOCKS",
+            "DISK",
+            "CLOCK",
+            "BYTES/SAMPLE",
+            "VERSION",
+            "HEALTH");
 
     @Spec private CommandSpec command;
 
@@ -148,6 +159,7 @@ final class MembersCommand implements Callable<Integer> {
           status.getOrDefault("blocks", UNKNOWN),
           displayed(status.getOrDefault("disk", UNKNOWN)),
           clock(status),
+          bytesPerSample(status),
           status.getOrDefault("version", UNKNOWN),
           health);
     }
@@ -195,6 +207,11 @@ final class MembersCommand implements Callable<Integer> {
         case "unfit" -> "skewed";
         default -> state;
       };
+    }
+
+    private static String bytesPerSample(Map<String, String> status) {
+      String bytes = status.getOrDefault("bytesPerSample", UNKNOWN);
+      return bytes.equals("null") ? "-" : bytes;
     }
 
     private static String clock(Map<String, String> status) {

@@ -110,11 +110,22 @@ final class AskingCommandsTest {
     assertThat(run.out().lines()).hasSize(2);
     assertThat(run.out().lines().findFirst().orElseThrow().split(" {2,}"))
         .containsExactly(
-            "NODE", "ROLE", "TERM", "COMMIT", "APPLIED", "BEHIND", "SERIES", "BLOCKS", "DISK",
-            "CLOCK", "VERSION", "HEALTH");
+            "NODE",
+            "ROLE",
+            "TERM",
+            "COMMIT",
+            "APPLIED",
+            "BEHIND",
+            "SERIES",
+            "BLOCKS",
+            "DISK",
+            "CLOCK",
+            "BYTES/SAMPLE",
+            "VERSION",
+            "HEALTH");
     assertThat(run.out().lines().skip(1).findFirst().orElseThrow())
         .startsWith("only  leader")
-        .containsPattern(" 2 +0  ok ")
+        .containsPattern(" 2 +0  ok .* - ")
         .endsWith("ready");
   }
 

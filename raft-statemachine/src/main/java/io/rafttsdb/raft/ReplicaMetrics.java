@@ -182,6 +182,10 @@ public final class ReplicaMetrics {
         "Total size of the shard's blocks.",
         () -> parts.get().mapToLong(ManifestPart::sizeBytes).sum());
     gauge(
+        "blocks_bytes_per_sample",
+        "Size of the shard's blocks divided by their samples; 0 without blocks.",
+        () -> ManifestPart.bytesPerSample(shard.manifest().parts()));
+    gauge(
         "blocks_present",
         "Blocks of the shard that are on this node's disk.",
         () -> parts.get().map(ManifestPart::ulid).filter(work::has).count());

@@ -76,6 +76,7 @@ public record ConsistencyEndpoints(ShardTable table) {
             .with("minTimeMs", part.minMs())
             .with("maxTimeMs", part.endMs())
             .with("level", part.level())
+            .with("encoding", part.encoding().toString())
             .with("deletes", manifest.deletesOf(part).size())
             .with("here", replica.hasBlock(part.ulid()));
     BlockFacts facts = part.facts();

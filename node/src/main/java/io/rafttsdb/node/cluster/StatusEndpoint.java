@@ -19,10 +19,12 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code GET /api/v1/cluster/status}. The top-level Raft fields describe the first shard, or the
@@ -90,6 +92,7 @@ public record StatusEndpoint(
           .with("series", sum(shards, HeadStats::seriesCount))
           .with("samples", sum(shards, HeadStats::sampleCount))
           .with("blocks", blocks(shards))
+          .with("bytesPerSample", bytesPerSample(shards))
           .with("agreedIndex", replica.agreedIndex())
           .with("warning", warning(shards));
     }
@@ -132,6 +135,16 @@ public record StatusEndpoint(
     return shards.localReplicas().stream()
         .mapToLong(shard -> shard.storage().manifest().parts().size())
         .sum();
+  }
+
+  /** Rounded to three decimals; null until a block is built. */
+  private static @Nullable Double bytesPerSample(ShardMap shards) {
+    List<ManifestPart> parts =
+        shards.localReplicas().stream()
+            .flatMap(shard -> shard.storage().manifest().parts().stream())
+            .toList();
+    double bytes = ManifestPart.bytesPerSample(parts);
+    return bytes == 0 ? null : Math.round(bytes * 1000) / 1000.0;
   }
 
   private static long sum(ShardMap shards, ToLongFunction<HeadStats> of) {

@@ -111,6 +111,17 @@ public record ManifestPart(
     return facts == null ? 0 : facts.sizeBytes();
   }
 
+  /**
+   * The size of the built ones of these parts, with their indexes, per sample; 0 if there are none.
+   */
+  public static double bytesPerSample(List<ManifestPart> parts) {
+    long samples =
+        parts.stream().mapToLong(part -> part.facts == null ? 0 : part.facts.samples()).sum();
+    return samples == 0
+        ? 0
+        : (double) parts.stream().mapToLong(ManifestPart::sizeBytes).sum() / samples;
+  }
+
   public boolean overlaps(long fromMs, long toMs) {
     return minMs < toMs && fromMs < endMs;
   }
