@@ -1,5 +1,6 @@
 package io.rafttsdb.bench;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -36,6 +37,9 @@ sealed interface Contender {
     return servers;
   }
 
+  /** Called once the system is ready for the first time. */
+  default void configure(URI server) throws IOException, InterruptedException {}
+
   /** Whether a file in the data directory is part of the write-ahead or Raft log. */
   boolean isLog(Path file);
 
@@ -45,12 +49,26 @@ sealed interface Contender {
    *
    * @param isBaseline whether it is the other version in {@code BASELINE_HOME}
    */
-  record RaftTsdb(int copies, boolean isBaseline) implements Contender {
+  record RaftTsdb(int copies, boolean isBaseline, BlockEncoding encoding) implements Contender {
 
     static final Path LAUNCHER = Arguments.HOME.resolve("raft-tsdb");
 
+    RaftTsdb(int copies, boolean isBaseline) {
+      this(copies, isBaseline, BlockEncoding.PROMETHEUS);
+    }
+
+    @Override
+    public void configure(URI server) throws IOException, InterruptedException {
+      if (encoding == BlockEncoding.DENSE) {
+        new NodeBlocks(server).useDenseEncoding();
+      }
+    }
+
     @Override
     public String name() {
+      if (encoding == BlockEncoding.DENSE) {
+        return "dense x" + copies;
+      }
       return (isBaseline ? "baseline x" : "raft-tsdb x") + copies;
     }
 

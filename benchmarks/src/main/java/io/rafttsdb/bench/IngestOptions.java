@@ -1,6 +1,7 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,9 @@ record IngestOptions(
           new Contender.RaftTsdb(1, /* isBaseline= */ false),
           new Contender.VictoriaMetrics(3),
           new Contender.RaftTsdb(3, /* isBaseline= */ true),
-          new Contender.RaftTsdb(1, /* isBaseline= */ true));
+          new Contender.RaftTsdb(1, /* isBaseline= */ true),
+          new Contender.RaftTsdb(3, /* isBaseline= */ false, BlockEncoding.DENSE),
+          new Contender.RaftTsdb(1, /* isBaseline= */ false, BlockEncoding.DENSE));
 
   static IngestOptions parse(String[] arguments) {
     return parse(arguments, "ingest.json", ROUNDS_DEFAULT);
@@ -48,6 +51,10 @@ record IngestOptions(
     Arguments given =
         Arguments.parse(
             arguments, "--rounds", "--connections", "--workload", "--systems", "--data", "--out");
+    return of(given, outName, roundsDefault);
+  }
+
+  static IngestOptions of(Arguments given, String outName, int roundsDefault) {
     return new IngestOptions(
         given.number("--rounds", roundsDefault),
         given.number("--connections", CONNECTIONS_DEFAULT),
@@ -106,6 +113,6 @@ record IngestOptions(
         "system "
             + name
             + ", expected raft-tsdb-x3, raft-tsdb-x1, baseline-x3, baseline-x1, prometheus,"
-            + " victoria-metrics or victoria-metrics-x3");
+            + " dense-x3, dense-x1, victoria-metrics or victoria-metrics-x3");
   }
 }

@@ -1,14 +1,18 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
 
 /**
  * {@code benchmarks/run queries}: queries the same data in every system over HTTP. The systems run
@@ -32,11 +36,18 @@ final class QueriesBenchmark {
 
   private static final long WARM_UP_NANOS = 1_000_000_000;
 
+  /** Shorter queries mostly measure HTTP. */
+  private static final int LARGE_QUERY_MS = 3;
+
   private final List<RunningContender> systems = new ArrayList<>();
   private final Workload workload;
   private final InstantSource clock = InstantSource.fixed(InstantSource.system().instant());
 
-  private QueriesBenchmark(Workload workload) {
+  /** Whether our nodes get the data as one block, so that none of it is in the Head. */
+  private final boolean imports;
+
+  private QueriesBenchmark(Workload workload, boolean imports) {
+    this.imports = imports;
     this.workload = workload;
   }
 
@@ -47,15 +58,31 @@ final class QueriesBenchmark {
    *     query
    */
   public static void main(String[] arguments) throws Exception {
-    IngestOptions options = IngestOptions.parse(arguments, "queries.json", 30);
+    Arguments given =
+        Arguments.parse(
+            arguments,
+            "--rounds",
+            "--connections",
+            "--workload",
+            "--systems",
+            "--load",
+            "--data",
+            "--out");
+    String load = given.text("--load").orElse("write");
+    if (!List.of("write", "import").contains(load)) {
+      throw new IllegalArgumentException("--load " + load + ", expected write or import");
+    }
+    boolean imports = load.equals("import");
+    IngestOptions options = IngestOptions.of(given, "queries.json", 30);
     List<Contender> contenders = options.present();
     Map<Workload, List<List<Figures>>> tables = new LinkedHashMap<>();
     for (Workload workload : options.workloads()) {
-      tables.put(workload, new QueriesBenchmark(workload).run(contenders, options));
+      tables.put(workload, new QueriesBenchmark(workload, imports).run(contenders, options));
     }
     List<JsonObject> all = new ArrayList<>();
     tables.forEach((workload, rows) -> {
       printTable(workload, rows);
+      printMeans(rows);
       rows.forEach(row -> row.forEach(figures -> all.add(figures.json(workload))));
     });
     System.out.println(
@@ -67,11 +94,7 @@ final class QueriesBenchmark {
   private List<List<Figures>> run(List<Contender> contenders, IngestOptions options)
       throws IOException, InterruptedException {
     try {
-      for (Contender contender : contenders) {
-        systems.add(RunningContender.start(contender, options.data()));
-        IngestRun.write(workload, systems.getLast().url(), clock);
-        awaitRest(contender, systems.getLast().tree());
-      }
+      startAndFill(contenders, options.data());
       List<BenchQuery> queries = BenchQuery.of(workload);
       for (int round = 0; round < WARM_UP_ROUNDS; round++) {
         for (BenchQuery query : queries) {
@@ -90,6 +113,43 @@ final class QueriesBenchmark {
     } finally {
       systems.forEach(RunningContender::close);
     }
+  }
+
+  private void startAndFill(List<Contender> contenders, Path data)
+      throws IOException, InterruptedException {
+    long startMs = workload.startMs(clock.instant());
+    Path source =
+        imports
+            ? SampleSet.generate(workload.series(), workload.samplesPerSeries(), startMs)
+                .writeBlock(data.resolve("import"))
+            : null;
+    for (Contender contender : contenders) {
+      RunningContender system = RunningContender.start(contender, data);
+      systems.add(system);
+      boolean isOurs = contender instanceof Contender.RaftTsdb;
+      if (isOurs && source != null) {
+        new NodeBlocks(system.url()).importFrom(source);
+      } else {
+        IngestRun.write(workload, system.url(), clock);
+      }
+      if (isOurs) {
+        awaitAndPrintBlocks(system);
+      }
+      awaitRest(contender, system.tree());
+    }
+  }
+
+  private void awaitAndPrintBlocks(RunningContender system)
+      throws IOException, InterruptedException {
+    NodeBlocks blocks = new NodeBlocks(system.url());
+    blocks.awaitSettled();
+    System.out.printf(
+        Locale.ROOT,
+        "%s: %.0f %% of the samples are in dense blocks, %.0f %% in XOR blocks; blocks: %d%n",
+        system.contender().name(),
+        100.0 * blocks.samplesIn(BlockEncoding.DENSE) / workload.samples(),
+        100.0 * blocks.samplesIn(BlockEncoding.PROMETHEUS) / workload.samples(),
+        blocks.list().size());
   }
 
   /** Waits until the system has finished the background work caused by the writes. */
@@ -197,6 +257,33 @@ final class QueriesBenchmark {
         }
       }
       System.out.println(" |");
+    }
+  }
+
+  /** Compares the first system with each other one, all on the same large queries. */
+  private static void printMeans(List<List<Figures>> rows) {
+    List<List<Figures>> large =
+        rows.stream()
+            .filter(row -> row.stream().anyMatch(cell -> cell.p50Ms > LARGE_QUERY_MS))
+            .toList();
+    System.out.printf(
+        Locale.ROOT,
+        "%nOver %d ms on some system: %s%n",
+        LARGE_QUERY_MS,
+        large.stream().map(row -> row.getFirst().query).toList());
+    for (int i = 1; !large.isEmpty() && i < large.getFirst().size(); i++) {
+      int other = i;
+      ToDoubleFunction<List<Figures>> ratio = row -> row.getFirst().p50Ms / row.get(other).p50Ms;
+      double mean = Math.exp(large.stream().mapToDouble(ratio).map(Math::log).sum() / large.size());
+      List<Figures> worst = large.stream().max(Comparator.comparingDouble(ratio)).orElseThrow();
+      System.out.printf(
+          Locale.ROOT,
+          "%s / %s: geometric mean %.2f, at most %.2f (%s)%n",
+          worst.getFirst().system,
+          worst.get(other).system,
+          mean,
+          ratio.applyAsDouble(worst),
+          worst.getFirst().query);
     }
   }
 

@@ -47,6 +47,7 @@ final class RunningContender implements AutoCloseable {
     RunningContender running = new RunningContender(contender, home, freePort());
     try {
       running.launch();
+      contender.configure(running.url());
       return running;
     } catch (IOException | InterruptedException | RuntimeException e) {
       running.close();
