@@ -7,12 +7,15 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.Sample;
+import io.rafttsdb.client.SampleStream;
 import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.Series;
+import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriterOptions;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -28,6 +31,25 @@ final class ClientTour {
 
   public static void main(String[] arguments) throws Exception {
     System.out.println(run(URI.create(arguments[0])));
+    printHistory(URI.create(arguments[0]));
+  }
+
+  /** Prints the values of the metric {@code history}, read as samples and as chunks. */
+  private static void printHistory(URI node) throws Exception {
+    ReadQuery all = new ReadQuery(0, Long.MAX_VALUE, List.of(Matcher.equal("__name__", "history")));
+    try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(List.of(node)));
+        SampleStream stream = client.stream(all, ReadOptions.DEFAULT)) {
+      List<Double> values = new ArrayList<>();
+      while (stream.nextSeries()) {
+        while (stream.next()) {
+          values.add(Double.longBitsToDouble(stream.valueBits()));
+        }
+      }
+      System.out.println("chunks " + values);
+      for (TimeSeries series : client.remoteRead(all, ReadOptions.DEFAULT).series()) {
+        System.out.println("samples " + series.samples().stream().map(Sample::value).toList());
+      }
+    }
   }
 
   static String run(URI node) throws Exception {

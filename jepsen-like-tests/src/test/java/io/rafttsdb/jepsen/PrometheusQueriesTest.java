@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.promql.RandomQueries;
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -18,7 +20,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * The same random samples in a real Prometheus and in a node, and the same random queries to both.
- * {@code -Drafttsdb.queries} says how many, {@code -Drafttsdb.queries.seed} from which seed on.
+ * The node has them in the Head, in blocks of both encodings, and in dense blocks. {@code
+ * -Drafttsdb.queries} says how many, {@code -Drafttsdb.queries.seed} from which seed on.
  */
 class PrometheusQueriesTest {
 
@@ -47,12 +50,44 @@ class PrometheusQueriesTest {
                 Prometheus.startAsReceiver(
                     workshop, program, "--enable-feature=native-histograms," + EXPERIMENTAL))
             .http();
-    URI ours = workshop.cluster(1, "enable-feature = " + EXPERIMENTAL).start().node(1).http();
+    URI ours = startNode("head").http();
     RandomDataWriter data = new RandomDataWriter(BEGIN_S * 1000);
     RandomData.fill(DATA_SEED, data);
     data.send(client, theirs);
     data.send(client, ours);
+    compare("the Head", theirs, ours);
 
+    long middleMs = BEGIN_S * 1000 + RandomData.LENGTH_MS / 2;
+    Path older = export(ours, "older", "--end=" + Instant.ofEpochMilli(middleMs - 1));
+    Path newer = export(ours, "newer", "--start=" + Instant.ofEpochMilli(middleMs));
+    for (BlockEncoding second : BlockEncoding.values()) {
+      NodeProcess node = startNode("dense-" + second);
+      BlockEncodings.importAs(node, BlockEncoding.DENSE, older);
+      BlockEncodings.importAs(node, second, newer);
+      compare("a dense and a " + second + " block", theirs, node.http());
+      assertThat(BlockEncodings.of(node, 0)).containsOnly(BlockEncoding.DENSE, second);
+      BlockEncodings.assertReportsBytesPerSample(node);
+    }
+  }
+
+  private NodeProcess startNode(String name) throws Exception {
+    return workshop
+        .cluster(name, 1, "admin-api = true", "enable-feature = " + EXPERIMENTAL)
+        .start()
+        .node(1);
+  }
+
+  private Path export(URI node, String name, String range) {
+    Path out = workshop.directory().resolve(name).toAbsolutePath();
+    List<String> arguments =
+        List.of("export", "--format=blocks", "--out=" + out, "--url=" + node, range);
+    ServerProcess process = workshop.process("export-" + name, NodeProcess.command(arguments));
+    process.start();
+    assertThat(process.awaitExit()).as(process.describe()).isZero();
+    return out;
+  }
+
+  private void compare(String storage, URI theirs, URI ours) throws Exception {
     int queries = Integer.getInteger("rafttsdb.queries", QUERIES);
     long first = Long.getLong("rafttsdb.queries.seed", 1);
     List<String> differences = new ArrayList<>();
@@ -83,11 +118,11 @@ class PrometheusQueriesTest {
       }
     }
     System.out.printf(
-        "%d queries, %d with a result, %d with remarks, %d errors, known differences %s, %d"
+        "%s: %d queries, %d with a result, %d with remarks, %d errors, known differences %s, %d"
             + " others%n",
-        queries, withResult, withRemarks, errors, known, differences.size());
+        storage, queries, withResult, withRemarks, errors, known, differences.size());
     assertThat(differences.stream().limit(DIFFERENCES_SHOWN))
-        .as("%d differences in %d queries", differences.size(), queries)
+        .as("%d differences in %d queries of %s", differences.size(), queries, storage)
         .isEmpty();
     // Most queries must have something to compare; of one that is replayed it need not be so.
     assertThat(withResult).isGreaterThanOrEqualTo(queries / 3);

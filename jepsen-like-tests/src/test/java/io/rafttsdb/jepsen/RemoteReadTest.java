@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.promql.RandomQueries;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import java.io.IOException;
@@ -28,8 +29,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Floats, stale markers and native histograms in three nodes with two shards, in the Head, in
- * blocks, out of order and partly deleted; and a Prometheus that has nothing by itself. It answers
- * queries by remote read as a node answers them, whether it gets chunks or samples.
+ * blocks of both encodings, out of order and partly deleted; and a Prometheus that has nothing by
+ * itself. It answers queries by remote read as a node answers them, whether it gets chunks or
+ * samples.
  */
 class RemoteReadTest {
 
@@ -73,8 +75,12 @@ class RemoteReadTest {
                 "admin-api = true",
                 "enable-feature = promql-experimental-functions")
             .start();
+    BlockEncodings.set(cluster.node(1), BlockEncoding.DENSE);
     store(cluster.node(1).http());
     awaitBlocks(cluster);
+    for (int shard = 0; shard < cluster.shards(); shard++) {
+      BlockEncodings.awaitMix(cluster.node(3), shard);
+    }
     delete(cluster.node(2).http());
     URI node = cluster.node(3).http();
     SamplesOnlyProxy proxy = workshop.use(new SamplesOnlyProxy(cluster.node(2).http()));

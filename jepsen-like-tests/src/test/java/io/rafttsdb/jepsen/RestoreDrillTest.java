@@ -10,6 +10,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -23,8 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The worst day, rehearsed: a cluster with a year of history, rules, changed settings, late samples
- * and deletes is backed up and destroyed, and one command restores it into a new one.
+ * The worst day, rehearsed: a cluster with a year of history in both encodings, rules, changed
+ * settings, late samples and deletes is backed up and destroyed, and one command restores it into a
+ * new one.
  */
 class RestoreDrillTest {
 
@@ -59,6 +61,9 @@ class RestoreDrillTest {
     Cluster old = workshop.cluster("old", 3, "admin-api = true").start();
     NodeProcess leader = old.awaitLeader();
     fill(old, leader);
+    BlockEncodings.awaitMix(leader, 0);
+    // The backup then meets blocks that are being converted, and has to bring this setting along.
+    BlockEncodings.set(leader, BlockEncoding.DENSE);
     Contents expected = Contents.of(leader);
     assertThat(expected.samples.values().stream().mapToInt(Map::size).sum()).isEqualTo(SAMPLES);
     String backups = Files.createDirectory(workshop.directory().resolve("backups")).toString();
@@ -74,6 +79,7 @@ class RestoreDrillTest {
     for (NodeProcess each : restored.nodes()) {
       assertThat(Contents.of(each)).as(each.name()).isEqualTo(expected);
     }
+    assertThat(BlockEncodings.of(node, 0)).contains(BlockEncoding.DENSE);
 
     awaitRetentionAndCompaction(node);
     for (NodeProcess each : restored.nodes()) {
@@ -96,13 +102,8 @@ class RestoreDrillTest {
         "external_labels=site=a",
         "--url",
         url);
-    StringBuilder year = new StringBuilder();
-    for (String shop : List.of("a", "b")) {
-      for (int day = DAYS; day > 0; day--) {
-        year.append("drill{shop=\"%s\"} %d %d\n".formatted(shop, day, nowMs - day * DAY_MS));
-      }
-    }
-    run("import", file("year.prom", year.toString()), "--url", url);
+    importDays(leader, DAYS, DAYS / 2, BlockEncoding.DENSE);
+    importDays(leader, DAYS / 2, 0, BlockEncoding.PROMETHEUS);
     String rules =
         """
         groups:
@@ -127,6 +128,18 @@ class RestoreDrillTest {
             .formatted(
                 (nowMs - 210 * DAY_MS + HOUR_MS) / 1000, (nowMs - 200 * DAY_MS + HOUR_MS) / 1000);
     assertThat(leader.post(delete).statusCode()).isEqualTo(204);
+  }
+
+  private void importDays(NodeProcess node, int fromDaysAgo, int toDaysAgo, BlockEncoding encoding)
+      throws IOException {
+    BlockEncodings.set(node, encoding);
+    StringBuilder text = new StringBuilder();
+    for (String shop : List.of("a", "b")) {
+      for (int day = fromDaysAgo; day > toDaysAgo; day--) {
+        text.append("drill{shop=\"%s\"} %d %d\n".formatted(shop, day, nowMs - day * DAY_MS));
+      }
+    }
+    run("import", file(encoding + ".prom", text.toString()), "--url", node.http().toString());
   }
 
   /**

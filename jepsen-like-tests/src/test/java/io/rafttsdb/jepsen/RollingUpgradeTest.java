@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
+import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.RemoteWriteRequest;
@@ -15,6 +16,7 @@ import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.node.RandomHistory;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.promql.RandomData;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -23,6 +25,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -161,6 +164,10 @@ class RollingUpgradeTest {
         new EarlierProgram(workshop, EARLIER).launcher().resolveSibling("node/target/lib/*");
     Cluster cluster = workshop.cluster(3, "admin-api = true").start();
     awaitVersion(cluster, ClusterVersions.KNOWN);
+    NodeProcess leader = cluster.awaitLeader();
+    List<Double> history = new ArrayList<>(importHistory(leader, BlockEncoding.DENSE, 48));
+    history.addAll(importHistory(leader, BlockEncoding.PROMETHEUS, 24));
+    cluster.nodes().forEach(node -> BlockEncodings.awaitMix(node, 0));
     ServerProcess application =
         workshop.process(
             "application",
@@ -172,7 +179,24 @@ class RollingUpgradeTest {
                 cluster.others(cluster.awaitLeader()).getFirst().http().toString()));
     application.start();
     assertThat(application.endsWithin(LIMIT)).as(application::describe).isTrue();
-    assertThat(application.output()).contains(ClientTour.EXPECTED);
+    assertThat(application.output())
+        .contains(ClientTour.EXPECTED, "chunks " + history, "samples " + history);
+  }
+
+  /** Imports a block of the metric {@code history}, and returns its values. */
+  private List<Double> importHistory(NodeProcess node, BlockEncoding encoding, int hoursAgo)
+      throws Exception {
+    List<Double> values = List.of(0.1 + 0.2, -0.0, Math.PI, (double) hoursAgo);
+    SampleBlocks samples =
+        new SampleBlocks(Files.createTempDirectory(workshop.directory(), "samples"));
+    long timeMs = (startMs / HOUR_MS - hoursAgo) * HOUR_MS;
+    for (double value : values) {
+      samples.take(Labels.of("__name__", "history"), timeMs++, Double.doubleToRawLongBits(value));
+    }
+    Path blocks = Files.createTempDirectory(workshop.directory(), "blocks");
+    samples.make(block -> assertThat(block.writeTo(blocks)).isPresent());
+    BlockEncodings.importAs(node, encoding, blocks);
+    return values;
   }
 
   /**

@@ -10,6 +10,7 @@ import io.rafttsdb.jepsen.history.Action.WriteTagged;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,18 @@ public final class FeatureUse {
       findings.add(0, "never took effect: group commit");
     }
     return findings.verdict("leaders held entries back for group commits, in seconds");
+  }
+
+  /** The verdict's count is the number of blocks. */
+  public static Verdict bothEncodingsAreUsed(List<BlockEncoding> blocks) {
+    Findings findings = new Findings();
+    findings.count(blocks.size());
+    for (BlockEncoding encoding : BlockEncoding.values()) {
+      if (!blocks.contains(encoding)) {
+        findings.add(0, "no block had the encoding " + encoding);
+      }
+    }
+    return findings.verdict("the run had blocks of both encodings");
   }
 
   private static long refusedByLimit(History history) {

@@ -111,6 +111,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       if (rounds.size() >= ROUNDS_FOR_ALL_FEATURES && rounds.getLast().isPassed()) {
         verdicts.add(FeatureUse.everyFeatureIsUsed(history));
         verdicts.add(FeatureUse.groupCommitIsUsed(load.observations().heldSeconds()));
+        verdicts.add(FeatureUse.bothEncodingsAreUsed(load.observations().encodingsSeen()));
       }
       verdicts.add(NodeChecks.oneLeaderPerTerm(states));
       return RunResult.of(name, seed, nodes, shards, rounds, verdicts, history, states);
@@ -138,6 +139,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       }
       Scene.pause(CALM_MS);
       load.observations().groupCommits();
+      load.observations().blockEncodings();
       Round round = round(planned, stage);
       rounds.add(round);
       print(rounds.size(), round);

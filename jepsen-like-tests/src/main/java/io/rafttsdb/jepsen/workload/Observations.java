@@ -12,6 +12,7 @@ import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
+import io.rafttsdb.storage.api.BlockEncoding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -63,6 +64,7 @@ public final class Observations {
   private final Client client;
   private final int shards;
   private final Map<String, Double> heldSecondsByNode = new TreeMap<>();
+  private final Map<String, BlockEncoding> encodingByBlock = new TreeMap<>();
   private double heldSeconds;
 
   Observations(Client client, int shards) {
@@ -154,6 +156,32 @@ public final class Observations {
 
   public double heldSeconds() {
     return heldSeconds;
+  }
+
+  /**
+   * Notes the encodings of the built blocks, which may be merged or dropped before the run ends.
+   */
+  public void blockEncodings() throws InterruptedException {
+    for (int shard = 0; shard < shards; shard++) {
+      try {
+        NodeClient.Answer answer =
+            client.nodes().getFirst().get(BLOCKS + "?shard=" + shard, "", QUIET);
+        if (answer.isOk()) {
+          answer.json().getConfigList("blocks").stream()
+              .filter(block -> block.hasPath("checksum"))
+              .forEach(block ->
+                  encodingByBlock.put(
+                      block.getString("ulid"), BlockEncoding.parse(block.getString("encoding"))));
+        }
+      } catch (IOException e) {
+        // As for group commits.
+      }
+    }
+  }
+
+  /** One element for each block that was seen. */
+  public List<BlockEncoding> encodingsSeen() {
+    return List.copyOf(encodingByBlock.values());
   }
 
   /** Picks the reports from a node's log or metrics. */

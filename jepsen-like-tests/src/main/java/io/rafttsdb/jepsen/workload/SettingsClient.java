@@ -36,6 +36,8 @@ final class SettingsClient implements Worker {
   private static final Setting RELABELING =
       new Setting("receive_relabel_configs", RENAMING + DROPPING, DROPPING + RENAMING);
 
+  private static final Setting ENCODING = new Setting("block_encoding", "dense", "prometheus");
+
   private static final List<Setting> SETTINGS =
       List.of(
           // Only the limited kind has this many series; the batch workload has 1,324.
@@ -44,7 +46,8 @@ final class SettingsClient implements Worker {
           new Setting("out_of_order_window", "2m", "150s"),
           new Setting("retention_time", "1h", "90m"),
           new Setting("block_range_factor", "2", "3"),
-          new Setting("evaluation_interval", "2s", "3s"));
+          new Setting("evaluation_interval", "2s", "3s"),
+          ENCODING);
 
   /**
    * The alert fires for ten seconds in every twenty. It reads the recorded metric, which would
@@ -71,6 +74,7 @@ final class SettingsClient implements Worker {
   private final Client client;
   private final List<Setting> inUse = new CopyOnWriteArrayList<>();
   private final Set<Setting> atSecond = new HashSet<>();
+  private int steps;
 
   SettingsClient(Client client) {
     this.client = client;
@@ -122,7 +126,8 @@ final class SettingsClient implements Worker {
 
   @Override
   public void step() throws InterruptedException {
-    Setting setting = client.anyOf(inUse);
+    // Even a short run must change the encoding while blocks are being built.
+    Setting setting = ++steps % 3 == 0 ? ENCODING : client.anyOf(inUse);
     boolean isSecond = atSecond.add(setting);
     if (!isSecond) {
       atSecond.remove(setting);
