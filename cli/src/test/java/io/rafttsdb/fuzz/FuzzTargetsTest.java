@@ -38,7 +38,7 @@ final class FuzzTargetsTest {
 
   @Test
   void theHelpNamesEveryTargetAndOption() throws Exception {
-    assertThat(Files.readString(Path.of("fuzz")))
+    assertThat(Files.readString(Path.of("../node/fuzz")))
         .contains(Targets.names())
         .contains(new CommandLine(new Fuzz()).getCommandSpec().optionsMap().keySet());
   }
