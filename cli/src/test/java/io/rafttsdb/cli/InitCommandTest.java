@@ -153,7 +153,7 @@ final class InitCommandTest {
     "a=10.0.0.256, others can reach",
     "a=https://h, expected one HOST",
     "a=h:65000, lower port",
-    "../a=h, is not a node",
+    "../a=h, is not a valid node name",
     "Grafana=h, choose another",
     "--data=d a=h, absolute path",
     "--data=/d a=h:1 b=h:2, share a data directory",
