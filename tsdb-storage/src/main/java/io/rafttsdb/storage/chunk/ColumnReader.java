@@ -4,6 +4,7 @@ import io.rafttsdb.storage.model.Uvarint;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 
 /**
  * Decodes a column of integers (docs/format/dense.md) frame by frame. Throws {@link CorruptChunk}
@@ -49,34 +50,85 @@ final class ColumnReader {
     step = order == 2 ? unzigzag(uvarint()) : 0;
   }
 
-  /** Decodes the next frame, of {@code count} numbers, into the start of an array. */
+  /** Decodes the next frame, of {@code count} numbers, into an array of {@link #FRAME}. */
   void read(long[] to, int count) {
-    if (unit != 0) {
+    if (unit == 0 && order < 2) {
+      fillEvenly(to);
+      return;
+    }
+    if (unit != 0) { // otherwise, whatever the array holds is multiplied away
       unpack(to, count);
     }
-    // With unit 0, whatever the array held is multiplied away.
+    switch (order) {
+      case 0 -> scale(to);
+      case 1 -> sum(to);
+      default -> sumTwice(to);
+    }
+  }
+
+  /** Steps over a frame that is not the last, and overwrites the array. */
+  void skip(long[] scratch) {
+    if (unit == 0 && order < 2) {
+      value += order * FRAME * base;
+    } else if (order == 1) {
+      unpack(scratch, FRAME);
+      long total = 0;
+      for (int i = 0; i < FRAME; i++) {
+        total += unzigzag(scratch[i]);
+      }
+      value += FRAME * base + unit * total;
+    } else {
+      read(scratch, FRAME);
+    }
+  }
+
+  /**
+   * Skips a frame that is not the last if it ends below a limit; else reads it and returns false.
+   */
+  boolean skipIfBelow(long limit, long[] to) {
+    if (unit == 0 && order == 1 && value + FRAME * base < limit) {
+      skip(to);
+      return true;
+    }
+    read(to, FRAME);
+    return to[FRAME - 1] < limit;
+  }
+
+  // These loops run over the whole array even for a short last frame, since the compiler makes
+  // faster code for a constant count.
+
+  private void fillEvenly(long[] to) {
+    long rise = order * base;
+    long last = order == 0 ? base : value;
+    for (int i = 0; i < FRAME; i++) {
+      last += rise;
+      to[i] = last;
+    }
+    value = last;
+  }
+
+  private void scale(long[] to) {
+    for (int i = 0; i < FRAME; i++) {
+      to[i] = base + unit * unzigzag(to[i]);
+    }
+  }
+
+  private void sum(long[] to) {
+    long last = value;
+    for (int i = 0; i < FRAME; i++) {
+      last += base + unit * unzigzag(to[i]);
+      to[i] = last;
+    }
+    value = last;
+  }
+
+  private void sumTwice(long[] to) {
     long last = value;
     long difference = step;
-    if (order == 0) {
-      for (int i = 0; i < count; i++) {
-        to[i] = base + unit * unzigzag(to[i]);
-      }
-    } else if (order == 2) {
-      for (int i = 0; i < count; i++) {
-        difference += base + unit * unzigzag(to[i]);
-        last += difference;
-        to[i] = last;
-      }
-    } else if (unit == 0) {
-      for (int i = 0; i < count; i++) {
-        last += base;
-        to[i] = last;
-      }
-    } else {
-      for (int i = 0; i < count; i++) {
-        last += base + unit * unzigzag(to[i]);
-        to[i] = last;
-      }
+    for (int i = 0; i < FRAME; i++) {
+      difference += base + unit * unzigzag(to[i]);
+      last += difference;
+      to[i] = last;
     }
     value = last;
     step = difference;
@@ -94,8 +146,22 @@ final class ColumnReader {
     int width = checkedWidth(header & ~PATCHED);
     int bit = take(count * width);
     long mask = maskOf(width);
-    for (int i = 0; i < count; i++, bit += width) {
-      to[i] = bitsAt(bit) & mask;
+    if (width == 0) {
+      Arrays.fill(to, 0);
+    } else if (4 * width <= PACKED_WIDTH_MAX && count == FRAME) {
+      for (int i = 0; i < FRAME; i += 4, bit += 4 * width) {
+        long four = bitsAt(bit);
+        to[i] = four & mask;
+        four >>>= width;
+        to[i + 1] = four & mask;
+        four >>>= width;
+        to[i + 2] = four & mask;
+        to[i + 3] = (four >>> width) & mask;
+      }
+    } else {
+      for (int i = 0; i < count; i++, bit += width) {
+        to[i] = bitsAt(bit) & mask;
+      }
     }
     if (header >= PATCHED) {
       patch(to, count, width);

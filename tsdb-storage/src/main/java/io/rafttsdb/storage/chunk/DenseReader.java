@@ -19,8 +19,8 @@ final class DenseReader implements SampleCursor {
   private final double powerOfTen;
 
   // The current frame.
-  private final long[] timesMs;
-  private final long[] bits;
+  private final long[] timesMs = new long[FRAME];
+  private final long[] frameDigits = new long[FRAME];
   private final long[] added;
   private int size;
   private int at = -1;
@@ -42,9 +42,7 @@ final class DenseReader implements SampleCursor {
     int digitsEnd = in.position() + digitsBytes;
     corrections = header == scale ? null : new ColumnReader(data, digitsEnd, in.limit());
     digits = new ColumnReader(data, in.position(), digitsEnd);
-    timesMs = new long[Math.min(undecoded, FRAME)];
-    bits = new long[timesMs.length];
-    added = new long[corrections == null ? 0 : timesMs.length];
+    added = new long[corrections == null ? 0 : FRAME];
   }
 
   @Override
@@ -74,7 +72,7 @@ final class DenseReader implements SampleCursor {
         }
       }
       System.arraycopy(timesMs, at, run.timesMs(), run.count(), end - at);
-      System.arraycopy(bits, at, run.valueBits(), run.count(), end - at);
+      copyValues(end, run.valueBits(), run.count() - at);
       run.filledTo(run.count() + end - at);
       at = end;
     } while (at == size && nextFrame(Long.MIN_VALUE));
@@ -84,21 +82,27 @@ final class DenseReader implements SampleCursor {
   /** Moves to the start of the next frame that has a sample at or after a time. */
   private boolean nextFrame(long fromMs) {
     at = 0;
-    while (undecoded > 0) {
-      size = Math.min(undecoded, FRAME);
-      undecoded -= size;
-      read(times, timesMs);
-      read(digits, bits);
+    while (undecoded > FRAME && times.skipIfBelow(fromMs, timesMs)) {
+      undecoded -= FRAME;
+      digits.skip(frameDigits);
       if (corrections != null) {
-        read(corrections, added);
-      }
-      if (timesMs[size - 1] >= fromMs) {
-        digitsToBits();
-        return true;
+        corrections.skip(added);
       }
     }
-    size = 0;
-    return false;
+    size = Math.min(undecoded, FRAME);
+    undecoded -= size;
+    if (size > 0 && undecoded == 0) {
+      read(times, timesMs);
+      size = timesMs[size - 1] < fromMs ? 0 : size;
+    }
+    if (size == 0) {
+      return false;
+    }
+    read(digits, frameDigits);
+    if (corrections != null) {
+      read(corrections, added);
+    }
+    return true;
   }
 
   private void read(ColumnReader column, long[] to) {
@@ -108,19 +112,21 @@ final class DenseReader implements SampleCursor {
     }
   }
 
-  private void digitsToBits() {
-    if (scale == 0) {
-      for (int i = 0; i < size; i++) {
-        bits[i] = Double.doubleToRawLongBits((double) bits[i]);
-      }
-    } else if (scale != DenseChunk.RAW) {
-      for (int i = 0; i < size; i++) {
-        bits[i] = DenseChunk.bitsOf(bits[i], powerOfTen);
-      }
-    }
+  /** Writes the values from the current one up to {@code end} at their position plus an offset. */
+  private void copyValues(int end, long[] to, int offset) {
     if (corrections != null) {
-      for (int i = 0; i < size; i++) {
-        bits[i] += added[i];
+      for (int i = at; i < end; i++) {
+        to[offset + i] = DenseChunk.bitsOf(frameDigits[i], powerOfTen) + added[i];
+      }
+    } else if (scale == 0) {
+      for (int i = at; i < end; i++) {
+        to[offset + i] = Double.doubleToRawLongBits((double) frameDigits[i]);
+      }
+    } else if (scale == DenseChunk.RAW) {
+      System.arraycopy(frameDigits, at, to, offset + at, end - at);
+    } else {
+      for (int i = at; i < end; i++) {
+        to[offset + i] = DenseChunk.bitsOf(frameDigits[i], powerOfTen);
       }
     }
   }
@@ -132,6 +138,8 @@ final class DenseReader implements SampleCursor {
 
   @Override
   public long valueBits() {
-    return bits[at];
+    return scale == DenseChunk.RAW
+        ? frameDigits[at]
+        : DenseChunk.bitsOf(frameDigits[at], powerOfTen) + (corrections == null ? 0 : added[at]);
   }
 }
