@@ -69,7 +69,7 @@ final class ColumnReader {
   /** Steps over a frame that is not the last, and overwrites the array. */
   void skip(long[] scratch) {
     if (unit == 0 && order < 2) {
-      value += order * FRAME * base;
+      value += base * order * FRAME;
     } else if (order == 1) {
       unpack(scratch, FRAME);
       long total = 0;
