@@ -110,7 +110,7 @@ public final class ShardSnapshot implements AutoCloseable {
     }
     List<Ulid> precedence = export.writeByPrecedence(headName);
     for (Ulid ulid : precedence) {
-      written.add(describe(directory.resolve(ulid.toString()), ulid, reading));
+      written.add(describe(directory.resolve(ulid.toString()), ulid, export, reading));
     }
     written.sort(Comparator.comparingLong(BackupBlock::minMs).thenComparing(BackupBlock::ulid));
     long cutUpToMs = head.cutUpToMs();
@@ -130,11 +130,12 @@ public final class ShardSnapshot implements AutoCloseable {
   }
 
   /** A linked block has the facts that a majority certified; others are read. */
-  private BackupBlock describe(Path directory, Ulid ulid, RateLimiter reading) throws IOException {
-    boolean isNew =
-        head.immutableHeads().stream().anyMatch(part -> part.range().ulid().equals(ulid));
+  private BackupBlock describe(Path directory, Ulid ulid, BlockExport export, RateLimiter reading)
+      throws IOException {
     Optional<BlockFacts> certified =
-        isNew ? Optional.empty() : head.manifest().part(ulid).map(ManifestPart::facts);
+        export.isLinked(ulid)
+            ? head.manifest().part(ulid).map(ManifestPart::facts)
+            : Optional.empty();
     BlockFacts facts =
         certified.isPresent() ? certified.get() : BlockFiles.verify(directory, reading::beforeRead);
     try (Block block = Block.open(directory)) {

@@ -9,13 +9,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -126,6 +130,34 @@ final class BlockEncodingTest {
       assertThat(work.dueCompaction(withoutMerges, Set.of(), 0)).isEmpty();
       assertThat(work.dueCompaction(withoutMerges.with(DENSE), Set.of(), 0))
           .contains(new BlockWork.Compaction(List.of(ulid(2)), List.of(), DENSE));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DENSE, false", "DENSE, true", "PROMETHEUS, false", "PROMETHEUS, true"})
+  void aBackupIsIntactIfThisNodeHasNotBuiltThePiecesOfASplitYet(
+      BlockEncoding encoding, boolean deletes) throws Exception {
+    try (BlockShard shard = withOrderedMerge("shard", encoding)) {
+      shard.built(MERGED, shard.buildCompaction(MERGED));
+      shard.apply(tsdb -> tsdb.split(new BlockSplit(MERGED, MIDDLE, PIECES, encoding)));
+      for (Ulid piece : PIECES) {
+        BlockFacts facts = shard.buildCompaction(piece);
+        shard.store.remove(piece);
+        shard.built(piece, facts);
+      }
+      if (deletes) {
+        List<Matcher> series = List.of(new Matcher(Matcher.Type.EQUAL, "__name__", "a"));
+        shard.apply(tsdb -> tsdb.delete(series, BASE_MS, BASE_MS));
+      }
+
+      Path backup = Files.createDirectory(root.resolve("backup"));
+      RateLimiter fast = new RateLimiter(Long.MAX_VALUE, System::nanoTime);
+      try (ShardSnapshot snapshot = shard.tsdb().snapshotForBackup()) {
+        assertThat(snapshot.writeBackup(1, backup, Optional.empty(), fast, fast).blocks())
+            .allSatisfy(block -> assertThat(block.damageIn(backup)).isEmpty())
+            .extracting(BackupBlock::encoding)
+            .containsExactly(encoding, encoding, PROMETHEUS);
+      }
     }
   }
 }

@@ -27,13 +27,16 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and forces a shard's state as blocks that Prometheus or promtool can open. Existing blocks
- * are hard-linked (copied across file systems), with pending deletes as tombstones; data in memory
+ * Writes and forces a shard's state as blocks in Prometheus's layout. Existing blocks are
+ * hard-linked (copied across file systems), with pending deletes as tombstones; data in memory
  * becomes new blocks. For one use.
  */
 public final class BlockExport {
@@ -45,6 +48,7 @@ public final class BlockExport {
   private final Compactor compactor;
   private @Nullable BlockLimits limits;
   private final List<Ulid> written = new ArrayList<>();
+  private final Set<Ulid> linked = new HashSet<>();
 
   /**
    * The blocks must be those of the same state: the export is slow, and blocks change meanwhile.
@@ -103,6 +107,11 @@ public final class BlockExport {
       build(name, head.outOfOrderSamples(), head.oldestMs(), endMs);
     }
     return List.copyOf(written);
+  }
+
+  /** Whether a block has the node's own files. A rebuilt one may differ, despite its name. */
+  public boolean isLinked(Ulid block) {
+    return linked.contains(block);
   }
 
   /** Exports a part from memory, or else from its block; false if neither is here. */
@@ -185,6 +194,7 @@ public final class BlockExport {
     try (Lease held = lease.get()) {
       BlockFiles.export(disk, held, deletes, directory);
       written.add(ulid);
+      linked.add(ulid);
       return true;
     } catch (InterruptedIOException | ClosedByInterruptException e) {
       boolean _ = Thread.interrupted(); // clear the flag so that cleanup can delete files
@@ -204,7 +214,9 @@ public final class BlockExport {
             .orElseThrow(() -> new MissingBlock(part.ulid(), "it is not built yet"))) {
       BlockReader samples = new PartDeletes(parent.deletesWith(pending)).over(lease.block());
       Compactor.Source source = new Compactor.Source(lease.block().meta(), samples);
-      if (compactor.piece(part.ulid(), source, part.minMs(), part.endMs()).isPresent()) {
+      long blockRangeMs = Objects.requireNonNull(head.settings()).blockRangeMs();
+      Compactor asStored = compactor.writing(part.encoding(), blockRangeMs);
+      if (asStored.piece(part.ulid(), source, part.minMs(), part.endMs()).isPresent()) {
         written.add(part.ulid());
       }
     }
