@@ -113,7 +113,11 @@ public final class BlockImport implements AutoCloseable {
     // was not compared may come back with other values.
     boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
     Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
-    long expectedBytes = (long) (foreign.sizeBytes() * missing.share());
+    // A size in XOR says little about the dense one, and pieces that are too short waste space. So
+    // the longest pieces are tried first.
+    boolean becomesDense =
+        pieces.encoding == BlockEncoding.DENSE && foreign.encoding() != BlockEncoding.DENSE;
+    long expectedBytes = becomesDense ? 0 : (long) (foreign.sizeBytes() * missing.share());
     new BlockSplitter(limits, missing.ranges())
         .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
     return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());

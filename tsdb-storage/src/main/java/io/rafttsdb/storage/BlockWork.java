@@ -277,7 +277,7 @@ public final class BlockWork {
             new Compaction(
                 plan.sources(),
                 plan.splitAtMs(),
-                manifest.encodingOfResult(plan.sources(), wanted)));
+                ConversionPlanner.encodingOf(plan, manifest, limits, wanted)));
   }
 
   /** Any thread. */

@@ -736,4 +736,39 @@ final class BlockImportTest {
       }
     }
   }
+
+  @Test
+  void aBlockThatIsWithinTheLimitsOnceItIsDenseIsNotSplit() throws Exception {
+    Map<Place, Long> samples = samples(20, 0, 16 * RANGE_MS, RANGE_MS / 120);
+    samples.replaceAll((_, _) -> Double.doubleToRawLongBits(random.nextInt(4) / 10.0));
+    Path block = foreign(samples).directory;
+    long denseBytes = ShardFiles.sizeAs(BlockEncoding.DENSE, block, root, _ -> {});
+    var _ = retain(Settings.UNLIMITED, 11 * denseBytes);
+    shard.setEncoding(BlockEncoding.DENSE);
+
+    assertThat(importBlock(block).pieces())
+        .extracting(piece -> piece.facts().sizeBytes())
+        .containsExactly(denseBytes);
+  }
+
+  @Test
+  void aRewriteOfSparseSeriesStaysWithinTheRetentionSize() throws Exception {
+    Map<Place, Long> samples = samples(20, 0, 256 * RANGE_MS, RANGE_MS * 3 / 2);
+    samples.replaceAll((_, _) -> Double.doubleToRawLongBits(1));
+    var _ = retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    long limitBytes =
+        2 * importBlock(foreign(samples).directory).pieces().getFirst().facts().sizeBytes();
+    var _ = retain(Settings.UNLIMITED, limitBytes);
+    shard.setEncoding(BlockEncoding.DENSE);
+    delete("s0", 0, 0);
+
+    BlockWork.Compaction due =
+        tsdb.blocks()
+            .dueCompaction(Objects.requireNonNull(tsdb.settings()), Set.of(), Long.MAX_VALUE)
+            .orElseThrow();
+    Ulid result = name();
+    shard.apply(_ -> tsdb.compact(result, due.sources(), due.encoding()));
+
+    assertThat(shard.buildCompaction(result).sizeBytes()).isLessThanOrEqualTo(limitBytes);
+  }
 }

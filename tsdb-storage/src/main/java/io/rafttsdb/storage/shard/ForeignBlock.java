@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.block.Block;
@@ -141,6 +142,10 @@ public final class ForeignBlock implements AutoCloseable {
 
   public Path directory() {
     return block.directory();
+  }
+
+  public BlockEncoding encoding() {
+    return block.encoding();
   }
 
   /** Of index and chunks. */

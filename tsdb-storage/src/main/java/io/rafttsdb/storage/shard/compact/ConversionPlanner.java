@@ -75,6 +75,32 @@ public final class ConversionPlanner {
                 List.of()));
   }
 
+  /**
+   * The encoding for the result of any compaction. Dense chunks end at gaps above a block range, so
+   * imported chunks that span such gaps fall apart into single samples. They stay as they are while
+   * that growth could make retention drop a block, unless another source is dense.
+   */
+  public static BlockEncoding encodingOf(
+      CompactionPlan plan, Manifest manifest, BlockLimits limits, BlockEncoding wanted) {
+    double addedChunks =
+        plan.sources().stream()
+            .map(source -> manifest.part(source).orElseThrow())
+            .filter(part -> hasLongGaps(part, limits))
+            .map(part -> Objects.requireNonNull(part.facts()))
+            .mapToDouble(facts -> (double) (facts.samples() - facts.chunks()))
+            .sum();
+    long totalBytes = manifest.parts().stream().mapToLong(ManifestPart::sizeBytes).sum();
+    boolean fits = addedChunks == 0 || limits.retains(totalBytes + addedChunks * LONE_SAMPLE_BYTES);
+    return manifest.encodingOfResult(plan.sources(), fits ? wanted : BlockEncoding.PROMETHEUS);
+  }
+
+  /** Whether the average series has less than one sample per block range. */
+  private static boolean hasLongGaps(ManifestPart part, BlockLimits limits) {
+    BlockFacts facts = Objects.requireNonNull(part.facts());
+    double ranges = ((double) part.endMs() - (double) part.minMs()) / limits.blockRangeMs();
+    return facts.samples() < facts.series() * ranges;
+  }
+
   /** The windows that contain all of a block and have room for more. */
   private List<Window> windowsAround(ManifestPart part) {
     return limits.rangesMs().stream()
@@ -96,10 +122,8 @@ public final class ConversionPlanner {
   /** A block of very sparse series can grow, which must not make retention drop another. */
   private boolean mayOutgrowRetention(ManifestPart part) {
     BlockFacts facts = Objects.requireNonNull(part.facts());
-    double ranges = ((double) part.endMs() - (double) part.minMs()) / limits.blockRangeMs();
     boolean isSparse =
-        facts.samples() / SPARSE_CHUNK_SAMPLES < facts.chunks()
-            || facts.samples() < facts.series() * ranges;
+        facts.samples() / SPARSE_CHUNK_SAMPLES < facts.chunks() || hasLongGaps(part, limits);
     return isSparse && !limits.retains(totalBytes + (double) facts.samples() * LONE_SAMPLE_BYTES);
   }
 }
