@@ -25,6 +25,8 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
     SERIES
   }
 
+  static final String REFRESHED_SUFFIX = "_again";
+
   private static final long SECOND = 1000;
   private static final long MINUTE = 60 * SECOND;
   private static final long HOUR = 60 * MINUTE;
@@ -103,7 +105,7 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
     List<BenchQuery> all = new ArrayList<>(queries);
     for (BenchQuery query : queries) {
       if (List.of(names).contains(query.name)) {
-        String name = query.name + "_again";
+        String name = query.name + REFRESHED_SUFFIX;
         all.add(new BenchQuery(name, Kind.REFRESHED, query.rangeMs, query.stepMs, query.text));
       }
     }

@@ -260,10 +260,11 @@ final class QueriesBenchmark {
     }
   }
 
-  /** Compares the first system with each other one, all on the same large queries. */
+  /** Compares the first system with each other one, all on the same large, uncached queries. */
   private static void printMeans(List<List<Figures>> rows) {
     List<List<Figures>> large =
         rows.stream()
+            .filter(row -> !row.getFirst().query.endsWith(BenchQuery.REFRESHED_SUFFIX))
             .filter(row -> row.stream().anyMatch(cell -> cell.p50Ms > LARGE_QUERY_MS))
             .toList();
     System.out.printf(

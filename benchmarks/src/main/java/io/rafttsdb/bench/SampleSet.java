@@ -3,14 +3,15 @@ package io.rafttsdb.bench;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.typesafe.config.ConfigFactory;
-import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.raft.log.DurableFiles;
-import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.compact.Compactor;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -119,28 +121,28 @@ record SampleSet(String name, List<Series> series) {
   /** Empties {@code scratch}, and returns a directory in it with all samples as one XOR block. */
   Path writeBlock(Path scratch) throws IOException, InterruptedException {
     DurableFiles.delete(scratch);
-    SampleBlocks samples = new SampleBlocks(Files.createDirectories(scratch.resolve("samples")));
-    for (Series each : series) {
-      Labels.Builder builder = new Labels.Builder();
-      each.labels.forEach(builder::set);
-      Labels labels = builder.build();
-      for (int i = 0; i < each.timesMs.length; i++) {
-        samples.take(labels, each.timesMs[i], each.valueBits[i]);
+    try (Shard shard = new Shard()) {
+      shard.configure(new Settings(Duration.ofDays(31).toMillis(), 0));
+      // Oldest first, or the Head would refuse a long series after a short, recent one.
+      for (Series each :
+          series.stream().sorted(Comparator.comparingLong(one -> one.timesMs[0])).toList()) {
+        Labels.Builder labels = new Labels.Builder();
+        each.labels.forEach(labels::set);
+        SampleBatch.Builder batch = new SampleBatch.Builder().series(labels.build());
+        for (int i = 0; i < each.timesMs.length; i++) {
+          batch.sample(each.timesMs[i], each.valueBits[i]);
+        }
+        if (!(shard.append(batch.build()) instanceof AppendResult.Applied applied)
+            || applied.refusedCount() > 0) {
+          throw new IOException(
+              "samples of " + each.labels + " were refused as too old or out of order");
+        }
+        shard.publish(shard.publishedIndex() + 1);
+      }
+      try (ShardSnapshot snapshot = shard.snapshot()) {
+        snapshot.writeBlocks(Files.createDirectories(scratch), new Ulid(1, 1));
       }
     }
-    Path pieces = Files.createDirectory(scratch.resolve("pieces"));
-    Path merged = Files.createDirectory(scratch.resolve("merged"));
-    List<Block> blocks = new ArrayList<>();
-    try {
-      samples.make(block -> blocks.add(Block.open(block.writeTo(pieces).orElseThrow())));
-      List<Compactor.Source> sources =
-          blocks.stream().map(block -> new Compactor.Source(block.meta(), block)).toList();
-      var _ = new Compactor(new LocalDisk(), merged, _ -> {}).compact(new Ulid(1, 1), sources);
-    } finally {
-      for (Block block : blocks) {
-        block.close();
-      }
-    }
-    return merged;
+    return scratch;
   }
 }
