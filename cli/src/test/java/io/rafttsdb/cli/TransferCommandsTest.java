@@ -345,7 +345,8 @@ final class TransferCommandsTest {
             "block "
                 + damaged.getFileName()
                 + ": refused: its meta.json is not valid block metadata")
-        .contains("warning: blocks " + same.getFileName() + " and " + block.getFileName() + " are")
+        .contains(
+            "warning: blocks " + same.getFileName() + " and " + block.getFileName() + " overlap")
         .contains("4 blocks: 1 imported, 1 present, 2 refused");
   }
 
@@ -397,7 +398,7 @@ final class TransferCommandsTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     assertThat(run.out())
         .contains("not written: line 2: ", "refused: {__name__=\"typed\"}: out of bounds")
-        .contains("majority: 1 sample; refused: 1 sample");
+        .contains("majority of nodes): 1 sample; refused: 1 sample");
   }
 
   @Test
