@@ -102,6 +102,11 @@ public final class RetentionFilterText {
     }
     long ageMs = PrometheusDuration.parse(text.substring(end + 1, offset)).toMillis();
     String selector = text.substring(start, end);
+    // PromQL would take "up:7d" in "up:7d {a='b'}:30d" for a name, and neither filter would work.
+    String name = selector.substring(0, Math.max(0, selector.indexOf('{')));
+    if (name.contains(":") && name.chars().anyMatch(Character::isWhitespace)) {
+      throw malformed(start);
+    }
     return new RetentionFilter(selector, matchers(selector), ageMs);
   }
 

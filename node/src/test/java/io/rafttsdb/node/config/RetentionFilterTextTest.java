@@ -34,6 +34,8 @@ class RetentionFilterTextTest {
             "has no matcher",
             "job:rate:5m",
             "in braces",
+            "up:7d {a=\"b\"}:30d",
+            "in braces",
             "{a=\"b\"}",
             "and an age",
             "{a=b}:7d",
