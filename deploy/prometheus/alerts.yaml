@@ -126,6 +126,13 @@ groups:
         annotations:
           summary: The blocks exceed the retention size, and a large one has not been split yet
           description: A split needs free space for a second copy of the block, and all nodes upgraded. The leader's log names the block.
+      - alert: RaftTsdbRetentionFilterBehind
+        expr: min by (job, shard) (raft_tsdb_retention_filter_lag_seconds) > 0
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: "Shard {{ $labels.shard }} still has samples that a retention filter should have deleted"
+          description: Check the clocks, that shard 0 has a leader, that no block ends in the future, and that the disks have room to rewrite a block.
       - alert: RaftTsdbCpuStarved
         expr: raft_tsdb_cpu_wait_ratio > 0.4 unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 5m

@@ -19,6 +19,7 @@ RaftTsdbDiskFillsUp: { raft_tsdb_disk_free_bytes: 10x12, raft_tsdb_disk_size_byt
 RaftTsdbDiskLow: { raft_tsdb_disk_low: 0 1x4 }
 RaftTsdbDiskRefusesWrites: { raft_tsdb_disk_writes_refused: 0 1x4 }
 RaftTsdbRetentionWaits: { 'raft_tsdb_retention_waits_for_split{shard="0"}': 1x242 }
+RaftTsdbRetentionFilterBehind: { 'raft_tsdb_retention_filter_lag_seconds{shard="0"}': 7200x242 }
 RaftTsdbCpuStarved: { raft_tsdb_cpu_wait_ratio: 0.5x12 }
 RaftTsdbClockOff: { raft_tsdb_clock_fit: 1 0x4 }
 RaftTsdbClockDrifts: { raft_tsdb_clock_offset_seconds: -6x12 }
@@ -71,3 +72,7 @@ RaftTsdbUndecodableEntry: { 'raft_tsdb_raft_entries_malformed_total{shard="0"}':
   raft_tsdb_state_checks_agreed_total{shard="0"}: 1x30
   raft_tsdb_samples_stored_total{shard="0"}: 0+9x30
   raft_tsdb_ready: 1x30
+
+"quiet: a retention filter that catches up, though one replica has not applied the step":
+  raft_tsdb_retention_filter_lag_seconds{shard="0"}: 7200x20 0x221
+  raft_tsdb_retention_filter_lag_seconds{shard="0",instance="b"}: 7200x242
