@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 
 /**
  * Gives a cluster a bit of everything, and remembers its samples: blocks of both encodings older
- * than the configured retention, a longer retention, a pending delete, a rule, and full chunks in
- * the Head.
+ * than the configured retention, a longer retention, a pending delete, a retention filter with its
+ * mark, a rule, and full chunks in the Head.
  */
 final class KnownHistory {
 
@@ -69,6 +69,7 @@ final class KnownHistory {
     succeed(0, "settings", "block_encoding=dense");
     importBlock(80);
     succeed(0, "settings", "block_encoding=prometheus");
+    succeed(0, "settings", "--yes", "retention_filter=never{}:10d");
     importBlock(60);
     String delete = "/api/v1/admin/tsdb/delete_series?match%5B%5D=m%7Bn%3D%2210%22%7D";
     assertThat(nodes.post(0, delete, new byte[0]).statusCode()).isEqualTo(204);

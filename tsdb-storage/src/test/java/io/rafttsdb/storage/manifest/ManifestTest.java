@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
@@ -224,6 +225,24 @@ final class ManifestTest {
     assertThat(ManifestCodec.decode(HexFormat.of().parseHex(golden))).isEqualTo(sampleWithSplits());
     assertThatThrownBy(() -> ManifestCodec.encode(sampleWithSplits(), ClusterVersions.DIGESTS))
         .hasMessage("split blocks are not supported in manifest version 1");
+  }
+
+  @Test
+  void theGoldenBytesOfVersion3AreReadAndWritten() throws IOException {
+    RetentionFilter filter = new RetentionFilter("{__name__!=\"\"}", ALL, R);
+    Manifest sample =
+        accepted(sampleWithSplits().enter(ulid(30), 0, 10, facts(1), BlockEncoding.DENSE));
+    sample = accepted(sample.compact(ulid(31), List.of(ulid(30))));
+    sample =
+        accepted(
+            new Expiry(filter, FilterMark.NONE, 5, List.of()).applyTo(sample, List.of(filter)));
+    String golden;
+    try (InputStream in = ManifestTest.class.getResourceAsStream("manifest-v3.hex")) {
+      golden = new String(in.readAllBytes(), UTF_8).strip();
+    }
+    byte[] written = ManifestCodec.encode(sample, ClusterVersions.HISTORY);
+    assertThat(HexFormat.of().formatHex(written)).isEqualTo(golden);
+    assertThat(ManifestCodec.decode(HexFormat.of().parseHex(golden))).isEqualTo(sample);
   }
 
   @Test
