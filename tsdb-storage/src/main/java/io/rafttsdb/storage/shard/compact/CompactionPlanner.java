@@ -138,11 +138,27 @@ public final class CompactionPlanner {
     boolean areMany =
         manifest.deletes().size() > DELETES_MANY
             || DeleteLimits.pendingBytes(manifest) > DELETE_BYTES_MANY;
-    long upTo = areMany ? Math.max(manifest.deletes().getFirst().number(), cleanUpTo) : cleanUpTo;
+    long upTo = areMany ? Math.max(oldestFreeDelete(manifest), cleanUpTo) : cleanUpTo;
     return manifest.parts().stream()
         .filter(part -> part.isBuilt() && !manifest.isSource(part.ulid()))
         .filter(part -> manifest.deletesOf(part).stream().anyMatch(each -> each.number() <= upTo))
         .findFirst();
+  }
+
+  /**
+   * The number of the oldest delete on a block that can be rewritten now, or 0. An older one may
+   * wait for good, for a compaction whose source is damaged or too large for the disks.
+   */
+  static long oldestFreeDelete(Manifest manifest) {
+    List<ManifestPart> free =
+        manifest.parts().stream()
+            .filter(part -> part.isBuilt() && !manifest.isSource(part.ulid()))
+            .toList();
+    return manifest.deletes().stream()
+        .filter(delete -> free.stream().anyMatch(delete::concerns))
+        .mapToLong(Manifest.BlockDelete::number)
+        .findFirst()
+        .orElse(0);
   }
 
   /** The next compaction by the steps above, given all blocks in manifest order. */

@@ -57,23 +57,33 @@ public record ExpiryPlanner(Manifest manifest, Settings settings) {
   }
 
   /**
-   * The blocks in which a filter has deleted all that it will: its mark has passed their end, or it
-   * has been removed. If filters wait for pending deletes, also the blocks of the oldest delete.
+   * The blocks in which a filter has deleted all that it will for now: its mark has passed their
+   * end, it has been removed, or its age was raised. If filters wait for pending deletes, also the
+   * blocks of the oldest delete.
    */
   public List<ManifestPart> toRewrite() {
     boolean needsRoom = hasTooManyDeletes() && lagMs() > 0;
+    long oldest = needsRoom ? CompactionPlanner.oldestFreeDelete(manifest) : 0;
+    long newestEndMs = manifest.newestBlockEndMs();
     return manifest.parts().stream()
         .filter(ManifestPart::isBuilt)
         .filter(part ->
-            hasFinishedFilter(part) || (needsRoom && manifest.deletes().getFirst().concerns(part)))
+            manifest.deletesOf(part).stream()
+                .anyMatch(
+                    delete -> delete.number() <= oldest || isFinished(delete, part, newestEndMs)))
         .toList();
   }
 
-  private boolean hasFinishedFilter(ManifestPart part) {
-    return manifest.deletesOf(part).stream()
-        .filter(BlockDelete::isByFilter)
-        .mapToLong(delete -> manifest.markMs(delete.matchers()))
-        .anyMatch(markMs -> markMs == FilterMark.NONE || markMs >= part.endMs());
+  private boolean isFinished(BlockDelete delete, ManifestPart part, long newestEndMs) {
+    if (!delete.isByFilter()) {
+      return false;
+    }
+    long markMs = manifest.markMs(delete.matchers());
+    return markMs == FilterMark.NONE
+        || markMs >= part.endMs()
+        || filters().stream()
+            .filter(filter -> filter.matchers().equals(delete.matchers()))
+            .allMatch(filter -> filter.keptFromMs(newestEndMs) <= delete.maxMs());
   }
 
   private boolean hasTooManyDeletes() {

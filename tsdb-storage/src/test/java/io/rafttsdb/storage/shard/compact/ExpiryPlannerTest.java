@@ -41,6 +41,7 @@ class ExpiryPlannerTest {
   private Settings settings = new Settings(RANGE_MS, 0, Settings.UNLIMITED, Settings.UNLIMITED, 2);
   private final List<RetentionFilter> filters = new ArrayList<>();
   private Manifest manifest = Manifest.EMPTY;
+  private Set<Ulid> overdue = Set.of();
   private int names;
   private long rewrittenBytes;
   private int deletesMax;
@@ -87,8 +88,8 @@ class ExpiryPlannerTest {
     }
     BlockLimits limits = BlockLimits.of(settings, 1);
     var next =
-        CompactionPlanner.next(manifest, limits, ClusterVersions.HISTORY, _ -> 0, Set.of(), 0)
-            .or(() -> CompactionPlanner.ofExpired(planner, limits, Set.of()));
+        CompactionPlanner.next(manifest, limits, ClusterVersions.HISTORY, _ -> 0, overdue, 0)
+            .or(() -> CompactionPlanner.ofExpired(planner, limits, overdue));
     next.ifPresent(plan -> {
       Ulid result = new Ulid(0, ++names);
       long bytes = bytesLeft(plan.minMs(), plan.endMs());
@@ -155,5 +156,26 @@ class ExpiryPlannerTest {
     settle();
     enter(50 * DAY_MS);
     assertThat(manifest.markMs(filters.getFirst().matchers())).isEqualTo(50 * DAY_MS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 450", "false, 501"})
+  void aBlockThatCannotBeRewrittenDoesNotHoldUpLaterDeletes(boolean hasFilter, int deletes) {
+    List<Matcher> some = List.of(new Matcher(Matcher.Type.EQUAL, "a", "b"));
+    enter(0);
+    apply(manifest.delete(some, 0, 0));
+    Ulid neverBuilt = new Ulid(1, 1);
+    apply(manifest.compact(neverBuilt, List.of(manifest.parts().getFirst().ulid())));
+    overdue = Set.of(neverBuilt);
+    enter(100 * DAY_MS);
+    for (int i = 1; i < deletes; i++) {
+      apply(manifest.delete(some, 100 * DAY_MS, 100 * DAY_MS));
+    }
+    if (hasFilter) {
+      addFilter(1);
+    }
+    settle();
+    assertThat(new ExpiryPlanner(manifest, settings).lagMs()).isZero();
+    assertThat(manifest.deletes().size()).isLessThanOrEqualTo(2);
   }
 }
