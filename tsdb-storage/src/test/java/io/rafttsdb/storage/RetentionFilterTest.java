@@ -4,17 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,6 +40,8 @@ class RetentionFilterTest {
 
   private static final long RANGE_MS = BlockShard.RANGE_MS;
   private static final RetentionFilter FILTER = filter("a", 2);
+
+  private static final int WIDE_SERIES = 20_000;
 
   @TempDir private Path root;
   private BlockShard shard;
@@ -245,5 +257,109 @@ class RetentionFilterTest {
     assertThat(tsdb.manifest()).isEqualTo(before);
     assertThat(settings().history().retentionFilters()).containsExactly(FILTER);
     assertThat(shard.samples()).hasSize(20);
+  }
+
+  @Test
+  void aRaisedAgeStillFreesTheDisk() throws Exception {
+    mergeAll();
+    long stored = storedSamples();
+    set(FILTER);
+    expire();
+    set(filter("a", 90));
+    assertThat(compact()).isOne();
+    assertThat(storedSamples()).isEqualTo(stored - 40);
+  }
+
+  /** A block with three samples of many series, of which two steps have deleted the first two. */
+  private Ulid wideBlockWithPendingSteps() throws Exception {
+    for (int range = 6; range < 9; range++) {
+      SampleBatch.Builder batch = new SampleBatch.Builder();
+      for (int i = 0; i < WIDE_SERIES; i++) {
+        batch
+            .series(Labels.of("__name__", "wide", "n", Integer.toString(i)))
+            .sample(BlockShard.BASE_MS + range * RANGE_MS + RANGE_MS / 2, 1);
+      }
+      var _ = tsdb.append(batch.build());
+      shard.block(range);
+    }
+    mergeAll();
+    Matcher allButOne = new Matcher(Matcher.Type.NOT_EQUAL, "n", "7");
+    for (int ranges = 2; ranges > 0; ranges--) {
+      set(new RetentionFilter("{" + allButOne + "}", List.of(allButOne), ranges * RANGE_MS));
+      expire();
+    }
+    assertThat(compact()).isZero();
+    return tsdb.manifest().parts().getFirst().ulid();
+  }
+
+  private static final class PeakBudget implements RequestBudget {
+    private long usedBytes;
+    private long peakBytes;
+
+    @Override
+    public void charge(long bytes) {
+      usedBytes += bytes;
+      peakBytes = Math.max(peakBytes, usedBytes);
+    }
+
+    @Override
+    public void release(long bytes) {
+      usedBytes -= bytes;
+    }
+
+    @Override
+    public void checkDeadline() {}
+  }
+
+  private List<Integer> sampleCounts(String regex, RequestBudget budget) {
+    Selection selection =
+        new Selection(
+            List.of(new Matcher(Matcher.Type.REGEX, "n", regex)), Long.MIN_VALUE, Long.MAX_VALUE);
+    List<Integer> counts = new ArrayList<>();
+    try (SelectedSeries selected = tsdb.select(List.of(selection), WIDE_SERIES, budget)) {
+      for (SeriesView series : selected.series().getFirst()) {
+        int count = 0;
+        for (var cursor = series.samples(); cursor.next(); ) {
+          count++;
+        }
+        counts.add(count);
+      }
+    }
+    return counts;
+  }
+
+  @Test
+  void aQueryOfFewSeriesDoesNotPayForAllThatAFilterMatches() throws Exception {
+    wideBlockWithPendingSteps();
+    PeakBudget budget = new PeakBudget();
+    assertThat(sampleCounts("6|7|8", budget)).containsExactly(1, 3, 1);
+    assertThat(budget.peakBytes).isLessThan((long) Long.BYTES * WIDE_SERIES);
+
+    shard.apply(
+        t -> t.delete(List.of(new Matcher(Matcher.Type.EQUAL, "n", "6")), 0, Long.MAX_VALUE));
+    assertThat(sampleCounts("6|7|8", budget)).containsExactly(3, 1);
+    // A wide query fills the block's cache, which then serves the narrow one too.
+    assertThat(sampleCounts(".+", budget))
+        .hasSize(WIDE_SERIES - 1)
+        .containsOnly(1, 3)
+        .containsOnlyOnce(3);
+    assertThat(sampleCounts("6|7|8", budget)).containsExactly(3, 1);
+  }
+
+  @Test
+  void theSeriesOfABackupShareTheRangesThatAFilterDeleted(@TempDir Path backups) throws Exception {
+    Ulid wide = wideBlockWithPendingSteps();
+    Path backup = Files.createDirectory(backups.resolve("backup"));
+    RateLimiter fast = new RateLimiter(Long.MAX_VALUE, System::nanoTime);
+    try (ShardSnapshot snapshot = tsdb.snapshotForBackup()) {
+      var _ = snapshot.writeBackup(1, backup, Optional.empty(), fast, fast);
+    }
+    try (Block block = Block.open(backup.resolve(wide.toString()))) {
+      Tombstones tombstones = block.tombstones();
+      assertThat(tombstones.count()).isBetween(WIDE_SERIES - 1L, block.meta().stats().series() - 1);
+      var first = tombstones.of(tombstones.series().findFirst().orElseThrow());
+      tombstones.series().forEach(id -> assertThat(tombstones.of(id)).isSameAs(first));
+      assertThat(first.ranges().getLast().maxMs()).isEqualTo(BlockShard.BASE_MS + 8 * RANGE_MS - 1);
+    }
   }
 }

@@ -25,6 +25,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -272,12 +274,25 @@ public final class Block implements BlockReader, Closeable {
     return reading(() -> query(Tombstones.NONE).tombstonesOf(matchers, minMs, maxMs));
   }
 
-  /** Like {@link #tombstonesOf} without clamping, so that no series has to be read. For queries. */
+  /** Like {@link #tombstonesOf} without clamping, so that no series has to be read. */
   public Tombstones hiddenBy(List<Matcher> matchers, long minMs, long maxMs, BudgetScope budget)
       throws IOException {
     Refs series = reading(() -> index.select(matchers, budget));
     budget.charge((long) Tombstones.SERIES_BYTES * series.count());
     return Tombstones.of(series, Intervals.NONE.with(minMs, maxMs));
+  }
+
+  /**
+   * What some deletes hide of the selected series alone, found by reading their labels. Empty if
+   * more than {@code seriesMax} are selected.
+   */
+  public Optional<Tombstones> hiddenAmong(
+      List<Matcher> selected,
+      long seriesMax,
+      Map<List<Matcher>, Intervals> deletes,
+      BudgetScope budget)
+      throws IOException {
+    return reading(() -> query(Tombstones.NONE).hiddenAmong(selected, seriesMax, deletes, budget));
   }
 
   /** Whether a matching series has a chunk that overlaps [minMs, maxMs]. Reads only the index. */

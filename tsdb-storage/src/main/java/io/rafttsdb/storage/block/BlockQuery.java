@@ -21,6 +21,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -255,6 +257,41 @@ final class BlockQuery {
           }
         });
     return new Tombstones(bySeries);
+  }
+
+  Optional<Tombstones> hiddenAmong(
+      List<Matcher> selected,
+      long seriesMax,
+      Map<List<Matcher>, Intervals> deletes,
+      BudgetScope budget)
+      throws IOException {
+    try (BudgetScope postings = budget.nested()) {
+      Refs found = index.select(selected, postings);
+      if (found.count() > seriesMax) {
+        return Optional.empty();
+      }
+      long resultBytes = (long) Tombstones.SERIES_BYTES * found.count();
+      budget.charge(resultBytes);
+      postings.charge(2 * resultBytes + Refs.bytesOf(found.count())); // both sides of a merge
+      Tombstones all = Tombstones.NONE;
+      for (Map.Entry<List<Matcher>, Intervals> delete : deletes.entrySet()) {
+        all =
+            all.with(Tombstones.of(matching(found, delete.getKey(), postings), delete.getValue()));
+      }
+      return Optional.of(all);
+    }
+  }
+
+  private Refs matching(Refs series, List<Matcher> matchers, BudgetScope budget)
+      throws IOException {
+    BitSet kept = new BitSet(series.count());
+    for (int i = 0; i < series.count(); i++) {
+      Intervals _ = moveTo(series.get(i), budget);
+      Labels labels = cursor.labels();
+      kept.set(
+          i, matchers.stream().allMatch(each -> budget.matches(each, labels.get(each.name()))));
+    }
+    return series.filtered(kept);
   }
 
   boolean hasChunks(List<Matcher> matchers, long minMs, long maxMs) throws IOException {

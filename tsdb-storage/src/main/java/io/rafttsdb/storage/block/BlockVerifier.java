@@ -19,10 +19,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
 
 /**
  * Fully verifies a block on disk. Reads by system calls, which report bad sectors, and at a bounded
@@ -41,7 +41,8 @@ public final class BlockVerifier {
   private final BlockMeta meta;
   private final List<ReadableFile> files;
   private final SegmentReader segments;
-  private final TreeSet<Long> tombstoneIds;
+  private final long[] tombstoneIds;
+  private final BitSet tombstonesSeen = new BitSet();
   private long floats;
   private long histograms;
   private long chunks;
@@ -57,7 +58,7 @@ public final class BlockVerifier {
     this.segments =
         new SegmentReader(
             directory.resolve(Block.CHUNKS), files.stream().map(ReadAhead::new).toList(), files);
-    this.tombstoneIds = tombstones.series().boxed().collect(Collectors.toCollection(TreeSet::new));
+    this.tombstoneIds = tombstones.series().toArray();
   }
 
   /** Returns the block's meta. {@code beforeRead} gets the size of each read and may block. */
@@ -129,12 +130,13 @@ public final class BlockVerifier {
           "the end of " + files.size() + " segments after the last chunk",
           "more data after offset " + offset + " of segment " + (segment + 1));
     }
-    if (!tombstoneIds.isEmpty()) {
+    int unseen = tombstonesSeen.nextClearBit(0);
+    if (unseen < tombstoneIds.length) {
       throw new CorruptFile(
           directory.resolve(Block.TOMBSTONES),
           Tombstones.HEADER_BYTES,
           "series of this block",
-          "series id " + tombstoneIds.first());
+          "series id " + tombstoneIds[unseen]);
     }
     checkCount("series", meta.stats().series(), series);
     checkCount("chunks", meta.stats().chunks(), chunks);
@@ -153,7 +155,10 @@ public final class BlockVerifier {
   }
 
   private void checkSeries(SeriesCursor cursor) throws IOException {
-    tombstoneIds.remove(cursor.id());
+    int tombstone = Arrays.binarySearch(tombstoneIds, cursor.id());
+    if (tombstone >= 0) {
+      tombstonesSeen.set(tombstone);
+    }
     for (int i = 0; i < cursor.chunkCount(); i++) {
       ChunkMeta chunk = cursor.chunk(i);
       if (segment < 0

@@ -13,9 +13,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
@@ -31,6 +34,9 @@ public final class Tombstones {
 
   /** Magic and version. */
   static final int HEADER_BYTES = 5;
+
+  /** Limit on the different intervals that are remembered so that series can share them. */
+  private static final int SHARED_MAX = 256;
 
   private static final int MAGIC = 0x0130ba30;
   private static final int VERSION = 1;
@@ -84,39 +90,46 @@ public final class Tombstones {
     return Arrays.stream(deleted).mapToLong(ranges -> ranges.ranges().size()).sum();
   }
 
-  /** As {@link #with(Tombstones)}, for a query. */
-  public Tombstones with(Tombstones more, BudgetScope budget) {
-    if (!isEmpty() && !more.isEmpty()) {
-      // Sorting the ids takes two more copies of them.
-      budget.charge((SERIES_BYTES + 2L * Long.BYTES) * (ids.length + more.ids.length));
-    }
-    return with(more);
+  public Tombstones with(Tombstones more) {
+    return with(more, BudgetScope.unlimited());
   }
 
-  public Tombstones with(Tombstones more) {
+  /** As {@link #with(Tombstones)}, for a query. */
+  public Tombstones with(Tombstones more, BudgetScope budget) {
     if (isEmpty() || more.isEmpty()) {
       return isEmpty() ? more : this;
     }
-    long[] allIds = LongStream.concat(series(), more.series()).sorted().distinct().toArray();
-    Intervals[] all = new Intervals[allIds.length];
-    Intervals some = Intervals.NONE;
-    Intervals others = Intervals.NONE;
-    Intervals both = Intervals.NONE;
-    for (int i = 0; i < all.length; i++) {
-      Intervals here = of(allIds[i]);
-      Intervals there = more.of(allIds[i]);
-      if (here.isEmpty() || there.isEmpty()) {
-        all[i] = here.isEmpty() ? there : here;
-        continue;
+    int count = ids.length + (int) more.series().filter(id -> of(id).isEmpty()).count();
+    budget.charge((long) SERIES_BYTES * count);
+    long[] allIds = new long[count];
+    Intervals[] all = new Intervals[count];
+    Map<List<Intervals>, Intervals> joined = new HashMap<>();
+    int mine = 0;
+    int its = 0;
+    for (int i = 0; i < count; i++) {
+      if (its == more.ids.length || (mine < ids.length && ids[mine] < more.ids[its])) {
+        allIds[i] = ids[mine];
+        all[i] = deleted[mine++];
+      } else if (mine == ids.length || more.ids[its] < ids[mine]) {
+        allIds[i] = more.ids[its];
+        all[i] = more.deleted[its++];
+      } else {
+        allIds[i] = ids[mine];
+        all[i] =
+            shared(
+                joined,
+                List.of(deleted[mine++], more.deleted[its++]),
+                both -> both.getFirst().with(both.getLast()));
       }
-      if (!here.equals(some) || !there.equals(others)) {
-        some = here;
-        others = there;
-        both = some.with(others);
-      }
-      all[i] = both;
     }
     return new Tombstones(allIds, all);
+  }
+
+  private static <K> Intervals shared(Map<K, Intervals> known, K key, Function<K, Intervals> make) {
+    if (known.size() == SHARED_MAX) {
+      known.clear();
+    }
+    return known.computeIfAbsent(key, make);
   }
 
   static Tombstones read(Path path) throws IOException {
@@ -137,7 +150,12 @@ public final class Tombstones {
     sum.skip(end - HEADER_BYTES);
     sum.checkChecksum("the tombstones");
     FileScanner in = new FileScanner(file, HEADER_BYTES, end);
-    SortedMap<Long, List<Interval>> found = new TreeMap<>();
+    // Our own files are sorted, so a series' first range needs no entry in a map.
+    LongStream.Builder ascending = LongStream.builder();
+    List<Intervals> firstRanges = new ArrayList<>();
+    Map<List<Interval>, Intervals> known = new HashMap<>();
+    long highestId = -1;
+    SortedMap<Long, List<Interval>> others = new TreeMap<>();
     while (in.remaining() > 0) {
       long id = in.uvarint();
       long minMs = in.zigzag();
@@ -145,11 +163,19 @@ public final class Tombstones {
       if (id < 0 || minMs > maxMs) {
         throw in.corrupt("a valid deleted range", "[" + minMs + ", " + maxMs + "] of series " + id);
       }
-      found.computeIfAbsent(id, none -> new ArrayList<>()).add(new Interval(minMs, maxMs));
+      Interval range = new Interval(minMs, maxMs);
+      if (id > highestId) {
+        highestId = id;
+        ascending.add(id);
+        firstRanges.add(shared(known, List.of(range), Intervals::of));
+      } else {
+        others.computeIfAbsent(id, none -> new ArrayList<>()).add(range);
+      }
     }
     SortedMap<Long, Intervals> bySeries = new TreeMap<>();
-    found.forEach((id, ranges) -> bySeries.put(id, Intervals.of(ranges)));
-    return new Tombstones(bySeries);
+    others.forEach((id, ranges) -> bySeries.put(id, Intervals.of(ranges)));
+    return new Tombstones(ascending.build().toArray(), firstRanges.toArray(Intervals[]::new))
+        .with(new Tombstones(bySeries));
   }
 
   public void write(Disk disk, Path path) throws IOException {

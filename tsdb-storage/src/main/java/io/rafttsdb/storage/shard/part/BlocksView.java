@@ -378,7 +378,7 @@ public final class BlocksView implements AutoCloseable {
     SelectedBlockSeries select(int seriesMax, BudgetScope budget) {
       Selection asked = member.narrowed(selection);
       return read(
-          member, budget, (block, hidden) -> block.select(asked, seriesMax, hidden, budget));
+          member, asked, budget, (block, hidden) -> block.select(asked, seriesMax, hidden, budget));
     }
   }
 
@@ -403,6 +403,7 @@ public final class BlocksView implements AutoCloseable {
       Selection asked = member.narrowed(selection);
       read(
           member,
+          asked,
           budget,
           (block, hidden) -> {
             block.labelNames(asked, hidden, budget, to::add);
@@ -417,6 +418,7 @@ public final class BlocksView implements AutoCloseable {
       Selection asked = member.narrowed(selection);
       read(
           member,
+          asked,
           budget,
           (block, hidden) -> {
             block.labelValues(name, asked, hidden, budget, to::add);
@@ -434,10 +436,11 @@ public final class BlocksView implements AutoCloseable {
     T of(Block block, Tombstones hidden) throws IOException;
   }
 
-  private static <T> T read(Member member, BudgetScope budget, Reading<T> reading) {
+  private static <T> T read(
+      Member member, Selection asked, BudgetScope budget, Reading<T> reading) {
     Block block = member.lease.block();
     try {
-      return reading.of(block, member.deletes.hiddenIn(block, budget));
+      return reading.of(block, member.deletes.hiddenIn(block, asked.matchers(), budget));
     } catch (ReadInterrupted e) {
       throw new ReadCanceled();
     } catch (IOException e) {

@@ -10,9 +10,14 @@ import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The pending deletes of a part, ascending. They are predicates that are evaluated on read, so
@@ -22,12 +27,20 @@ public record PartDeletes(List<BlockDelete> deletes) {
 
   public static final PartDeletes NONE = new PartDeletes(List.of());
 
+  /** A query reads labels for at most this fraction of a block's series; more fill the cache. */
+  private static final int FEW_DIVISOR = 64;
+
   public PartDeletes {
     deletes = List.copyOf(deletes);
   }
 
-  /** What they hide in a block. Cached on the block, so only the first query looks a delete up. */
-  Tombstones hiddenIn(Block block, BudgetScope budget) throws IOException {
+  /**
+   * What they hide of the selected series of a block, and perhaps of others. The result for all
+   * series is cached on the block, so only the first query looks a delete up. A retention filter
+   * may match millions of series and stay pending for weeks, so a small query tests its own
+   * instead.
+   */
+  Tombstones hiddenIn(Block block, List<Matcher> selected, BudgetScope budget) throws IOException {
     if (deletes.isEmpty()) {
       return Tombstones.NONE;
     }
@@ -35,6 +48,14 @@ public record PartDeletes(List<BlockDelete> deletes) {
     HiddenSamples known = block.cachedHidden();
     if (known.numbers().equals(numbers)) {
       return known.hidden();
+    }
+    if (!selected.isEmpty() && deletes.stream().anyMatch(BlockDelete::isByFilter)) {
+      Map<List<Matcher>, Intervals> ranges = bySelector(deletes);
+      long seriesMax = block.meta().stats().series() / FEW_DIVISOR / ranges.size();
+      Optional<Tombstones> few = block.hiddenAmong(selected, seriesMax, ranges, budget);
+      if (few.isPresent()) {
+        return few.get();
+      }
     }
     int knownCount = known.numbers().size();
     boolean extendsCached =
@@ -52,12 +73,36 @@ public record PartDeletes(List<BlockDelete> deletes) {
     return hidden;
   }
 
+  /** The ranges of filters are not clamped to each series, so that all can share one instance. */
   Tombstones tombstonesOf(Block block) throws IOException {
     Tombstones all = Tombstones.NONE;
     for (BlockDelete delete : deletes) {
-      all = all.with(block.tombstonesOf(delete.matchers(), delete.minMs(), delete.maxMs()));
+      if (!delete.isByFilter()) {
+        all = all.with(block.tombstonesOf(delete.matchers(), delete.minMs(), delete.maxMs()));
+      }
+    }
+    List<BlockDelete> steps = deletes.stream().filter(BlockDelete::isByFilter).toList();
+    for (Map.Entry<List<Matcher>, Intervals> filter : bySelector(steps).entrySet()) {
+      for (Interval range : filter.getValue().ranges()) {
+        all =
+            all.with(
+                block.hiddenBy(
+                    filter.getKey(), range.minMs(), range.maxMs(), BudgetScope.unlimited()));
+      }
     }
     return all;
+  }
+
+  private static Map<List<Matcher>, Intervals> bySelector(List<BlockDelete> deletes) {
+    Map<List<Matcher>, List<Interval>> found = new LinkedHashMap<>();
+    for (BlockDelete delete : deletes) {
+      found
+          .computeIfAbsent(delete.matchers(), _ -> new ArrayList<>())
+          .add(new Interval(delete.minMs(), delete.maxMs()));
+    }
+    Map<List<Matcher>, Intervals> ranges = new LinkedHashMap<>();
+    found.forEach((matchers, all) -> ranges.put(matchers, Intervals.of(all)));
+    return ranges;
   }
 
   private Intervals of(Labels labels) {
