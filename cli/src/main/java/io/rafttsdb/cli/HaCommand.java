@@ -43,7 +43,7 @@ final class HaCommand implements Callable<Integer> {
   private boolean json;
 
   /** A table row; an operator's preference is printed below the table. */
-  private record Line(HaSender replica, List<String> cells, String preferredFor) {}
+  private record Line(HaSender haSender, List<String> cells, String preferredFor) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -71,7 +71,7 @@ final class HaCommand implements Callable<Integer> {
     table.print(out);
     for (Line line : lines) {
       if (!line.preferredFor.isEmpty()) {
-        cluster.say(text(line.replica) + " is preferred, for " + line.preferredFor);
+        cluster.say(text(line.haSender) + " is preferred, for " + line.preferredFor);
       }
     }
     return ExitCode.OK;
@@ -81,13 +81,13 @@ final class HaCommand implements Callable<Integer> {
     List<Line> lines = new ArrayList<>();
     for (JsonObject group : JsonObject.parse(answer.getBytes(UTF_8)).list("clusters", it -> it)) {
       for (JsonObject each : group.list("replicas", it -> it)) {
-        HaSender replica = new HaSender(group.text("cluster"), each.text("replica"));
+        HaSender haSender = new HaSender(group.text("cluster"), each.text("replica"));
         lines.add(
             new Line(
-                replica,
+                haSender,
                 List.of(
-                    replica.cluster(),
-                    replica.name(),
+                    haSender.cluster(),
+                    haSender.name(),
                     each.has("lastSeenMs") ? duration(each, "lastSeenMs") + " ago" : UNKNOWN,
                     Long.toString(each.number("ownedSeries")),
                     Long.toString(each.number("deduplicated")),
@@ -98,12 +98,12 @@ final class HaCommand implements Callable<Integer> {
     return lines;
   }
 
-  private static String duration(JsonObject replica, String field) throws IOException {
-    return Humanize.duration(Duration.ofMillis(replica.number(field)));
+  private static String duration(JsonObject haSender, String field) throws IOException {
+    return Humanize.duration(Duration.ofMillis(haSender.number(field)));
   }
 
-  private static String text(HaSender replica) {
-    return replica.name() + of(replica.cluster());
+  private static String text(HaSender haSender) {
+    return haSender.name() + of(haSender.cluster());
   }
 
   private static String of(String cluster) {
@@ -164,7 +164,7 @@ final class HaCommand implements Callable<Integer> {
     @Parameters(
         paramLabel = "REPLICA",
         description = "The value of the sender's replica label, as `raft-tsdb ha` shows it.")
-    private String replica;
+    private String haSender;
 
     @Option(
         names = "--cluster",
@@ -188,10 +188,10 @@ final class HaCommand implements Callable<Integer> {
       if (!cluster.command().parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
         throw cluster.usage("expected all options after prefer");
       }
-      HaSender preferred = new HaSender(group, replica);
+      HaSender preferred = new HaSender(group, haSender);
       if (!length.isZero()) {
         List<HaSender> known =
-            lines(cluster.get(HaEndpoint.PATH)).stream().map(Line::replica).toList();
+            lines(cluster.get(HaEndpoint.PATH)).stream().map(Line::haSender).toList();
         if (!known.contains(preferred)) {
           throw new ClusterOptions.Refused(
               "has no HA sender " + text(preferred) + ", expected one of " + texts(known));
@@ -203,7 +203,7 @@ final class HaCommand implements Callable<Integer> {
               .request("POST", HaEndpoint.PATH)
               .with("cluster", group)
               .with("for", time)
-              .with("replica", replica)
+              .with("replica", haSender)
               .text();
       cluster.say(
           length.isZero()
@@ -212,10 +212,10 @@ final class HaCommand implements Callable<Integer> {
       return ExitCode.OK;
     }
 
-    private static String texts(List<HaSender> replicas) {
-      return replicas.isEmpty()
+    private static String texts(List<HaSender> haSenders) {
+      return haSenders.isEmpty()
           ? "those that `" + RaftTsdb.calledAs() + " ha` shows: there are none"
-          : replicas.stream().map(HaCommand::text).collect(Collectors.joining(", "));
+          : haSenders.stream().map(HaCommand::text).collect(Collectors.joining(", "));
     }
   }
 }

@@ -110,11 +110,12 @@ sealed interface OpenedBody {
      *
      * @param failure why it ended too early
      */
-    private record Part(List<ByteBuffer> buffers, boolean isLast, @Nullable Throwable failure) {}
+    private record Received(
+        List<ByteBuffer> buffers, boolean isLast, @Nullable Throwable failure) {}
 
     private final Duration idleMax;
     private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
-    private final BlockingQueue<Part> parts = new ArrayBlockingQueue<>(AHEAD_MAX + 1);
+    private final BlockingQueue<Received> parts = new ArrayBlockingQueue<>(AHEAD_MAX + 1);
     private final Queue<ByteBuffer> buffers = new ArrayDeque<>();
     private boolean isAtEnd;
     private volatile Runnable done = () -> {};
@@ -139,17 +140,17 @@ sealed interface OpenedBody {
 
     @Override
     public void onNext(List<ByteBuffer> item) {
-      parts.add(new Part(item, false, null));
+      parts.add(new Received(item, false, null));
     }
 
     @Override
     public void onError(Throwable failure) {
-      parts.add(new Part(List.of(), true, failure));
+      parts.add(new Received(List.of(), true, failure));
     }
 
     @Override
     public void onComplete() {
-      parts.add(new Part(List.of(), true, null));
+      parts.add(new Received(List.of(), true, null));
     }
 
     /** The next byte, 0 to 255, or -1 at the end. */
@@ -188,7 +189,7 @@ sealed interface OpenedBody {
     }
 
     private void take() throws IOException, InterruptedException {
-      Part part = parts.poll(Durations.nanos(idleMax), TimeUnit.NANOSECONDS);
+      Received part = parts.poll(Durations.nanos(idleMax), TimeUnit.NANOSECONDS);
       if (part == null) {
         throw new IOException("timed out reading the response: no data for " + idleMax);
       }
@@ -216,7 +217,7 @@ sealed interface OpenedBody {
       cancel();
       // Fails only if the last part is already queued.
       boolean unused =
-          parts.offer(new Part(List.of(), true, new IOException("the client is closed")));
+          parts.offer(new Received(List.of(), true, new IOException("the client is closed")));
     }
 
     /** Closes the connection if the body has not ended. */

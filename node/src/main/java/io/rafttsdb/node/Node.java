@@ -332,7 +332,7 @@ public final class Node implements AutoCloseable {
 
   /** Polls, because readiness is computed on demand from the state of all shards. */
   private Duration logOnceReady() {
-    if (table.notReadyReason().isEmpty()) {
+    if (table.isReady()) {
       String version = Node.class.getPackage().getImplementationVersion();
       log.info(
           "{} is ready: raft-tsdb {} at {}://{}, TLS is {}",
@@ -424,7 +424,7 @@ public final class Node implements AutoCloseable {
               self.httpAddress(),
               monitor::ledVoters,
               clock,
-              () -> table.notReadyReason().isEmpty(),
+              () -> table.isReady(),
               request -> write.writeOwn(request.body()),
               instruments);
       selfMonitor.start(interval);

@@ -36,7 +36,7 @@ final class RequestCodec {
   /** Since {@link io.rafttsdb.storage.api.ClusterVersions#START_TIMES}. */
   private static final int STARTS = 9;
 
-  /** Since {@link io.rafttsdb.storage.api.ClusterVersions#REPLICAS}. */
+  /** Since {@link io.rafttsdb.storage.api.ClusterVersions#HA_PAIRS}. */
   private static final int SENDERS = 10;
 
   /** Since {@link io.rafttsdb.storage.api.ClusterVersions#DIGESTS}. */
@@ -193,8 +193,8 @@ final class RequestCodec {
     section.uvarint(senders.size());
     for (Sender sender : senders.keySet()) {
       section.u8(sender.standsIn() ? STANDS_IN : 0);
-      section.text(sender.replica().cluster());
-      section.text(sender.replica().name());
+      section.text(sender.haSender().cluster());
+      section.text(sender.haSender().name());
     }
     section.raw(runs.toBytes());
     out.section(SENDERS, section);

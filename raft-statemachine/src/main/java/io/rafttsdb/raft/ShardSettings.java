@@ -80,7 +80,7 @@ final class ShardSettings {
           "the cluster starts without dense blocks, because a member runs an earlier release; once"
               + " all are upgraded, `raft-tsdb settings block_encoding=dense` turns them on");
     }
-    if (version < ClusterVersions.REPLICAS) {
+    if (version < ClusterVersions.HA_PAIRS) {
       LOG.warn(
           "the cluster starts without deduplication of HA pairs, because a member runs an"
               + " earlier release; once all are upgraded, `raft-tsdb settings {}={}` turns it on",
@@ -194,7 +194,7 @@ final class ShardSettings {
     }
     int version = storage.clusterVersion();
     Settings changed = change.over(present);
-    if ((!change.ingest().isEmpty() && version < ClusterVersions.REPLICAS)
+    if ((!change.ingest().isEmpty() && version < ClusterVersions.HA_PAIRS)
         || !changed.equals(changed.knownAt(version))) {
       return unavailable(
           "not all members run a version that supports these settings; upgrade them first");

@@ -683,8 +683,8 @@ public final class Shard implements ShardReader, Closeable {
   }
 
   @Override
-  public HaVerdict judge(long ref, HaSender replica, long timestampMs) {
-    return state.head().judge(ref, replica, timestampMs);
+  public HaVerdict judge(long ref, HaSender haSender, long timestampMs) {
+    return state.head().judge(ref, haSender, timestampMs);
   }
 
   @Override

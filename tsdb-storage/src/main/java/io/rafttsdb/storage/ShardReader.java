@@ -126,7 +126,7 @@ public interface ShardReader {
   long newestMsOf(long ref);
 
   /** Predicts the verdict on an HA sender's sample of an existing series; apply decides finally. */
-  HaVerdict judge(long ref, HaSender replica, long timestampMs);
+  HaVerdict judge(long ref, HaSender haSender, long timestampMs);
 
   /** How long the owner of a series may be silent before it is late; 0 if there is no owner. */
   long lateMsOf(long ref);

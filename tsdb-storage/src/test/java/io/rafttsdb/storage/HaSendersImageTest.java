@@ -45,7 +45,7 @@ final class HaSendersImageTest {
 
   private static Shard state() {
     Shard shard = new Shard();
-    for (int version = 1; version <= ClusterVersions.REPLICAS; version++) {
+    for (int version = 1; version <= ClusterVersions.HA_PAIRS; version++) {
       assertThat(shard.raiseClusterVersion(version)).isTrue();
     }
     assertThat(shard.configure(SETTINGS)).isTrue();
@@ -91,8 +91,8 @@ final class HaSendersImageTest {
     try (Shard shard = Shards.load(resource())) {
       assertThat(shard.settings()).isEqualTo(SETTINGS);
       assertThat(shard.haSenderStats())
-          .extracting(HaSenderStats::replica, HaSenderStats::ownedSeries)
-          .containsExactly(tuple(A.replica(), 1L), tuple(B.replica(), 1L));
+          .extracting(HaSenderStats::haSender, HaSenderStats::ownedSeries)
+          .containsExactly(tuple(A.haSender(), 1L), tuple(B.haSender(), 1L));
       assertThat(append(shard, B, "kept", 10).duplicates()).isEqualTo(1);
       assertThat(append(shard, A, "taken", 50).duplicates()).isEqualTo(1);
       assertThat(append(shard, A, "taken", 20).stored()).as("in the hole").isEqualTo(1);

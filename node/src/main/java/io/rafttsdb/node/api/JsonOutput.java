@@ -194,11 +194,11 @@ public final class JsonOutput {
   }
 
   @FunctionalInterface
-  public interface Part<T> {
+  public interface Fragment<T> {
     void write(T part) throws IOException;
   }
 
-  public <T> void array(Collection<T> elements, Part<T> writer) throws IOException {
+  public <T> void array(Collection<T> elements, Fragment<T> writer) throws IOException {
     one('[');
     boolean isFirst = true;
     for (T element : elements) {
@@ -211,7 +211,7 @@ public final class JsonOutput {
     one(']');
   }
 
-  public <T> void object(Map<String, T> fields, Part<T> writer) throws IOException {
+  public <T> void object(Map<String, T> fields, Fragment<T> writer) throws IOException {
     open();
     for (Map.Entry<String, T> field : fields.entrySet()) {
       key(field.getKey());

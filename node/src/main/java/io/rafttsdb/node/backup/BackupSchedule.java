@@ -198,7 +198,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   }
 
   private boolean isFit() {
-    return table.notReadyReason().isEmpty()
+    return table.isReady()
         && table.localReplicas().stream().noneMatch(ShardReplica::isDiverged)
         && disk.state().level() == DiskState.Level.ROOM;
   }

@@ -20,6 +20,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -165,12 +167,12 @@ public record SettingsEndpoint(
         throw needsVersion(name, ClusterVersions.HISTORY);
       }
     }
-    String unknown =
+    Optional<Refusal> unknown =
         store.clusterVersion() < ClusterVersions.ALERTING
             ? RuleSettings.unknownToEarlierReleases(texts)
-            : "";
-    if (!unknown.isEmpty()) {
-      throw needsVersion(unknown, ClusterVersions.ALERTING);
+            : Optional.empty();
+    if (unknown.isPresent()) {
+      throw needsVersion(unknown.get().reason(), ClusterVersions.ALERTING);
     }
   }
 

@@ -61,7 +61,7 @@ public record StatusEndpoint(
                     : null)
             .with("role", raft == null ? "none" : name(raft.role()))
             .with("appliedIndex", raft == null ? -1 : raft.appliedIndex())
-            .with("ready", table.notReadyReason().isEmpty())
+            .with("ready", table.isReady())
             .with("leaderPriority", leaderPriority)
             .with("disk", name(disk.state().level()))
             .with("headBytesMax", head.ownLimitBytes())

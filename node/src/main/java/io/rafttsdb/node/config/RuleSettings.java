@@ -4,6 +4,7 @@ import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Refusal;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -110,22 +112,23 @@ public record RuleSettings(
    * Why members before {@link ClusterVersions#ALERTING} can't be given these checked values; empty
    * if they can. Each member parses the stored texts itself.
    */
-  public static String unknownToEarlierReleases(Map<String, String> texts) {
+  public static Optional<Refusal> unknownToEarlierReleases(Map<String, String> texts) {
     for (String name : RELABELING) {
       if (!RelabelRules.isReadAlikeByEarlierReleases(texts.getOrDefault(name, ""))) {
-        return name
-            + ": older releases would refuse these rules or read them differently (avoid that with"
-            + " quotes around values, no tabs, no closing ---, no needless fields and escaped"
-            + " literal braces in a regex), so this text";
+        return Refusal.because(
+            name
+                + ": older releases would refuse these rules or read them differently (avoid that with"
+                + " quotes around values, no tabs, no closing ---, no needless fields and escaped"
+                + " literal braces in a regex), so this text");
       }
     }
     RuleSettings read = DEFAULT.with(texts);
     if (read.alertmanagers.stream().anyMatch(address -> address.getHost() == null)) {
-      return ALERTMANAGERS + ": a host name with an underscore";
+      return Refusal.because(ALERTMANAGERS + ": a host name with an underscore");
     }
     return !read.externalUrl.isEmpty() && URI.create(read.externalUrl).getHost() == null
-        ? EXTERNAL_URL + ": a host name with an underscore"
-        : "";
+        ? Refusal.because(EXTERNAL_URL + ": a host name with an underscore")
+        : Optional.empty();
   }
 
   /** A copy with the named settings replaced by values parsed from stored text. */

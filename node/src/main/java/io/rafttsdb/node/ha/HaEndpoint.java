@@ -73,7 +73,7 @@ public final class HaEndpoint implements MetricSource {
       if (shard.isLeader()) {
         for (HaSenderStats stats : shard.storage().haSenderStats()) {
           known.merge(
-              stats.replica(),
+              stats.haSender(),
               new Known(Long.MAX_VALUE, 0, stats.ownedSeries(), stats.takeovers()),
               Known::and);
         }
@@ -106,7 +106,7 @@ public final class HaEndpoint implements MetricSource {
     for (Preference each :
         present == null ? List.<Preference>of() : present.ingest().preferences()) {
       if (each.untilMs() > now) {
-        preferred.put(each.replica(), each.untilMs() - now);
+        preferred.put(each.haSender(), each.untilMs() - now);
       }
     }
     return preferred;
@@ -188,7 +188,7 @@ public final class HaEndpoint implements MetricSource {
     long now = clock.millis();
     List<Preference> preferences = new ArrayList<>();
     for (Preference each : present.ingest().preferences()) {
-      if (each.untilMs() > now && !each.replica().cluster().equals(cluster)) {
+      if (each.untilMs() > now && !each.haSender().cluster().equals(cluster)) {
         preferences.add(each);
       }
     }

@@ -534,11 +534,11 @@ final class RequestDecoder {
     if (known == SampleBatch.NO_REF) {
       return false;
     }
-    HaSender replica = sender.replica();
+    HaSender haSender = sender.haSender();
     return switch (haFilter.judge(
         context.storage,
         known,
-        replica,
+        haSender,
         timestampMs,
         valueBits,
         value,
@@ -548,12 +548,12 @@ final class RequestDecoder {
       case TAKE_OVER -> {
         isTakingOver = true;
         if (reserveInRow(2 * SAMPLE_BYTES, context)) {
-          haFilter.addRecentDuplicates(context.storage, known, replica, timestampMs, batch);
+          haFilter.addRecentDuplicates(context.storage, known, haSender, timestampMs, batch);
         }
         yield false;
       }
       case USE_STAND_IN -> {
-        haFilter.addStandIn(context.storage, known, replica, timestampMs, batch);
+        haFilter.addStandIn(context.storage, known, haSender, timestampMs, batch);
         isBegun = false; // later samples start a new row
         yield true;
       }

@@ -80,11 +80,11 @@ final class SenderReader {
       lastSender = null; // an unrelated field with the same tag
     }
     last = Arrays.copyOfRange(message, labelsEnd, field.position());
-    if (lastSender != null && seen.add(lastSender.replica())) {
+    if (lastSender != null && seen.add(lastSender.haSender())) {
       if (seen.size() > REPLICAS_MAX) {
         throw BadRequest.tooManySenders(new String(replicaLabel, UTF_8), REPLICAS_MAX);
       }
-      haFilter.heard(lastSender.replica());
+      haFilter.heard(lastSender.haSender());
     }
     return lastSender;
   }

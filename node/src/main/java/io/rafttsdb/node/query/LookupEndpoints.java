@@ -182,7 +182,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
   }
 
   private <T> HttpReply answer(
-      HttpRequest request, Lookup<T> lookup, Function<JsonOutput, JsonOutput.Part<T>> writer)
+      HttpRequest request, Lookup<T> lookup, Function<JsonOutput, JsonOutput.Fragment<T>> writer)
       throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     int limit = parameters.limit();
@@ -207,7 +207,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
   }
 
   private static <T> HttpReply reply(
-      List<T> found, int limit, Function<JsonOutput, JsonOutput.Part<T>> writer) {
+      List<T> found, int limit, Function<JsonOutput, JsonOutput.Fragment<T>> writer) {
     boolean isTruncated = found.size() > limit;
     List<T> sent = isTruncated ? found.subList(0, limit) : found;
     List<String> warnings = isTruncated ? List.of(PrometheusApi.TRUNCATED) : List.of();

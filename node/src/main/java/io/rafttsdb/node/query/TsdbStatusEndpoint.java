@@ -112,7 +112,7 @@ record TsdbStatusEndpoint(Reads reads) {
         .field(
             "maxTime", stats.stream().mapToLong(HeadStats::maxMs).reduce(Long.MIN_VALUE, Math::max))
         .close();
-    JsonOutput.Part<Cardinality.Count> count =
+    JsonOutput.Fragment<Cardinality.Count> count =
         each -> json.open().field("name", each.name()).field("value", each.value()).close();
     json.key("seriesCountByMetricName").array(cardinality.seriesByMetric(), count);
     json.key("labelValueCountByLabelName").array(cardinality.valuesByLabel(), count);

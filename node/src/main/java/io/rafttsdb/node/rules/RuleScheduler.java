@@ -128,7 +128,7 @@ final class RuleScheduler implements AutoCloseable {
       ShardReplica home = table.home().orElse(null);
       if (home == null
           || home.storage().clusterVersion() < ClusterVersions.KEY_VALUES
-          || !table.notReadyReason().isEmpty()) {
+          || !table.isReady()) {
         return POLL_PERIOD;
       }
       if (home.leader() != null) {

@@ -19,7 +19,7 @@ public record ShardMetrics(ShardTable table, long headBytesMax) implements Metri
   @Override
   public void collect(MetricSink sink) {
     List<ShardReplica> shards = table.localReplicas();
-    boolean ready = table.notReadyReason().isEmpty();
+    boolean ready = table.isReady();
     sink.gauge(PREFIX + "ready", "Whether the node is ready to serve requests.", ready ? 1 : 0);
     sink.gauge(
         PREFIX + "head_bytes_max",

@@ -114,6 +114,10 @@ public final class ShardTable {
     };
   }
 
+  public boolean isReady() {
+    return notReadyReason().isEmpty();
+  }
+
   /** What a client is told while the node has no replica. */
   public String refusal() {
     return NOT_READY + ": " + notReadyReason();
@@ -171,7 +175,7 @@ public final class ShardTable {
    * ready.
    */
   public boolean isElsewhereBetter() {
-    return !hasLeader() || !notReadyReason().isEmpty();
+    return !hasLeader() || !isReady();
   }
 
   private boolean hasLeader() {

@@ -22,7 +22,8 @@ final class RuleSettingsTest {
           """)
   void settingsThatOlderReleasesCannotReadAreNamed(String name, String newer, String older) {
     Map<String, String> stored = RuleSettings.toStore(Map.of(name, newer));
-    assertThat(RuleSettings.unknownToEarlierReleases(stored)).startsWith(name);
+    assertThat(RuleSettings.unknownToEarlierReleases(stored).orElseThrow().reason())
+        .startsWith(name);
     assertThat(RuleSettings.unknownToEarlierReleases(Map.of(name, older))).isEmpty();
   }
 

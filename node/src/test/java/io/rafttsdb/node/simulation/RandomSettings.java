@@ -36,7 +36,7 @@ final class RandomSettings {
                 ? chance.between(4000, 20_000)
                 : Settings.UNLIMITED,
             2 + chance.below(3),
-            clusterVersion < ClusterVersions.REPLICAS
+            clusterVersion < ClusterVersions.HA_PAIRS
                 ? IngestSettings.OFF
                 : ingest(nowMs).knownAt(clusterVersion),
             HistorySettings.DEFAULT)

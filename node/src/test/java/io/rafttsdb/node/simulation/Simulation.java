@@ -85,7 +85,7 @@ final class Simulation implements Closeable {
     writes.receive(scrapers.next());
     operator.act();
     if (version < ClusterVersions.KNOWN
-        && chance.oneIn(version < ClusterVersions.REPLICAS ? 10 : 30)) {
+        && chance.oneIn(version < ClusterVersions.HA_PAIRS ? 10 : 30)) {
       raiseVersion();
       configure();
     }
@@ -175,7 +175,7 @@ final class Simulation implements Closeable {
    * snapshot until the version that corrects this, which has to cope with the state that it finds.
    */
   private boolean snapshotsAreExact() {
-    return version < ClusterVersions.REPLICAS
+    return version < ClusterVersions.HA_PAIRS
         || version >= ClusterVersions.DIGESTS
         || !(chance.uses(Feature.HA_PAIRS) || chance.uses(Feature.METRIC_LIMIT));
   }

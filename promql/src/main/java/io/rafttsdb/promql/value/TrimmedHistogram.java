@@ -13,8 +13,8 @@ final class TrimmedHistogram {
   }
 
   /** The share of a bucket's observations that remains, and the value assumed for them. */
-  private record Part(double share, double value) {
-    static final Part NONE = new Part(0, 0);
+  private record Portion(double share, double value) {
+    static final Portion NONE = new Portion(0, 0);
   }
 
   private final Histogram histogram;
@@ -60,7 +60,7 @@ final class TrimmedHistogram {
   }
 
   /** Returns the count that remains of a bucket, and adds it to the totals. */
-  private double keep(Part part, double observations) {
+  private double keep(Portion part, double observations) {
     double left = part.share == 0 ? 0 : observations * part.share;
     isCut |= part.share != 1;
     count += left;
@@ -70,7 +70,7 @@ final class TrimmedHistogram {
     return left;
   }
 
-  private Part ofZeroBucket() {
+  private Portion ofZeroBucket() {
     double width = histogram.zeroThreshold();
     boolean hasNegative = histogram.negative().size() > 0;
     boolean hasPositive = histogram.positive().size() > 0;
@@ -78,14 +78,14 @@ final class TrimmedHistogram {
         hasPositive && !hasNegative ? 0 : -width, hasNegative && !hasPositive ? 0 : width);
   }
 
-  private Part ofBucket(double lower, double upper) {
+  private Portion ofBucket(double lower, double upper) {
     boolean isBelow = side == Side.BELOW;
     if (isBelow ? upper <= cut : lower >= cut) {
-      return new Part(1, middle(lower, upper));
+      return new Portion(1, middle(lower, upper));
     }
     boolean isInside = lower < cut && cut < upper;
     if (!isInside) {
-      return Part.NONE;
+      return Portion.NONE;
     }
     if (Double.isInfinite(lower) || Double.isInfinite(upper)) {
       return unbounded(lower, upper);
@@ -98,33 +98,33 @@ final class TrimmedHistogram {
    * lying just beyond the cut, toward that end. But a first bucket with a positive bound starts at
    * 0, and is on neither side of a negative cut; nor is a bucket with two infinite ends of any cut.
    */
-  private Part unbounded(double lower, double upper) {
+  private Portion unbounded(double lower, double upper) {
     if (Double.isFinite(lower)) {
-      return side == Side.ABOVE ? new Part(1, cut) : Part.NONE;
+      return side == Side.ABOVE ? new Portion(1, cut) : Portion.NONE;
     }
     if (upper <= 0) {
-      return side == Side.BELOW ? new Part(1, cut) : Part.NONE;
+      return side == Side.BELOW ? new Portion(1, cut) : Portion.NONE;
     }
-    return Double.isFinite(upper) && cut >= 0 ? linear(0, upper) : Part.NONE;
+    return Double.isFinite(upper) && cut >= 0 ? linear(0, upper) : Portion.NONE;
   }
 
   /** A zero bucket without width counts as above a cut at 0. */
-  private Part linear(double lower, double upper) {
+  private Portion linear(double lower, double upper) {
     if (cut <= lower || cut >= upper) {
       Side whole = cut <= lower ? Side.ABOVE : Side.BELOW;
-      return side == whole ? new Part(1, (lower + upper) / 2) : Part.NONE;
+      return side == whole ? new Portion(1, (lower + upper) / 2) : Portion.NONE;
     }
     double from = side == Side.BELOW ? lower : cut;
     double to = side == Side.BELOW ? cut : upper;
-    return new Part((to - from) / (upper - lower), (from + to) / 2);
+    return new Portion((to - from) / (upper - lower), (from + to) / 2);
   }
 
-  private Part logarithmic(double lower, double upper) {
+  private Portion logarithmic(double lower, double upper) {
     double from = Math.log(Math.abs(lower));
     double below = (Math.log(Math.abs(cut)) - from) / (Math.log(Math.abs(upper)) - from);
     return side == Side.BELOW
-        ? new Part(below, middle(lower, cut))
-        : new Part(1 - below, middle(cut, upper));
+        ? new Portion(below, middle(lower, cut))
+        : new Portion(1 - below, middle(cut, upper));
   }
 
   private double middle(double lower, double upper) {

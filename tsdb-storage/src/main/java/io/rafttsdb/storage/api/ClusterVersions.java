@@ -22,10 +22,10 @@ public final class ClusterVersions {
   public static final int START_TIMES = 3;
 
   /** Entries may name the {@link HaSender} that sent a series, and series have owners. */
-  public static final int REPLICAS = 4;
+  public static final int HA_PAIRS = 4;
 
   /** No release that knows this version serves reads from a leader lease. */
-  public static final int NO_LEASES = REPLICAS;
+  public static final int NO_LEASES = HA_PAIRS;
 
   /** A shard stores {@link KeyValue key-values} and accepts transactions. */
   public static final int KEY_VALUES = 5;

@@ -9,7 +9,7 @@ import java.util.Map;
  *
  * @param takeovers how often it became the owner of a series, since this node started
  */
-public record HaSenderStats(HaSender replica, long ownedSeries, Map<Takeover, Long> takeovers) {
+public record HaSenderStats(HaSender haSender, long ownedSeries, Map<Takeover, Long> takeovers) {
 
   public HaSenderStats {
     takeovers = Map.copyOf(takeovers);

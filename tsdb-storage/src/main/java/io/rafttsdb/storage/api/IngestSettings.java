@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The ingestion settings, part of {@link Settings} since {@link ClusterVersions#REPLICAS}.
+ * The ingestion settings, part of {@link Settings} since {@link ClusterVersions#HA_PAIRS}.
  *
  * @param replicaLabel the label that names a series' {@link HaSender}; empty disables deduplication
  * @param clusterLabel the label that the replicas of one group share
@@ -72,7 +72,7 @@ public record IngestSettings(
    *
    * @param untilMs the preference does not apply to samples at or after this time
    */
-  public record Preference(HaSender replica, long untilMs) {}
+  public record Preference(HaSender haSender, long untilMs) {}
 
   public IngestSettings {
     preferences = List.copyOf(preferences);
@@ -124,7 +124,7 @@ public record IngestSettings(
 
   /** These settings without those that members of a cluster version may not know. */
   public IngestSettings knownAt(int clusterVersion) {
-    if (clusterVersion < ClusterVersions.REPLICAS) {
+    if (clusterVersion < ClusterVersions.HA_PAIRS) {
       return OFF;
     }
     return clusterVersion < ClusterVersions.SENDERS ? with(ProtocolSettings.LEGACY.texts()) : this;
@@ -142,9 +142,9 @@ public record IngestSettings(
   }
 
   /** Whether a replica is preferred for samples at this time. */
-  public boolean prefers(HaSender replica, long timestampMs) {
+  public boolean prefers(HaSender haSender, long timestampMs) {
     for (Preference each : preferences) {
-      if (timestampMs < each.untilMs && each.replica.equals(replica)) {
+      if (timestampMs < each.untilMs && each.haSender.equals(haSender)) {
         return true;
       }
     }
@@ -204,9 +204,9 @@ public record IngestSettings(
   public static String text(List<Preference> preferences) {
     return preferences.stream()
         .map(each ->
-            URLEncoder.encode(each.replica.cluster(), UTF_8)
+            URLEncoder.encode(each.haSender.cluster(), UTF_8)
                 + "&"
-                + URLEncoder.encode(each.replica.name(), UTF_8)
+                + URLEncoder.encode(each.haSender.name(), UTF_8)
                 + "&"
                 + each.untilMs)
         .collect(Collectors.joining("\n"));
@@ -216,9 +216,9 @@ public record IngestSettings(
     return text.lines()
         .map(line -> {
           String[] parts = line.split("&", 3);
-          HaSender replica =
+          HaSender haSender =
               new HaSender(URLDecoder.decode(parts[0], UTF_8), URLDecoder.decode(parts[1], UTF_8));
-          return new Preference(replica, Long.parseLong(parts[2]));
+          return new Preference(haSender, Long.parseLong(parts[2]));
         })
         .toList();
   }

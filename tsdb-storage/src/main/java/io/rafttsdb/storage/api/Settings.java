@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param retentionMs age at which blocks are dropped, or {@link #UNLIMITED}
  * @param retentionBytes total size above which the oldest blocks are dropped, or {@link #UNLIMITED}
  * @param rangeFactor how many blocks of a range make one of the next, 2 to 16
- * @param ingest {@link IngestSettings#OFF} before {@link ClusterVersions#REPLICAS}
+ * @param ingest {@link IngestSettings#OFF} before {@link ClusterVersions#HA_PAIRS}
  * @param history {@link HistorySettings#DEFAULT} before {@link ClusterVersions#HISTORY}
  */
 public record Settings(

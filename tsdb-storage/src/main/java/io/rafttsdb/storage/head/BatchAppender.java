@@ -151,7 +151,7 @@ final class BatchAppender {
       }
       noted = true;
       if (sender != null) {
-        deduplicator.own(series, sender.replica(), timestampMs, isRegular(i));
+        deduplicator.own(series, sender.haSender(), timestampMs, isRegular(i));
       }
       if (isInOrder) {
         store(series, timestampMs, batch.valueBits(i), histogram, rangeMs);
@@ -180,10 +180,10 @@ final class BatchAppender {
 
   private boolean isDuplicate(MemSeries series, Sender sender, int i) {
     long timestampMs = batch.timestampMs(i);
-    return deduplicator.judge(series, sender.replica(), timestampMs) != HaVerdict.TAKEN
+    return deduplicator.judge(series, sender.haSender(), timestampMs) != HaVerdict.TAKEN
         && (batch.isStart(i)
             || !deduplicator.isOwnersLoss(
-                series, sender.replica(), timestampMs, batch.valueBits(i), batch.histogram(i)));
+                series, sender.haSender(), timestampMs, batch.valueBits(i), batch.histogram(i)));
   }
 
   /** Makes the sender the owner of the series if its row justifies a takeover. */
@@ -330,7 +330,7 @@ final class BatchAppender {
       Sender sender = batch.sender(each.row());
       if (series != null
           && sender != null
-          && deduplicator.isOwnedByOther(series, sender.replica())) {
+          && deduplicator.isOwnedByOther(series, sender.haSender())) {
         known++;
         continue;
       }

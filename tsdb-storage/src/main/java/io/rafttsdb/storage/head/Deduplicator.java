@@ -111,12 +111,12 @@ final class Deduplicator {
    */
   boolean takeOver(MemSeries series, Sender sender, long timestampMs, boolean isOne) {
     Ownership present = series.ownership();
-    if (present == null || senders.isSame(present.owner(), sender.replica())) {
+    if (present == null || senders.isSame(present.owner(), sender.haSender())) {
       return false;
     }
     long newestMs = newestMs(series);
     Takeover reason;
-    if (judge(series, sender.replica(), timestampMs) == HaVerdict.TAKES_OVER) {
+    if (judge(series, sender.haSender(), timestampMs) == HaVerdict.TAKES_OVER) {
       reason = timestampMs - newestMs > present.lateMs() ? Takeover.LATE : Takeover.PREFERRED;
     } else if (sender.standsIn() && timestampMs > newestMs - present.lateMs()) {
       reason = Takeover.STALE;
@@ -125,7 +125,7 @@ final class Deduplicator {
     } else {
       return false;
     }
-    int id = senders.enter(sender.replica());
+    int id = senders.enter(sender.haSender());
     if (id == HaSenders.NOBODY && !isLegacy) {
       series.setOwnership(null); // no free id: store its samples as if they had no sender
       return true;

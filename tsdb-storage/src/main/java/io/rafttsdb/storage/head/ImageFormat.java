@@ -73,7 +73,7 @@ final class ImageFormat {
     if (clusterVersion >= ClusterVersions.KEY_VALUES) {
       return VERSION_OF_KEY_VALUES;
     }
-    return clusterVersion >= ClusterVersions.REPLICAS ? VERSION_OF_HA_SENDERS : VERSION_FIRST;
+    return clusterVersion >= ClusterVersions.HA_PAIRS ? VERSION_OF_HA_SENDERS : VERSION_FIRST;
   }
 
   /** An image that can't be read must not be written, since the log before it is purged. */

@@ -58,7 +58,7 @@ public final class SampleBatch {
    * @param standsIn whether the series' owner has just lost the target, so that this replica takes
    *     over at once
    */
-  public record Sender(HaSender replica, boolean standsIn) {}
+  public record Sender(HaSender haSender, boolean standsIn) {}
 
   /** Takes ownership of finished columns. Use {@link Builder} to add rows one at a time. */
   public SampleBatch(

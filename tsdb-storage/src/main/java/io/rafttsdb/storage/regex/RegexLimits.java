@@ -71,12 +71,13 @@ public final class RegexLimits {
    *
    * @param consuming the steps that consume a character; unlike in the length, a class is one
    */
-  private record Part(long length, long consuming, long branches, int height, int repeats) {
+  private record Subexpression(
+      long length, long consuming, long branches, int height, int repeats) {
 
-    static final Part EMPTY = new Part(0, 0, 0, 0, 1);
+    static final Subexpression EMPTY = new Subexpression(0, 0, 0, 0, 1);
 
-    Part and(Part other) {
-      return new Part(
+    Subexpression and(Subexpression other) {
+      return new Subexpression(
           length + other.length,
           consuming + other.consuming,
           branches + other.branches,
@@ -85,8 +86,8 @@ public final class RegexLimits {
     }
 
     /** Repeated {@code times} times, of which the last {@code optional} may be skipped. */
-    Part times(int times, int optional) {
-      return new Part(
+    Subexpression times(int times, int optional) {
+      return new Subexpression(
           length * times,
           consuming * times,
           branches * times + optional,
@@ -97,30 +98,30 @@ public final class RegexLimits {
 
   /** A group as parsed so far; a repetition operator applies to its last part. */
   private static final class Group {
-    Part before = Part.EMPTY;
-    Part last = Part.EMPTY;
+    Subexpression before = Subexpression.EMPTY;
+    Subexpression last = Subexpression.EMPTY;
     int parts;
     boolean hasAlternatives;
 
     void add(long length, long branches) {
-      add(new Part(length, length, branches, 1, 1));
+      add(new Subexpression(length, length, branches, 1, 1));
     }
 
     void addClass(long length) {
-      add(new Part(length, 1, 0, 1, 1));
+      add(new Subexpression(length, 1, 0, 1, 1));
     }
 
-    void add(Part part) {
+    void add(Subexpression part) {
       before = before.and(last);
       last = part;
       parts++;
     }
 
     /** The finished group. Common prefixes of alternatives add levels to the tree. */
-    Part closed() {
-      Part all = before.and(last);
+    Subexpression closed() {
+      Subexpression all = before.and(last);
       int common = hasAlternatives ? 2 * (int) Math.sqrt(2.0 * parts) : 0;
-      return new Part(
+      return new Subexpression(
           all.length, all.consuming, all.branches + 3, all.height + 3 + common, all.repeats);
     }
   }
@@ -188,7 +189,7 @@ public final class RegexLimits {
       throw refused("expression too large", expression);
     }
     RegexLimits limits = new RegexLimits(expression);
-    Part all = limits.read();
+    Subexpression all = limits.read();
     long bytes =
         PATTERN_BYTES
             + STEP_BYTES * (all.consuming + all.branches)
@@ -197,7 +198,7 @@ public final class RegexLimits {
     return new Size(all.length, bytes, CAPTURE_BYTES * all.consuming * limits.groups);
   }
 
-  private Part read() {
+  private Subexpression read() {
     while (at < expression.length()) {
       switch (expression.charAt(at)) {
         case '(' -> open();
@@ -231,12 +232,12 @@ public final class RegexLimits {
     while (!open.isEmpty()) {
       close();
     }
-    Part all = group.closed();
+    Subexpression all = group.closed();
     check(all);
     return all;
   }
 
-  private void check(Part part) {
+  private void check(Subexpression part) {
     if (part.height > HEIGHT_MAX) {
       throw refused("expression nests too deeply", expression);
     }
@@ -266,7 +267,7 @@ public final class RegexLimits {
 
   private void close() {
     if (!open.isEmpty()) {
-      Part closed = group.closed();
+      Subexpression closed = group.closed();
       group = open.pop();
       group.add(closed);
     }
@@ -285,7 +286,7 @@ public final class RegexLimits {
     boolean isEndless = repeat.group(2) != null && repeat.group(3) == null;
     int max = repeat.group(3) == null ? min : Integer.parseInt(repeat.group(3));
     if (max == 0 && !isEndless) {
-      group.last = Part.EMPTY;
+      group.last = Subexpression.EMPTY;
       return;
     }
     int times = Math.max(1, max);

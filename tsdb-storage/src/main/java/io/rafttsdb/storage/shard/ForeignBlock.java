@@ -182,10 +182,10 @@ public final class ForeignBlock implements AutoCloseable {
 
   /** A shard's series, with the symbols of all. */
   public BlockReader part(int shard) {
-    return shards == 1 ? all : new Part(this, shard);
+    return shards == 1 ? all : new ShardShare(this, shard);
   }
 
-  private record Part(ForeignBlock block, int shard) implements BlockReader {
+  private record ShardShare(ForeignBlock block, int shard) implements BlockReader {
     @Override
     public Iterator<String> symbols() throws IOException {
       return block.all.symbols();
