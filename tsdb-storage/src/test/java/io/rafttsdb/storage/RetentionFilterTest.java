@@ -246,6 +246,16 @@ class RetentionFilterTest {
   }
 
   @Test
+  void aBlockThatEndsInAFewMinutesDeletesNothingEarly() {
+    set(FILTER);
+    long endMs = tsdb.manifest().newestBlockEndMs();
+
+    assertThat(tsdb.blocks().dueExpiry(settings(), FILTER, endMs - 9 * 60_000)).isEmpty();
+    assertThat(tsdb.blocks().dueExpiry(settings(), FILTER, endMs).map(Expiry::upToMs))
+        .contains(endMs - FILTER.ageMs());
+  }
+
+  @Test
   void marksAndDeletesSurviveARestart() throws Exception {
     set(FILTER);
     expire();

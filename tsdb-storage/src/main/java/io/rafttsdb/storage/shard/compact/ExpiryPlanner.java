@@ -31,6 +31,8 @@ public record ExpiryPlanner(Manifest manifest, Settings settings) {
     // The shortest first, since it may leave the others nothing to do.
     return filters().stream()
         .filter(filter -> lagMs(filter) > 0)
+        // An imported block may end a few minutes from now.
+        .filter(filter -> targetMs(filter) <= filter.keptFromMs(trustedNowMs))
         .sorted(Comparator.comparingLong(RetentionFilter::ageMs))
         .toList();
   }
