@@ -140,6 +140,8 @@ final class ShardModelTest {
             new ShardNode(directory.resolve("two"), random.split(), facts, Chunks.ON_DISK)) {
       List<ShardNode> nodes = List.of(one, two);
       nodes.forEach(node -> node.tsdb().configure(new Settings(R, WINDOW_MS)));
+      // An import needs published settings, and may be the first entry.
+      nodes.forEach(node -> node.tsdb().publish(0));
       if (seed % 2 == 0) { // otherwise the first release's rules apply, without dense blocks
         for (int version = 1; version <= ClusterVersions.HISTORY; version++) {
           for (ShardNode node : nodes) {

@@ -14,6 +14,8 @@ import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -96,7 +98,11 @@ class BlockFuzzTest {
   private static List<Sample> uncheckedSamples(ChunkSeries series) throws IOException {
     List<Sample> samples = new ArrayList<>();
     for (ChunkPointer pointer : series.chunks()) {
-      samples.addAll(RandomSeries.samples(pointer.load()));
+      for (SampleCursor cursor = pointer.samples(); cursor.next(); ) {
+        long bits =
+            cursor.kind() == SampleKind.FLOAT ? cursor.valueBits() : cursor.histogram().sumBits();
+        samples.add(new Sample(cursor.timestampMs(), bits));
+      }
     }
     return samples;
   }
