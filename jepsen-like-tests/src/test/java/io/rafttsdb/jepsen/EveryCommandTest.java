@@ -132,7 +132,7 @@ class EveryCommandTest {
 
   private void withoutTheCluster(NodeProcess node) throws Exception {
     Path config = node.data().resolveSibling("node.conf");
-    assertThat(launcher.run(0, "repair", "--config", config.toString())).contains("sound");
+    assertThat(launcher.run(0, "repair", "--config", config.toString())).contains("intact");
     Path recovered = workshop.directory().resolve("recovered");
     assertThat(
             launcher.run(
