@@ -109,7 +109,7 @@ final class WriteCommand implements Callable<Integer> {
       if (report.wrongCount() + writer.refused() + writer.unknown() > 0) {
         return ExitCode.NOT_DONE;
       }
-      return isRead ? ExitCode.OK : ExitCode.USAGE;
+      return isRead ? ExitCode.OK : ExitCode.NOT_DONE;
     }
   }
 
