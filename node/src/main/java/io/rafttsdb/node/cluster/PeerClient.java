@@ -16,6 +16,7 @@ import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
+import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
@@ -323,6 +324,24 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     Question<Member, A> question =
         member -> JsonObject.parse(get(PeerAddress.of(cluster, member), path), reader);
     return List.copyOf(askAll(others, question).values());
+  }
+
+  /** What members say about their replicas, by member id; those that don't answer are left out. */
+  public Map<String, NodeReport> reports(UUID cluster, List<Member> members)
+      throws InterruptedException {
+    Question<Member, NodeReport> question =
+        member -> {
+          PeerReply reply =
+              transport.call(
+                  PeerRequest.get(PeerAddress.of(cluster, member), NodeReport.PATH, ANSWER_LIMIT));
+          if (reply.status() != OK) {
+            throw new IOException(member.name() + " answered with status " + reply.status());
+          }
+          return JsonObject.parse(reply.body(), NodeReport::of);
+        };
+    Map<String, NodeReport> reports = new TreeMap<>();
+    askAll(members, question).values().forEach(report -> reports.put(report.memberId(), report));
+    return reports;
   }
 
   byte[] status(PeerAddress node) throws IOException, InterruptedException {

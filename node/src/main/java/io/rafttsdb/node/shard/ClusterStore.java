@@ -118,6 +118,11 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     return commit(replica(0), transaction);
   }
 
+  /** Stores a placement table; false if the one that it was derived from has been replaced. */
+  public boolean update(Placement changed) throws StoreUnavailable, InterruptedException {
+    return commit(PlacementFormat.update(changed)).isTaken();
+  }
+
   /** Writes samples through the leader of the shard they belong to. */
   public Committed write(int shard, SampleBatch samples)
       throws StoreUnavailable, InterruptedException {

@@ -4,31 +4,68 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Settings;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of the {@link ShardTable} at one moment. A request keeps one map throughout, because
- * the table is emptied whenever Raft restarts. The set of replicas is fixed; settings, version and
- * members are read from them at each call. Thread-safe.
+ * The content of the {@link ShardTable} at one moment: the placement table as this node has applied
+ * it, and the replicas that run here. Both are fixed; settings, version, members and leaders are
+ * read at each call. Thread-safe.
  *
- * <p>A running node has a replica of every shard. Code that relies on this calls {@link
- * #requireReplica} or {@link #requireAllReplicas}.
+ * <p>A running node always has a replica of shard 0, and may lack any other.
  */
 public final class ShardMap {
 
   static final ShardMap EMPTY = new ShardMap(List.of());
 
-  private static final int HOME_SHARD = 0;
-
   private final List<ShardReplica> replicas;
+  private final @Nullable ShardReplica[] byShard;
+  private final int initialShards;
+  private final LeaderHints hints;
+  private final long revision;
+  private final @Nullable Placement stored;
+  private final Routes routes;
 
-  /** Takes one replica per shard, in shard order. */
+  /** Takes one replica of each shard of the bootstrap. */
   public ShardMap(List<ShardReplica> replicas) {
-    this.replicas = List.copyOf(replicas);
+    this(replicas, replicas.size(), new LeaderHints());
+  }
+
+  ShardMap(List<ShardReplica> running, int initialShards, LeaderHints hints) {
+    this.replicas = running.stream().sorted(Comparator.comparingInt(ShardReplica::shard)).toList();
+    this.byShard = new ShardReplica[replicas.isEmpty() ? 0 : replicas.getLast().shard() + 1];
+    replicas.forEach(replica -> byShard[replica.shard()] = replica);
+    this.initialShards = initialShards;
+    this.hints = hints;
+    KeyValue table = appliedTable(replicas);
+    this.revision = table == null ? KeyValue.ABSENT : table.revision();
+    this.stored = table == null ? null : PlacementFormat.read(table);
+    this.routes = stored == null ? Routes.initial(initialShards) : Routes.of(stored);
+  }
+
+  private static @Nullable KeyValue appliedTable(List<ShardReplica> replicas) {
+    List<KeyValue> found =
+        replicas.isEmpty()
+            ? List.of()
+            : replicas.getFirst().storage().keyValues(KeyValue.PLACEMENT_KEY);
+    return found.isEmpty() || !found.getFirst().key().equals(KeyValue.PLACEMENT_KEY)
+        ? null
+        : found.getFirst();
+  }
+
+  /** Whether shard 0 has applied another placement table since this map was made. */
+  boolean isOutdated() {
+    KeyValue table = appliedTable(replicas);
+    return revision != (table == null ? KeyValue.ABSENT : table.revision());
+  }
+
+  ShardMap refreshed() {
+    return new ShardMap(replicas, initialShards, hints);
   }
 
   /** Whether Raft is not running on this node. */
@@ -36,44 +73,91 @@ public final class ShardMap {
     return replicas.isEmpty();
   }
 
-  /** The number of shards in the cluster; 0 if the map is empty. */
+  /** The number of shards that own series; 0 if the map is empty. */
   public int shardCount() {
-    return replicas.size();
+    return routes.shards().size();
   }
 
-  /** This node's replicas, in shard order. Use {@link ShardReplica#shard} for their numbers. */
+  public Routes routes() {
+    return routes;
+  }
+
+  /** The map must not be empty. Computed at each call unless {@link #hasStoredPlacement}. */
+  public Placement placement() {
+    return stored != null ? stored : Placement.initial(clusterId(), initialShards, members());
+  }
+
+  public boolean hasStoredPlacement() {
+    return stored != null;
+  }
+
+  /**
+   * This node's replicas, in shard order. Shard 0 and the parent of a split are among them even if
+   * they own no series.
+   */
   public List<ShardReplica> localReplicas() {
     return replicas;
   }
 
-  /** This node's replica of a shard, if it has one. */
+  /** This node's replica of a shard, if it has one. It may still be joining its group. */
   public Optional<ShardReplica> replica(int shard) {
-    return has(shard) ? Optional.of(replicas.get(shard)) : Optional.empty();
+    return Optional.ofNullable(shard >= 0 && shard < byShard.length ? byShard[shard] : null);
   }
 
   /** For work that can't be done without a local replica of the shard. */
   public ShardReplica requireReplica(int shard) {
-    if (!has(shard)) {
-      throw new IllegalStateException("this node has no replica of shard " + shard);
-    }
-    return replicas.get(shard);
+    return replica(shard)
+        .orElseThrow(() -> new IllegalStateException("this node has no replica of shard " + shard));
   }
 
-  /** For work that would be incomplete without every shard. The index is the shard's number. */
+  /** The replicas of all shards that own series, in the order of their pieces. */
   public List<ShardReplica> requireAllReplicas() {
     if (isEmpty()) {
       throw new IllegalStateException("this node has no replicas");
     }
-    return replicas;
+    return routes.shards().stream().map(this::requireReplica).toList();
   }
 
-  private boolean has(int shard) {
-    return shard >= 0 && shard < replicas.size();
+  /** The members that may have a replica of a shard, which may include this node. */
+  public List<Member> holders(int shard) {
+    Placement placement = placement();
+    return members().all().stream().filter(each -> placement.isHolder(each.id(), shard)).toList();
+  }
+
+  /**
+   * Whom to send a request for the shard's leader; null if there is none now. Without a replica of
+   * its own this node guesses, and the caller reports a wrong guess to {@link #notLeader}.
+   */
+  public @Nullable Member leader(int shard) {
+    ShardReplica local = replica(shard).orElse(null);
+    Member known = local == null ? null : local.leader();
+    if (known != null
+        || (local != null
+            && (stored == null
+                || shard == Placement.HOME_SHARD
+                || local.membership().present().isVoter(self())))) {
+      return known;
+    }
+    return hints.among(shard, otherHolders(shard));
+  }
+
+  /** Notes that a member was unreachable, or answered 421 with this {@link LeaderHints#HEADER}. */
+  public void notLeader(int shard, Member asked, @Nullable String hint) {
+    List<Member> holders = otherHolders(shard);
+    if (hint != null && holders.stream().anyMatch(each -> each.id().equals(hint))) {
+      hints.heard(shard, hint);
+    } else {
+      hints.failed(shard, asked, holders);
+    }
+  }
+
+  private List<Member> otherHolders(int shard) {
+    return holders(shard).stream().filter(each -> !each.id().equals(self().id())).toList();
   }
 
   /** The replica of the shard that holds members and settings. The map must not be empty. */
   public ShardReplica home() {
-    return requireReplica(HOME_SHARD);
+    return requireReplica(Placement.HOME_SHARD);
   }
 
   /** The cluster's settings as applied on this node; null until it knows them. */

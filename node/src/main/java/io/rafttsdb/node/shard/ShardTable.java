@@ -5,6 +5,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftNode;
+import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Settings;
@@ -29,6 +30,7 @@ public final class ShardTable {
   private static final String NOT_READY = "this node is not ready";
 
   private final LongSupplier nanoTime;
+  private final LeaderHints hints = new LeaderHints();
   private volatile String waitingFor = "starting";
   private volatile ShardMap shards = ShardMap.EMPTY;
 
@@ -44,7 +46,7 @@ public final class ShardTable {
     this.ledNanos = nanoTime.getAsLong();
   }
 
-  public void waiting(String reason) {
+  public synchronized void waiting(String reason) {
     waitingFor = reason;
     shards = ShardMap.EMPTY;
   }
@@ -54,18 +56,53 @@ public final class ShardTable {
   }
 
   public void running(List<ShardReplica> started) {
-    ledNanos = nanoTime.getAsLong(); // time without a leader before the start does not count
-    shards = new ShardMap(started);
+    running(started, started.size());
+  }
+
+  /** Sets the replicas that run, given the number of shards with which the cluster was created. */
+  public synchronized void running(List<ShardReplica> started, int initialShards) {
+    if (shards.isEmpty()) {
+      ledNanos = nanoTime.getAsLong(); // time without a leader before the start does not count
+    }
+    shards = new ShardMap(started, initialShards, hints);
   }
 
   /** For work of several steps, which must all see the same replicas. */
   public ShardMap current() {
-    return shards;
+    ShardMap present = shards;
+    return present.isOutdated() ? refresh() : present;
   }
 
-  /** The number of shards in the cluster; 0 while Raft is not running. */
+  private synchronized ShardMap refresh() {
+    ShardMap present = shards;
+    ShardMap fresh = present.isOutdated() ? present.refreshed() : present;
+    shards = fresh;
+    return fresh;
+  }
+
+  /** A linearizable read: the map has every change of the table that preceded the call. */
+  public ShardMap confirmed(Duration timeout) throws StoreUnavailable, InterruptedException {
+    ShardReplica home = home().orElseThrow(() -> new StoreUnavailable(refusal()));
+    try {
+      long _ = home.awaitReadable(timeout);
+    } catch (ReplicaFailure.Unavailable e) {
+      throw new StoreUnavailable(String.valueOf(e.getMessage()));
+    }
+    ShardMap present = current();
+    // A replica that was restarted since the barrier may be replaying older tables.
+    if (present.isEmpty() || !present.home().equals(home)) {
+      throw new StoreUnavailable("this node is restarting its replicas");
+    }
+    return present;
+  }
+
+  public LeaderHints leaderHints() {
+    return hints;
+  }
+
+  /** See {@link ShardMap#shardCount}. */
   public int shardCount() {
-    return shards.shardCount();
+    return current().shardCount();
   }
 
   /** See {@link ShardMap#settings}. */

@@ -14,4 +14,7 @@ public record KeyValue(String key, String value, long revision) {
   public static final int KEY_LENGTH_MAX = 1 << 10;
 
   public static final int VALUE_LENGTH_MAX = 2 << 20;
+
+  /** The key of the cluster's placement table, in shard 0. */
+  public static final String PLACEMENT_KEY = "placement";
 }

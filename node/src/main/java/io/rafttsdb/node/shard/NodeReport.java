@@ -1,0 +1,48 @@
+package io.rafttsdb.node.shard;
+
+import io.rafttsdb.node.text.JsonObject;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a node says about its replicas, for those who split and move shards.
+ *
+ * @param revision of the newest placement table that the node has acted on
+ * @param spareDiskBytes free space beyond the node's reserve
+ */
+public record NodeReport(
+    String memberId,
+    long revision,
+    long spareDiskBytes,
+    long headLimitBytes,
+    List<ReplicaReport> replicas) {
+
+  public static final String PATH = "/api/v1/cluster/report";
+
+  public NodeReport {
+    replicas = List.copyOf(replicas);
+  }
+
+  public Optional<ReplicaReport> replica(int shard) {
+    return replicas.stream().filter(each -> each.shard() == shard).findFirst();
+  }
+
+  public JsonObject toJson() {
+    return new JsonObject()
+        .with("member", memberId)
+        .with("revision", revision)
+        .with("spareDiskBytes", spareDiskBytes)
+        .with("headLimitBytes", headLimitBytes)
+        .with("replicas", replicas, ReplicaReport::toJson);
+  }
+
+  public static NodeReport of(JsonObject json) throws IOException {
+    return new NodeReport(
+        json.text("member"),
+        json.number("revision"),
+        json.number("spareDiskBytes"),
+        json.number("headLimitBytes"),
+        json.list("replicas", ReplicaReport::of));
+  }
+}

@@ -1,0 +1,96 @@
+package io.rafttsdb.node.shard;
+
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Piece;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The placement table: which shards have the series, and which nodes have the shards. It is one
+ * key-value of shard 0, described in docs/format/placement.md. A cluster that has never scaled out
+ * stores none, and its table is {@linkplain #initial computed}.
+ *
+ * @param revision of the key-value that this was read from or is derived from
+ * @param replicas copies of each shard, or {@link #ALL_NODES}
+ * @param nextShard the lowest unused shard number; numbers are never reused
+ * @param rows the shards that own series, in the order of their pieces. Shard 0 is among them only
+ *     until its first split
+ */
+public record Placement(
+    UUID clusterId,
+    long revision,
+    int replicas,
+    int nextShard,
+    List<ShardRow> rows,
+    @Nullable ShardSplit split,
+    ScaleGoal goal) {
+
+  /** The shard with the members, settings, rules, metadata and this table. Every node has it. */
+  public static final int HOME_SHARD = 0;
+
+  public static final int ALL_NODES = 0;
+
+  public Placement {
+    rows = rows.stream().sorted(Comparator.comparing(ShardRow::piece)).toList();
+    if (!Piece.areComplete(rows.stream().map(ShardRow::piece).toList())) {
+      throw new IllegalArgumentException("the shards do not have every series once: " + rows);
+    }
+  }
+
+  /** The shards of the bootstrap, each on all members. */
+  public static Placement initial(UUID clusterId, int shards, Membership members) {
+    List<String> voters = members.voters().stream().map(Member::id).toList();
+    List<String> all = members.all().stream().map(Member::id).toList();
+    List<ShardRow> rows =
+        IntStream.range(0, shards)
+            .mapToObj(shard -> new ShardRow(shard, new Piece(shard, shards), voters, all, ""))
+            .toList();
+    return new Placement(clusterId, KeyValue.ABSENT, ALL_NODES, shards, rows, null, ScaleGoal.NONE);
+  }
+
+  public boolean isStored() {
+    return revision != KeyValue.ABSENT;
+  }
+
+  /** Empty unless the shard owns series. */
+  public Optional<ShardRow> row(int shard) {
+    return rows.stream().filter(row -> row.shard() == shard).findFirst();
+  }
+
+  /** Whether a member may have files of a shard, including a split's parent and its forks. */
+  public boolean isHolder(String memberId, int shard) {
+    return shard == HOME_SHARD
+        || row(shard).filter(row -> row.holders().contains(memberId)).isPresent()
+        || (split != null && split.involves(shard) && split.parent().holders().contains(memberId));
+  }
+
+  /** Replaces the row of the same shard. */
+  public Placement withRow(ShardRow changed) {
+    return withRows(
+        rows.stream().map(row -> row.shard() == changed.shard() ? changed : row).toList());
+  }
+
+  public Placement withRows(List<ShardRow> changed) {
+    return new Placement(clusterId, revision, replicas, nextShard, changed, split, goal);
+  }
+
+  /** The numbers of the split's children count as used from now on. */
+  public Placement withSplit(@Nullable ShardSplit changed) {
+    int next = changed == null ? nextShard : Math.max(nextShard, changed.children().getLast() + 1);
+    return new Placement(clusterId, revision, replicas, next, rows, changed, goal);
+  }
+
+  public Placement withGoal(ScaleGoal changed) {
+    return new Placement(clusterId, revision, replicas, nextShard, rows, split, changed);
+  }
+
+  public Placement withReplicas(int changed) {
+    return new Placement(clusterId, revision, changed, nextShard, rows, split, goal);
+  }
+}
