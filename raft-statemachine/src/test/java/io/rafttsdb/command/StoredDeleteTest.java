@@ -12,6 +12,7 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -79,7 +80,8 @@ class StoredDeleteTest {
 
   private static Matcher throughManifest(Matcher matcher) {
     BlockDelete delete = new BlockDelete(1, List.of(matcher), 0, 1);
-    Manifest manifest = new Manifest(List.of(PART), List.of(), List.of(delete), 1, List.of());
+    Manifest manifest =
+        new Manifest(List.of(PART), List.of(), List.of(delete), 1, List.of(), Optional.empty());
     Manifest read = ManifestCodec.decode(ManifestCodec.encode(manifest, ClusterVersions.KNOWN));
     return read.deletes().getFirst().matchers().getFirst();
   }

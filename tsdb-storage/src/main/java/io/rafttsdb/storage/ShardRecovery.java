@@ -244,7 +244,8 @@ public final class ShardRecovery implements Closeable {
             manifest.compactions(),
             manifest.deletes(),
             lastDelete,
-            manifest.marks());
+            manifest.marks(),
+            manifest.piece());
     loaded.state.head().setManifestWithSameSamples(skipped);
   }
 

@@ -183,7 +183,12 @@ public final class DeleteLimits {
                 .toList();
         rest =
             new Manifest(
-                parts, rest.compactions(), rest.deletes(), rest.lastDelete(), rest.marks());
+                parts,
+                rest.compactions(),
+                rest.deletes(),
+                rest.lastDelete(),
+                rest.marks(),
+                rest.piece());
       }
     }
     return rest;

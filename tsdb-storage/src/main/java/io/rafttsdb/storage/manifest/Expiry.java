@@ -70,6 +70,7 @@ public record Expiry(RetentionFilter filter, long fromMs, long upToMs, List<Ulid
     if (minMs < endMs) {
       deletes.add(new BlockDelete(number, matchers, minMs, endMs - 1, BlockDelete.Cause.FILTER));
     }
-    return new Manifest(parts, manifest.compactions(), deletes, number, manifest.marks());
+    return new Manifest(
+        parts, manifest.compactions(), deletes, number, manifest.marks(), manifest.piece());
   }
 }

@@ -1,8 +1,8 @@
 package io.rafttsdb.storage.manifest;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
-import io.rafttsdb.storage.manifest.BlockSplit.Piece;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,15 +43,18 @@ import org.jspecify.annotations.Nullable;
  * @param deletes that still apply to at least one part or ordered compaction, ascending
  * @param lastDelete number of the newest delete ever, 0 before the first
  * @param marks of the retention filters, the one that advanced last at the end
+ * @param piece the series of a shard that was made by a split; empty for a shard of the bootstrap
  */
 public record Manifest(
     List<ManifestPart> parts,
     List<OrderedCompaction> compactions,
     List<BlockDelete> deletes,
     long lastDelete,
-    List<FilterMark> marks) {
+    List<FilterMark> marks,
+    Optional<Piece> piece) {
 
-  public static final Manifest EMPTY = new Manifest(List.of(), List.of(), List.of(), 0, List.of());
+  public static final Manifest EMPTY =
+      new Manifest(List.of(), List.of(), List.of(), 0, List.of(), Optional.empty());
 
   /** Limit on parts waiting for their blocks, not counting out-of-order parts. */
   public static final int WAITING_MAX = 2;
@@ -63,6 +67,67 @@ public record Manifest(
     compactions = List.copyOf(compactions);
     deletes = List.copyOf(deletes);
     marks = List.copyOf(marks);
+  }
+
+  /** Cancels all ordered compactions and splits of blocks. Their sources stay. */
+  public Manifest withoutPlans() {
+    return new Manifest(parts, List.of(), deletes, lastDelete, marks, piece);
+  }
+
+  /**
+   * The first manifest of one of the shards that this one is split into. It has one more pending
+   * delete, of all series outside its piece, unless it is the only child.
+   *
+   * @throws IllegalStateException if a block is still to be built, which all children would give
+   *     the same name
+   */
+  public Manifest forChild(Piece ofChild, int children) {
+    if (!pendingBlocks().isEmpty()) {
+      throw new IllegalStateException("blocks are still to be built: " + pendingBlocks());
+    }
+    List<BlockDelete> more = new ArrayList<>(deletes);
+    if (children > 1 && !parts.isEmpty()) {
+      more.add(BlockDelete.outside(lastDelete + 1, new Inheritance(ofChild, children)));
+    }
+    return new Manifest(parts, compactions, more, lastDelete + 1, marks, Optional.of(ofChild));
+  }
+
+  /**
+   * The blocks that still have series of other shards, oldest first: the same order in all
+   * siblings.
+   */
+  public List<ManifestPart> inheritedBlocks() {
+    List<BlockDelete> ofSplits = deletes.stream().filter(BlockDelete::isBySplit).toList();
+    return parts.stream()
+        .filter(part -> ofSplits.stream().anyMatch(delete -> delete.concerns(part)))
+        .sorted(ManifestPart.OLDEST_FIRST)
+        .toList();
+  }
+
+  /** How many shards have their series in the block of a part; 1 unless it is inherited. */
+  public int sharers(ManifestPart part) {
+    int sharers = 1;
+    for (BlockDelete delete : deletes) {
+      if (delete.kept() != null && delete.concerns(part)) {
+        sharers *= delete.kept().children();
+      }
+    }
+    return sharers;
+  }
+
+  /**
+   * This shard's share of a figure of a block, such as {@link BlockFacts#sizeBytes}; 0 while it is
+   * not built. For an inherited block it is an estimate, so that the shares of all siblings add up
+   * to the block.
+   */
+  public long shareOf(ManifestPart part, ToLongFunction<BlockFacts> figure) {
+    BlockFacts facts = part.facts();
+    return facts == null ? 0 : figure.applyAsLong(facts) / sharers(part);
+  }
+
+  /** The sum of {@link #shareOf} over all blocks. */
+  public long share(ToLongFunction<BlockFacts> figure) {
+    return parts.stream().mapToLong(part -> shareOf(part, figure)).sum();
   }
 
   /** The blocks still to be built: first those of parts, then those of ordered compactions. */
@@ -148,7 +213,7 @@ public record Manifest(
   }
 
   Manifest withMarks(List<FilterMark> changed) {
-    return new Manifest(parts, compactions, deletes, lastDelete, changed);
+    return new Manifest(parts, compactions, deletes, lastDelete, changed, piece);
   }
 
   public int waitingCount() {
@@ -427,7 +492,7 @@ public record Manifest(
       long lastDelete) {
     List<BlockDelete> pending =
         deletes.stream().filter(delete -> parts.stream().anyMatch(delete::concerns)).toList();
-    return new Accepted(new Manifest(parts, compactions, pending, lastDelete, marks));
+    return new Accepted(new Manifest(parts, compactions, pending, lastDelete, marks, piece));
   }
 
   /** The outcome of a command; the same on every replica. */
@@ -450,7 +515,7 @@ public record Manifest(
       Ulid result,
       List<Ulid> sources,
       long bakedDelete,
-      @Nullable Piece piece,
+      BlockSplit.@Nullable Piece piece,
       BlockEncoding encoding) {
     public OrderedCompaction {
       sources = List.copyOf(sources);
@@ -465,13 +530,33 @@ public record Manifest(
     }
   }
 
-  /** A delete of samples in [minMs, maxMs] that is pending on some parts; numbered from 1. */
+  /**
+   * A delete of samples in [minMs, maxMs] that is pending on some parts; numbered from 1.
+   *
+   * @param kept null unless the cause is {@link Cause#SPLIT}. Such a delete has no matchers and no
+   *     bounds
+   */
   public record BlockDelete(
-      long number, List<Matcher> matchers, long minMs, long maxMs, Cause cause) {
+      long number,
+      List<Matcher> matchers,
+      long minMs,
+      long maxMs,
+      Cause cause,
+      @Nullable Inheritance kept) {
 
     public enum Cause {
       USER,
-      FILTER
+      FILTER,
+      /** The shard was made by a split, and the series belong to its siblings. */
+      SPLIT
+    }
+
+    static BlockDelete outside(long number, Inheritance kept) {
+      return new BlockDelete(number, List.of(), Long.MIN_VALUE, Long.MAX_VALUE, Cause.SPLIT, kept);
+    }
+
+    public BlockDelete(long number, List<Matcher> matchers, long minMs, long maxMs, Cause cause) {
+      this(number, matchers, minMs, maxMs, cause, null);
     }
 
     public BlockDelete(long number, List<Matcher> matchers, long minMs, long maxMs) {
@@ -480,7 +565,10 @@ public record Manifest(
 
     public BlockDelete {
       matchers = matchers.stream().map(Matcher::toStored).toList();
-      if (number < 1 || minMs > maxMs) {
+      boolean isUnbounded =
+          matchers.isEmpty() && minMs == Long.MIN_VALUE && maxMs == Long.MAX_VALUE;
+      boolean fitsCause = cause == Cause.SPLIT ? kept != null && isUnbounded : kept == null;
+      if (number < 1 || minMs > maxMs || !fitsCause) {
         throw new IllegalArgumentException(
             "invalid delete " + number + " of [" + minMs + ", " + maxMs + "]");
       }
@@ -490,12 +578,18 @@ public record Manifest(
       return cause == Cause.FILTER;
     }
 
+    public boolean isBySplit() {
+      return cause == Cause.SPLIT;
+    }
+
     public boolean concerns(ManifestPart part) {
       return number > part.bakedDelete() && part.minMs() <= maxMs && minMs < part.endMs();
     }
 
     public boolean matches(Labels series) {
-      return matchers.stream().allMatch(each -> each.matches(series.get(each.name())));
+      return kept != null
+          ? !kept.piece().contains(series)
+          : matchers.stream().allMatch(each -> each.matches(series.get(each.name())));
     }
   }
 }

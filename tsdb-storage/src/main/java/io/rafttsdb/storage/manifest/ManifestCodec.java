@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.manifest.BlockSplit.Piece;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
@@ -24,6 +24,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,9 @@ public final class ManifestCodec {
   /** Parts and ordered compactions name their encoding, deletes their cause; filters have marks. */
   private static final int VERSION_OF_HISTORY = 3;
 
+  /** The shard has a piece, and a delete may be of the series outside a piece. */
+  private static final int VERSION_OF_PIECES = 4;
+
   /** In the order of their codes, from 0. */
   private static final List<Origin> ORIGINS =
       List.of(Origin.HEAD, Origin.OUT_OF_ORDER, Origin.COMPACTION, Origin.IMPORT, Origin.SPLIT);
@@ -51,7 +55,7 @@ public final class ManifestCodec {
       List.of(BlockEncoding.PROMETHEUS, BlockEncoding.DENSE);
 
   private static final List<BlockDelete.Cause> CAUSES =
-      List.of(BlockDelete.Cause.USER, BlockDelete.Cause.FILTER);
+      List.of(BlockDelete.Cause.USER, BlockDelete.Cause.FILTER, BlockDelete.Cause.SPLIT);
 
   private static final int WITHOUT_FACTS = 0;
   private static final int WITH_FACTS = 1;
@@ -90,8 +94,11 @@ public final class ManifestCodec {
     return bytes.toByteArray();
   }
 
-  /** A manifest that uses nothing of version 3 keeps its bytes, and so its state hash. */
+  /** A manifest that uses nothing of a later version keeps its bytes, and so its state hash. */
   private static int versionOf(Manifest manifest, int clusterVersion) {
+    if (manifest.piece().isPresent()) {
+      return VERSION_OF_PIECES;
+    }
     if (manifest.hasDenseBlocks()
         || !manifest.marks().isEmpty()
         || manifest.storedDeletes().stream().anyMatch(BlockDelete::isByFilter)) {
@@ -132,13 +139,21 @@ public final class ManifestCodec {
         out.writeLong(mark.upToMs());
       }
     }
+    if (version >= VERSION_OF_PIECES) {
+      encode(manifest.piece().orElseThrow(), out);
+    }
+  }
+
+  private static void encode(Piece piece, DataOutputStream out) throws IOException {
+    out.writeInt(piece.index());
+    out.writeInt(piece.count());
   }
 
   private void encode(OrderedCompaction compaction, DataOutputStream out) throws IOException {
     encode(compaction.result(), out);
     encode(compaction.sources(), out);
     out.writeLong(compaction.bakedDelete());
-    Piece piece = compaction.piece();
+    BlockSplit.Piece piece = compaction.piece();
     if (piece != null) {
       requireSplits();
       out.writeByte(PIECE);
@@ -217,6 +232,19 @@ public final class ManifestCodec {
     if (version >= VERSION_OF_HISTORY) {
       out.writeByte(CAUSES.indexOf(delete.cause()));
     }
+    Inheritance kept = delete.kept();
+    if (kept != null) {
+      requirePieces();
+      encode(kept.piece(), out);
+      out.writeInt(kept.children());
+    }
+  }
+
+  private void requirePieces() {
+    if (version < VERSION_OF_PIECES) {
+      throw new IllegalArgumentException(
+          "inherited blocks are not supported in manifest version " + version);
+    }
   }
 
   private static void encodeMatchers(List<Matcher> matchers, DataOutputStream out)
@@ -252,9 +280,9 @@ public final class ManifestCodec {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
       int version = Byte.toUnsignedInt(in.get());
-      if (version < VERSION_FIRST || version > VERSION_OF_HISTORY) {
+      if (version < VERSION_FIRST || version > VERSION_OF_PIECES) {
         throw new IllegalArgumentException(
-            "unsupported manifest version " + version + ", expected version 1 to 3");
+            "unsupported manifest version " + version + ", expected version 1 to 4");
       }
       Manifest manifest = new ManifestCodec(version).manifest(in);
       if (in.hasRemaining()) {
@@ -274,11 +302,24 @@ public final class ManifestCodec {
         version >= VERSION_OF_SPLITS ? list(in, Long.BYTES, () -> delete(in)) : null;
     List<ManifestPart> parts = list(in, PART_BYTES_MIN, () -> part(in));
     List<OrderedCompaction> compactions = list(in, Long.BYTES, () -> compaction(in));
-    Manifest manifest = new Manifest(parts, compactions, deletes(in), lastDelete, marks(in));
+    List<BlockDelete> pending = deletes(in);
+    List<FilterMark> marks = marks(in);
+    Optional<Piece> piece =
+        version >= VERSION_OF_PIECES ? Optional.of(piece(in)) : Optional.empty();
+    Manifest manifest = new Manifest(parts, compactions, pending, lastDelete, marks, piece);
     if (stored != null && !stored.equals(List.copyOf(manifest.storedDeletes()))) {
       throw new IllegalArgumentException("manifest has unused or unsorted deletes");
     }
     return manifest;
+  }
+
+  private static Piece piece(ByteBuffer in) {
+    return new Piece(in.getInt(), in.getInt());
+  }
+
+  private Inheritance inheritance(ByteBuffer in) {
+    requirePieces();
+    return new Inheritance(piece(in), in.getInt());
   }
 
   private List<FilterMark> marks(ByteBuffer in) {
@@ -293,7 +334,8 @@ public final class ManifestCodec {
     long bakedDelete = in.getLong();
     boolean isPiece =
         version >= VERSION_OF_SPLITS && constant(in, List.of(MERGE, PIECE), "kind") == PIECE;
-    Piece piece = isPiece ? new Piece(in.getLong(), in.getLong(), facts(in)) : null;
+    BlockSplit.Piece piece =
+        isPiece ? new BlockSplit.Piece(in.getLong(), in.getLong(), facts(in)) : null;
     return new OrderedCompaction(result, sources, bakedDelete, piece, encoding(in));
   }
 
@@ -348,7 +390,8 @@ public final class ManifestCodec {
     List<Matcher> matchers = list(in, 1, () -> matcher(in));
     BlockDelete.Cause cause =
         version >= VERSION_OF_HISTORY ? constant(in, CAUSES, "cause") : BlockDelete.Cause.USER;
-    BlockDelete delete = new BlockDelete(number, matchers, minMs, maxMs, cause);
+    Inheritance kept = cause == BlockDelete.Cause.SPLIT ? inheritance(in) : null;
+    BlockDelete delete = new BlockDelete(number, matchers, minMs, maxMs, cause, kept);
     if (earlier != null && !earlier.equals(delete)) {
       throw new IllegalArgumentException("two different deletes with the number " + number);
     }

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.manifest;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.model.Ulid;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -36,6 +37,9 @@ public record ManifestPart(
     List<Parent> parents,
     @Nullable BlockFacts facts,
     BlockEncoding encoding) {
+
+  public static final Comparator<ManifestPart> OLDEST_FIRST =
+      Comparator.comparingLong(ManifestPart::minMs).thenComparing(ManifestPart::ulid);
 
   public enum Origin {
     /** Cut off the Head, in order. */
