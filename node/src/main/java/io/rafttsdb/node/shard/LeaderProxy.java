@@ -102,7 +102,7 @@ public record LeaderProxy(PeerTransport client) {
     return () -> requireUnchanged(leader, shard.leader());
   }
 
-  private static void requireUnchanged(Member leader, @Nullable Member now) throws LeaderChanged {
+  static void requireUnchanged(Member leader, @Nullable Member now) throws LeaderChanged {
     if (now != null && !now.id().equals(leader.id())) {
       throw new LeaderChanged(leader, now);
     }

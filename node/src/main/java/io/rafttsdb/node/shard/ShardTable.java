@@ -134,8 +134,13 @@ public final class ShardTable {
 
   /** The replica of the shard that a request names; empty if this node has none. */
   public Optional<ShardReplica> replica(HttpRequest request) {
+    return shards.replica(shardOf(request));
+  }
+
+  /** The shard that a request names; negative if that is not a shard number. */
+  public static int shardOf(HttpRequest request) {
     String text = request.parameter(SHARD_PARAMETER);
-    return shards.replica(text == null ? 0 : number(text));
+    return text == null ? 0 : number(text);
   }
 
   @FunctionalInterface
