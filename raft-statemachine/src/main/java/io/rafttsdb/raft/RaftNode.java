@@ -7,6 +7,7 @@ import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -172,6 +173,11 @@ public final class RaftNode implements AutoCloseable {
     } catch (IOException e) {
       failure.addSuppressed(e);
     }
+  }
+
+  /** Of each replica, the inherited blocks that it has on this node, oldest first. */
+  List<List<ManifestPart>> inheritedBlocks() {
+    return shards().stream().map(ShardReplica::inheritedBlocks).toList();
   }
 
   /** Whether the first shard has a retention filter, after a read barrier. */

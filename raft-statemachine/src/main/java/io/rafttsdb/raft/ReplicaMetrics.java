@@ -5,6 +5,7 @@ import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
+import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.DeleteLimits;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import java.util.ArrayList;
@@ -179,8 +180,12 @@ public final class ReplicaMetrics {
         "blocks", "Blocks in the shard.", () -> parts.get().filter(ManifestPart::isBuilt).count());
     gauge(
         "blocks_bytes",
-        "Total size of the shard's blocks.",
-        () -> parts.get().mapToLong(ManifestPart::sizeBytes).sum());
+        "Total size of the shard's blocks; of inherited blocks, its estimated share.",
+        () -> shard.manifest().share(BlockFacts::sizeBytes));
+    gauge(
+        "blocks_inherited",
+        "Blocks from before a split that the shard has yet to rewrite.",
+        () -> shard.manifest().inheritedBlocks().size());
     gauge(
         "blocks_bytes_per_sample",
         "Size of the shard's blocks divided by their samples; 0 without blocks.",

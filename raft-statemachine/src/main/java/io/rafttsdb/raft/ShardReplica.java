@@ -23,6 +23,7 @@ import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
@@ -127,7 +128,13 @@ public final class ShardReplica implements AutoCloseable {
     this.deletes =
         new DeleteAdmission(storage, () -> Runtime.getRuntime().maxMemory() / node.shards().size());
     this.leaderDuties =
-        new LeaderDuties(storage, raft, node::confirmsFilter, prepared.names, System::nanoTime);
+        new LeaderDuties(
+            storage,
+            raft,
+            node::confirmsFilter,
+            node::inheritedBlocks,
+            prepared.names,
+            System::nanoTime);
     this.check = new ConsistencyCheck(prepared, raft, membership);
     this.decisions =
         new DecisionCheck(
@@ -459,6 +466,10 @@ public final class ShardReplica implements AutoCloseable {
   public boolean isReplaced() {
     return prepared.consistency.get() == ConsistencyCheck.Status.REPLACED
         || prepared.installer.isLeftOver();
+  }
+
+  List<ManifestPart> inheritedBlocks() {
+    return storage.blocks().inherited();
   }
 
   public boolean hasBlock(Ulid ulid) {

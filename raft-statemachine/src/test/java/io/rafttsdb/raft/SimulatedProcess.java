@@ -84,7 +84,7 @@ final class SimulatedProcess implements AutoCloseable {
     store = ShardInternals.store(tsdb);
     snapshots = ShardInternals.snapshots(tsdb);
     UlidSource names = new UlidSource(shard.clock(), shard.names(), () -> true);
-    duties = new LeaderDuties(tsdb, surroundings, _ -> true, names, shard::nanos);
+    duties = new LeaderDuties(tsdb, surroundings, _ -> true, List::of, names, shard::nanos);
   }
 
   Shard tsdb() {

@@ -275,9 +275,9 @@ public final class BlockImport implements AutoCloseable {
   public boolean fits(int shard, List<BackupBlock> pieces) {
     ShardDirectory directory = shards.get(shard);
     long bytes =
-        directory.state.manifest().parts().stream().mapToLong(ManifestPart::sizeBytes).sum()
+        directory.state.manifest().share(BlockFacts::sizeBytes)
             + pieces.stream().mapToLong(piece -> piece.facts().sizeBytes()).sum();
-    return bytes <= directory.setup.policy().shareOf(settings(directory).retentionBytes());
+    return bytes <= directory.policy().shareOf(settings(directory).retentionBytes());
   }
 
   /** No entry for this piece is in flight, so it may go at once unless the manifest names it. */

@@ -80,6 +80,18 @@ public final class BlockWork {
     return directory.store.has(ulid);
   }
 
+  /**
+   * The {@linkplain Manifest#inheritedBlocks inherited blocks} that are here, oldest first. Any
+   * thread.
+   */
+  public List<ManifestPart> inherited() {
+    return inherited(state.manifest());
+  }
+
+  private List<ManifestPart> inherited(Manifest manifest) {
+    return manifest.inheritedBlocks().stream().filter(part -> has(part.ulid())).toList();
+  }
+
   /** The blocks of the manifest that this node can neither read nor rebuild. Any thread. */
   public List<Ulid> missing() {
     return directory.missing.list();
@@ -155,7 +167,10 @@ public final class BlockWork {
   public void sweep() throws IOException {
     directory.served.pins().expire();
     directory.sweeper.sweep();
-    if (directory.setup.room().bytes() <= 0) {
+    // Snapshots keep the inherited blocks that were rewritten, whose space the next rewrite may
+    // need.
+    long inheritedBytes = inherited().stream().mapToLong(ManifestPart::sizeBytes).max().orElse(0);
+    if (directory.setup.room().bytes() <= 2 * inheritedBytes) {
       directory.taker.giveRoom();
     }
   }
@@ -201,7 +216,7 @@ public final class BlockWork {
     RetentionSplit splitter = new RetentionSplit(manifest, limitsOf(settings), splits);
     Optional<ManifestPart> none = Optional.empty();
     return switch (RetentionPlanner.plan(
-        BlockEntry.built(manifest), retentionOf(settings), splitter, trustedNowMs)) {
+        BlockEntry.built(manifest), retentionOf(manifest, settings), splitter, trustedNowMs)) {
       case RetentionPlan.Drop drop -> new Retention(drop.blocks(), none, none);
       case RetentionPlan.WaitsForSplit waits ->
           new Retention(waits.blocks(), none, manifest.part(waits.large()));
@@ -240,28 +255,43 @@ public final class BlockWork {
         .map(settings -> new ExpiryPlanner(state.manifest(), settings));
   }
 
-  private RetentionPlanner.Limits retentionOf(Settings settings) {
-    long shareBytes = directory.setup.policy().shareOf(settings.retentionBytes());
+  /**
+   * No limit on the size while blocks are inherited: how much of them is this shard's is only an
+   * estimate.
+   */
+  private RetentionPlanner.Limits retentionOf(Manifest manifest, Settings settings) {
+    long shareBytes =
+        manifest.inheritedBlocks().isEmpty()
+            ? directory.policy().shareOf(settings.retentionBytes())
+            : Settings.UNLIMITED;
     return new RetentionPlanner.Limits(settings.retentionMs(), shareBytes);
   }
 
   private BlockLimits limitsOf(Settings settings) {
-    return BlockLimits.of(settings, directory.setup.policy().shards());
+    return BlockLimits.of(settings, directory.policy().shards());
   }
 
   /**
    * The blocks to {@linkplain Shard#compact merge}, or the block to {@linkplain Shard#split split}.
+   * Inherited blocks go first, one by one.
    *
    * @param overdue scheduled compactions that no longer block others
    * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
    */
   public Optional<Compaction> dueCompaction(Settings settings, Set<Ulid> overdue, long cleanUpTo) {
     Manifest manifest = state.manifest();
+    Optional<ManifestPart> oldest =
+        inherited(manifest).stream().filter(part -> !manifest.isSource(part.ulid())).findFirst();
+    if (oldest.isPresent()) {
+      return oldest
+          .filter(_ -> !isCompacting(manifest, overdue))
+          .map(part -> new Compaction(List.of(part.ulid()), List.of(), part.encoding()));
+    }
     BlockLimits limits = limitsOf(settings);
     int version = state.published().clusterVersion();
     BlockEncoding wanted = settings.history().blockEncoding();
     return new RetentionSplit(manifest, limits, splits)
-        .due(retentionOf(settings), version)
+        .due(retentionOf(manifest, settings), version)
         .or(() ->
             CompactionPlanner.next(
                 manifest,
@@ -278,6 +308,13 @@ public final class BlockWork {
                 plan.sources(),
                 plan.splitAtMs(),
                 ConversionPlanner.encodingOf(plan, manifest, limits, wanted)));
+  }
+
+  /** A compaction whose source is missing does not count: it may be damaged on all nodes. */
+  private boolean isCompacting(Manifest manifest, Set<Ulid> overdue) {
+    return manifest.compactions().stream()
+        .anyMatch(each ->
+            !overdue.contains(each.result()) && each.sources().stream().allMatch(this::has));
   }
 
   /** Any thread. */

@@ -422,7 +422,7 @@ public final class Shard implements ShardReader, Closeable {
   /** As {@link #snapshot}, and keeps the files of the present blocks until it is closed. */
   public ShardSnapshot snapshotForBackup() {
     // Hold the blocks first: any block removed in between has already left the manifest.
-    return new ShardSnapshot(state, directory().store.hold(), directory().setup.policy().shards());
+    return new ShardSnapshot(state, directory().store.hold(), directory().policy().shards());
   }
 
   /** The snapshots on disk, from which the shard restarts. */

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.block.BlockDirectory;
@@ -205,5 +206,17 @@ final class ShardDirectory implements Closeable {
     try (store) {
       state.close();
     }
+  }
+
+  /**
+   * The policy with this shard's own share of the retention size, which is smaller after a split.
+   */
+  BlockPolicy policy() {
+    BlockPolicy initial = setup.policy();
+    return state
+        .manifest()
+        .piece()
+        .map(piece -> new BlockPolicy(initial.bytesPerSecond(), piece.count()))
+        .orElse(initial);
   }
 }

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -202,7 +203,9 @@ final class ImportTest {
         Lease head = exported.acquire(HEAD).orElseThrow()) {
       Matcher late = new Matcher(Matcher.Type.EQUAL, "__name__", "late");
       Selection selection = new Selection(List.of(late), 0, R);
-      assertThat(head.block().select(selection, 10, Tombstones.NONE, BudgetScope.unlimited()))
+      assertThat(
+              head.block()
+                  .select(selection, 10, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited()))
           .hasSize(1);
     }
   }

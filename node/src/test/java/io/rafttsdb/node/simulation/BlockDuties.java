@@ -22,7 +22,7 @@ record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements 
 
   void round() throws InterruptedException {
     LeaderDuties duties =
-        new LeaderDuties(shard.leader(), this, _ -> canConfirmFilters(), names, () -> 0);
+        new LeaderDuties(shard.leader(), this, _ -> canConfirmFilters(), List::of, names, () -> 0);
     duties.cutEarly(chance.oneIn(25, Feature.EARLY_CUTS));
     if (chance.oneIn(10, Feature.DELETES)) {
       var _ = duties.cleanTombstones();

@@ -29,6 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,7 @@ public final class LeaderDuties {
   private final ClusterFilters filters;
   private final UlidSource names;
   private final OverdueCompactions overdue;
+  private final SiblingRewrites siblings;
 
   private volatile boolean isEarly;
   private volatile int splitBlocks; // built with different bytes, none by a majority
@@ -69,10 +71,12 @@ public final class LeaderDuties {
 
   private final Queue<Cleaning> cleanings = new ConcurrentLinkedQueue<>();
 
+  /** {@code inheritedOnNode} gives {@link BlockWork#inherited} of each replica on this node. */
   public LeaderDuties(
       Shard storage,
       Quorum quorum,
       ClusterFilters filters,
+      Supplier<List<List<ManifestPart>>> inheritedOnNode,
       UlidSource names,
       LongSupplier nanoTime) {
     this.storage = storage;
@@ -81,6 +85,7 @@ public final class LeaderDuties {
     this.filters = filters;
     this.names = names;
     this.overdue = new OverdueCompactions(nanoTime);
+    this.siblings = new SiblingRewrites(inheritedOnNode, nanoTime);
   }
 
   /** Sets whether to cut the Head as early as possible, to save memory. */
@@ -90,7 +95,10 @@ public final class LeaderDuties {
 
   /** Whether memory is short, or a block or a caller waits for the next rounds. */
   public boolean isUrgent() {
-    return isEarly || !cleanings.isEmpty() || !storage.manifest().pendingBlocks().isEmpty();
+    return isEarly
+        || !cleanings.isEmpty()
+        || !storage.manifest().pendingBlocks().isEmpty()
+        || !blocks.inherited().isEmpty();
   }
 
   /** Proposes what is due now, if this node leads. */
@@ -143,7 +151,10 @@ public final class LeaderDuties {
       return Optional.of(new LogCommand.Expire(expiry.get()));
     }
     long cleanUpTo = cleanings.stream().mapToLong(Cleaning::lastDelete).max().orElse(0);
-    return blocks.dueCompaction(settings, late, cleanUpTo).map(this::commandOf);
+    return blocks
+        .dueCompaction(settings, late, cleanUpTo)
+        .filter(due -> siblings.mayRewrite(due.sources().getFirst()))
+        .map(this::commandOf);
   }
 
   private LogCommand commandOf(BlockWork.Compaction due) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.block;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.file.CorruptFile;
@@ -191,42 +192,51 @@ public final class Block implements BlockReader, Closeable {
     }
   }
 
-  private BlockQuery query(Tombstones hidden) {
-    return new BlockQuery(this, hidden);
+  private BlockQuery query() {
+    return query(Tombstones.NONE, Piece.WHOLE);
+  }
+
+  private BlockQuery query(Tombstones hidden, Piece kept) {
+    return new BlockQuery(this, hidden, kept);
   }
 
   /**
    * The series that satisfy all matchers and have a chunk in the range that is not fully deleted,
    * sorted by labels. Throws {@link LimitExceeded} above the limit. Here and in the methods below,
-   * {@code hidden} counts as deleted.
+   * {@code hidden} counts as deleted, and so do the series outside {@code kept}.
    */
   public SelectedBlockSeries select(
-      Selection selection, int seriesMax, Tombstones hidden, BudgetScope budget)
+      Selection selection, int seriesMax, Tombstones hidden, Piece kept, BudgetScope budget)
       throws IOException {
-    return reading(() -> query(hidden).select(selection, seriesMax, budget));
+    return reading(() -> query(hidden, kept).select(selection, seriesMax, budget));
   }
 
   /** Reads the chunk list of a series that {@link #select} found, for the same time range. */
   public ChunkSeries read(BlockSeries series, long minMs, long maxMs) throws IOException {
-    return reading(() -> query(Tombstones.NONE).read(series, minMs, maxMs));
+    return reading(() -> query().read(series, minMs, maxMs));
   }
 
   /** Hands on the label names of the selected series, in order. */
   public void labelNames(
-      Selection selection, Tombstones hidden, BudgetScope budget, Consumer<String> to)
+      Selection selection, Tombstones hidden, Piece kept, BudgetScope budget, Consumer<String> to)
       throws IOException {
     reading(() -> {
-      query(hidden).labelNames(selection, budget, to);
+      query(hidden, kept).labelNames(selection, budget, to);
       return to;
     });
   }
 
   /** Hands on the values of a label in the selected series, in order. */
   public void labelValues(
-      String name, Selection selection, Tombstones hidden, BudgetScope budget, Consumer<String> to)
+      String name,
+      Selection selection,
+      Tombstones hidden,
+      Piece kept,
+      BudgetScope budget,
+      Consumer<String> to)
       throws IOException {
     reading(() -> {
-      query(hidden).labelValues(name, selection, budget, to);
+      query(hidden, kept).labelValues(name, selection, budget, to);
       return to;
     });
   }
@@ -271,7 +281,7 @@ public final class Block implements BlockReader, Closeable {
    */
   public Tombstones tombstonesOf(List<Matcher> matchers, long minMs, long maxMs)
       throws IOException {
-    return reading(() -> query(Tombstones.NONE).tombstonesOf(matchers, minMs, maxMs));
+    return reading(() -> query().tombstonesOf(matchers, minMs, maxMs));
   }
 
   /** Like {@link #tombstonesOf} without clamping, so that no series has to be read. */
@@ -292,12 +302,13 @@ public final class Block implements BlockReader, Closeable {
       Map<List<Matcher>, Intervals> deletes,
       BudgetScope budget)
       throws IOException {
-    return reading(() -> query(Tombstones.NONE).hiddenAmong(selected, seriesMax, deletes, budget));
+    return reading(() -> query().hiddenAmong(selected, seriesMax, deletes, budget));
   }
 
   /** Whether a matching series has a chunk that overlaps [minMs, maxMs]. Reads only the index. */
-  public boolean hasChunks(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
-    return reading(() -> query(Tombstones.NONE).hasChunks(matchers, minMs, maxMs));
+  public boolean hasChunks(List<Matcher> matchers, Piece kept, long minMs, long maxMs)
+      throws IOException {
+    return reading(() -> query(Tombstones.NONE, kept).hasChunks(matchers, minMs, maxMs));
   }
 
   /** The value cached last, which may be for a different list of deletes than the current one. */
@@ -357,7 +368,7 @@ public final class Block implements BlockReader, Closeable {
    * UncheckedIOException}.
    */
   public final class BlockTable {
-    private final BlockQuery query = query(Tombstones.NONE);
+    private final BlockQuery query = query();
     private final Refs all = reading(index::all);
 
     private BlockTable() throws IOException {}

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -30,22 +31,29 @@ import java.util.function.Consumer;
 /** One query of one block, using the tombstones as of its start. Not thread-safe. */
 final class BlockQuery {
 
+  private static final Intervals ALWAYS = Intervals.NONE.with(Long.MIN_VALUE, Long.MAX_VALUE);
+
   private final Path directory;
   private final BlockMeta meta;
   private final IndexReader index;
   private final SegmentReader segments;
   private final Tombstones tombstones;
   private final Tombstones hidden;
+  private final Piece kept;
   private final SeriesCursor cursor;
 
-  /** What is {@code hidden} counts as deleted, like the block's own tombstones. */
-  BlockQuery(Block block, Tombstones hidden) {
+  /**
+   * What is {@code hidden} or outside {@code kept} counts as deleted, like the block's own
+   * tombstones.
+   */
+  BlockQuery(Block block, Tombstones hidden, Piece kept) {
     this.directory = block.directory();
     this.meta = block.meta();
     this.index = block.index;
     this.segments = block.segments;
     this.tombstones = block.tombstones();
     this.hidden = hidden;
+    this.kept = kept;
     this.cursor = index.cursor();
   }
 
@@ -72,7 +80,12 @@ final class BlockQuery {
     ReadInterrupted.check();
     cursor.read(series);
     budget.work(1L + cursor.chunkCount());
-    return deletedOf(series, tombstones, hidden);
+    return isKept() ? deletedOf(series, tombstones, hidden) : ALWAYS;
+  }
+
+  /** Reads the labels of the cursor's series only in an inherited block. */
+  private boolean isKept() throws IOException {
+    return kept.count() == 1 || kept.contains(cursor.labels());
   }
 
   static Intervals deletedOf(long series, Tombstones tombstones, Tombstones hidden) {
@@ -147,6 +160,7 @@ final class BlockQuery {
     return selection.matchers().isEmpty()
         && tombstones.isEmpty()
         && hidden.isEmpty()
+        && kept.count() == 1
         && selection.minMs() <= meta.minMs()
         && selection.maxMs() >= meta.endMs() - 1;
   }
@@ -299,7 +313,7 @@ final class BlockQuery {
     Refs found = index.select(matchers, budget);
     for (int i = 0; i < found.count(); i++) {
       Intervals _ = moveTo(found.get(i), budget);
-      if (!cursor.chunks(minMs, maxMs).isEmpty()) {
+      if (!cursor.chunks(minMs, maxMs).isEmpty() && isKept()) {
         return true;
       }
     }

@@ -97,6 +97,9 @@ public record Manifest(
    * siblings.
    */
   public List<ManifestPart> inheritedBlocks() {
+    if (piece.isEmpty()) {
+      return List.of();
+    }
     List<BlockDelete> ofSplits = deletes.stream().filter(BlockDelete::isBySplit).toList();
     return parts.stream()
         .filter(part -> ofSplits.stream().anyMatch(delete -> delete.concerns(part)))

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -9,6 +10,7 @@ import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.shard.part.PartDeletes;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -44,16 +46,17 @@ public record ExpiryScan(Blocks blocks, Manifest manifest, RetentionFilter filte
     if (acquired.isEmpty()) {
       return true;
     }
+    Piece kept = new PartDeletes(manifest.deletesOf(part)).kept();
     try (Lease lease = acquired.get()) {
       // After a mark has moved back, only the gaps between the filter's earlier deletes count.
       long gapMs = fromMs;
       for (BlockDelete earlier : earlierDeletes(part)) {
-        if (hasMatch(lease.block(), gapMs, Math.min(earlier.minMs(), upToMs))) {
+        if (hasMatch(lease.block(), kept, gapMs, Math.min(earlier.minMs(), upToMs))) {
           return true;
         }
         gapMs = Math.max(gapMs, earlier.maxMs() + 1);
       }
-      return hasMatch(lease.block(), gapMs, upToMs);
+      return hasMatch(lease.block(), kept, gapMs, upToMs);
     } catch (IOException e) {
       LOG.warn("failed to search block {} for {}", part.ulid(), filter.selector(), e);
       return true;
@@ -67,7 +70,7 @@ public record ExpiryScan(Blocks blocks, Manifest manifest, RetentionFilter filte
         .toList();
   }
 
-  private boolean hasMatch(Block block, long fromMs, long upToMs) throws IOException {
-    return fromMs < upToMs && block.hasChunks(filter.matchers(), fromMs, upToMs - 1);
+  private boolean hasMatch(Block block, Piece kept, long fromMs, long upToMs) throws IOException {
+    return fromMs < upToMs && block.hasChunks(filter.matchers(), kept, fromMs, upToMs - 1);
   }
 }

@@ -35,10 +35,13 @@ public final class TombstoneCounts {
   public long of(Manifest manifest, Ulid ulid) {
     ManifestPart part = manifest.part(ulid).orElse(null);
     // Counting those of retention filters would rewrite a block at every step of a mark.
+    // In an inherited block the series of siblings count, as they do in its number of series.
     List<BlockDelete> deletes =
         part == null
             ? List.of()
-            : manifest.deletesOf(part).stream().filter(each -> !each.isByFilter()).toList();
+            : manifest.deletesOf(part).stream()
+                .filter(each -> each.cause() == BlockDelete.Cause.USER)
+                .toList();
     if (deletes.isEmpty()) {
       counts.remove(ulid);
       return 0;

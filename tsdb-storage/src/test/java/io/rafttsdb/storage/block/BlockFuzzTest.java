@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -118,7 +119,7 @@ class BlockFuzzTest {
       SortedMap<Labels, List<Sample>> all = new TreeMap<>();
       Selection everything = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
       for (BlockSeries series :
-          block.select(everything, 1_000, Tombstones.NONE, BudgetScope.unlimited())) {
+          block.select(everything, 1_000, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited())) {
         all.put(
             series.labels(), decoder.decode(block.read(series, Long.MIN_VALUE, Long.MAX_VALUE)));
       }
@@ -126,7 +127,7 @@ class BlockFuzzTest {
       block.symbols().forEachRemaining(symbol -> {});
       Selection selection = new Selection(SOME, 0, Long.MAX_VALUE);
       List<BlockSeries> some =
-          block.select(selection, 1_000, Tombstones.NONE, BudgetScope.unlimited());
+          block.select(selection, 1_000, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited());
       return new Answers(
           some.stream().map(BlockSeries::labels).toList(),
           all,
@@ -243,7 +244,8 @@ class BlockFuzzTest {
       boolean failed = false;
       try {
         for (BlockSeries next :
-            block.select(ALL, Integer.MAX_VALUE, Tombstones.NONE, BudgetScope.unlimited())) {
+            block.select(
+                ALL, Integer.MAX_VALUE, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited())) {
           BlockTest.samples(block.read(next, 0, Long.MAX_VALUE));
         }
         List<Matcher> named = List.of(new Matcher(Matcher.Type.NOT_EQUAL, "instance", ""));
@@ -251,6 +253,7 @@ class BlockFuzzTest {
             new Selection(named, 0, Long.MAX_VALUE),
             9_999,
             Tombstones.NONE,
+            Piece.WHOLE,
             BudgetScope.unlimited());
       } catch (IOException e) {
         failed = true;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.Seeds;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -168,6 +169,7 @@ class BlockTest {
             new Selection(matchers, fromMs, toMs),
             Integer.MAX_VALUE,
             Tombstones.NONE,
+            Piece.WHOLE,
             BudgetScope.unlimited())) {
       found.put(next.labels(), samples(block.read(next, fromMs, toMs)));
     }
@@ -184,7 +186,11 @@ class BlockTest {
       Selection selection = new Selection(matchers, fromMs, toMs);
       assertThatThrownBy(() ->
               block.select(
-                  selection, expected.size() - 1, Tombstones.NONE, BudgetScope.unlimited()))
+                  selection,
+                  expected.size() - 1,
+                  Tombstones.NONE,
+                  Piece.WHOLE,
+                  BudgetScope.unlimited()))
           .isInstanceOf(LimitExceeded.class);
     }
   }

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.chunk.Chunk;
@@ -144,7 +145,8 @@ class BlockWriterTest {
       for (Labels labels : series.keySet()) {
         Matcher matcher = new Matcher(Matcher.Type.EQUAL, "a", labels.get("a"));
         Selection selection = new Selection(List.of(matcher), 0, Long.MAX_VALUE);
-        assertThat(block.select(selection, 9, Tombstones.NONE, BudgetScope.unlimited()))
+        assertThat(
+                block.select(selection, 9, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited()))
             .singleElement()
             .matches(found -> found.labels().equals(labels));
       }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.storage.Seeds;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -151,6 +152,7 @@ class HistogramBlockTest {
                   new Selection(List.of(), 0, Long.MAX_VALUE),
                   100,
                   Tombstones.NONE,
+                  Piece.WHOLE,
                   BudgetScope.unlimited())) {
         ChunkSeries found = lease.block().read(selected, 0, Long.MAX_VALUE);
         List<Chunk> expected = Objects.requireNonNull(series.get(found.labels()));

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -71,13 +72,14 @@ class LeasesTest {
   void aBlockThatNobodyReadsIsUnmappedAtOnce() throws IOException {
     Block block = Block.open(path);
     BlockSeries selected =
-        block.select(ALL, 100, Tombstones.NONE, BudgetScope.unlimited()).getFirst();
+        block.select(ALL, 100, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited()).getFirst();
     ChunkSeries series = block.read(selected, 0, Long.MAX_VALUE);
     block.close();
     assertThatThrownBy(() -> series.chunks().getFirst().load()).isInstanceOf(UsedAfterClose.class);
     assertThatThrownBy(() -> block.read(selected, 0, Long.MAX_VALUE))
         .isInstanceOf(UsedAfterClose.class);
-    assertThatThrownBy(() -> block.select(ALL, 100, Tombstones.NONE, BudgetScope.unlimited()))
+    assertThatThrownBy(
+            () -> block.select(ALL, 100, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited()))
         .isInstanceOf(UsedAfterClose.class);
     assertThatThrownBy(() -> block.symbols().next())
         .isInstanceOf(UncheckedIOException.class)
@@ -156,6 +158,7 @@ class LeasesTest {
                   new Selection(matchers, 0, Long.MAX_VALUE),
                   100,
                   Tombstones.NONE,
+                  Piece.WHOLE,
                   BudgetScope.unlimited())) {
             assertThat(BlockTest.samples(block.read(series, 0, Long.MAX_VALUE)))
                 .isEqualTo(SERIES.get(series.labels()));

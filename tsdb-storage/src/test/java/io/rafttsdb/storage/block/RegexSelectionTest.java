@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.re2j.Pattern;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
@@ -93,7 +94,7 @@ class RegexSelectionTest {
           .isEqualTo(expected);
       Selection selection = new Selection(matchers, Long.MIN_VALUE, Long.MAX_VALUE);
       List<BlockSeries> found =
-          block.select(selection, SERIES, Tombstones.NONE, BudgetScope.unlimited());
+          block.select(selection, SERIES, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited());
       assertThat(found.stream().map(BlockSeries::labels).toList())
           .as("%s in a block", matchers)
           .isEqualTo(expected);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.Seeds;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
@@ -119,7 +120,9 @@ class TombstonesTest {
           new ForgetfulDisk(), block.tombstonesOf(List.of(x()), START + 130_001, Long.MAX_VALUE));
     }
     try (Block block = Block.open(path)) {
-      assertThat(block.select(ofX(Long.MAX_VALUE), 9, Tombstones.NONE, BudgetScope.unlimited()))
+      assertThat(
+              block.select(
+                  ofX(Long.MAX_VALUE), 9, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited()))
           .isEmpty();
       assertThat(BlockLookups.labelValues(block, "a", ALL)).containsExactly("y");
       assertThat(block.meta().stats().tombstones()).isEqualTo(1);
@@ -135,7 +138,8 @@ class TombstonesTest {
   }
 
   private static void assertDeleted(Block block) throws IOException {
-    List<BlockSeries> selected = block.select(ALL, 9, Tombstones.NONE, BudgetScope.unlimited());
+    List<BlockSeries> selected =
+        block.select(ALL, 9, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited());
     assertThat(selected.getFirst().deleted().ranges())
         .containsExactly(new Interval(START, START + 130_000));
     assertThat(block.read(selected.getFirst(), 0, Long.MAX_VALUE).chunks())
@@ -143,11 +147,15 @@ class TombstonesTest {
         .hasSize(2);
     assertThat(selected.getLast().deleted().isEmpty()).isTrue();
     assertThat(block.read(selected.getLast(), 0, Long.MAX_VALUE).chunks()).hasSize(3);
-    assertThat(block.select(ofX(START + 119_000), 9, Tombstones.NONE, BudgetScope.unlimited()))
+    assertThat(
+            block.select(
+                ofX(START + 119_000), 9, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited()))
         .isEmpty();
     Selection start = new Selection(List.of(), 0, START + 119_000);
     assertThat(BlockLookups.labelValues(block, "a", start)).containsExactly("y");
-    assertThat(block.select(ofX(START + 125_000), 9, Tombstones.NONE, BudgetScope.unlimited()))
+    assertThat(
+            block.select(
+                ofX(START + 125_000), 9, Tombstones.NONE, Piece.WHOLE, BudgetScope.unlimited()))
         .as("a chunk of which something is left")
         .hasSize(1);
   }

@@ -66,7 +66,13 @@ public final class Compactor {
   }
 
   /** A block to be merged, on which the caller has a lease. */
-  public record Source(BlockMeta meta, BlockReader chunks) {}
+  public record Source(BlockMeta meta, BlockReader chunks) {
+
+    /** Without the symbols of deleted series, at the cost of a second pass over the index. */
+    public Source withoutUnusedSymbols() {
+      return new Source(meta, new TimeSlice(chunks, meta.minMs(), meta.endMs()));
+    }
+  }
 
   /** Writes a level 1 block of a part's samples in [minMs, endMs); empty if there are none. */
   public Optional<BlockMeta> build(

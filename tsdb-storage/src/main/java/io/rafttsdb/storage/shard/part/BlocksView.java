@@ -378,7 +378,10 @@ public final class BlocksView implements AutoCloseable {
     SelectedBlockSeries select(int seriesMax, BudgetScope budget) {
       Selection asked = member.narrowed(selection);
       return read(
-          member, asked, budget, (block, hidden) -> block.select(asked, seriesMax, hidden, budget));
+          member,
+          asked,
+          budget,
+          (block, hidden) -> block.select(asked, seriesMax, hidden, member.deletes.kept(), budget));
     }
   }
 
@@ -406,7 +409,7 @@ public final class BlocksView implements AutoCloseable {
           asked,
           budget,
           (block, hidden) -> {
-            block.labelNames(asked, hidden, budget, to::add);
+            block.labelNames(asked, hidden, member.deletes.kept(), budget, to::add);
             return to;
           });
     }
@@ -421,7 +424,7 @@ public final class BlocksView implements AutoCloseable {
           asked,
           budget,
           (block, hidden) -> {
-            block.labelValues(name, asked, hidden, budget, to::add);
+            block.labelValues(name, asked, hidden, member.deletes.kept(), budget, to::add);
             return to;
           });
     }

@@ -104,7 +104,10 @@ public record PartBuilder(
       List<Compactor.Source> sources = new ArrayList<>();
       for (Parent parent : parents) {
         leases.add(acquire(parent));
-        sources.add(sourceOf(parent, leases.getLast()));
+        Compactor.Source source = sourceOf(parent, leases.getLast());
+        // Otherwise each child of a split would keep the label values of all its siblings.
+        boolean isInherited = new PartDeletes(parent.carriedOut()).isInherited();
+        sources.add(isInherited ? source.withoutUnusedSymbols() : source);
       }
       return added(result, writing(encoding).compact(result, sources));
     } finally {

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard.part;
 
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.HiddenSamples;
 import io.rafttsdb.storage.block.BlockReader;
@@ -34,15 +35,37 @@ public record PartDeletes(List<BlockDelete> deletes) {
     deletes = List.copyOf(deletes);
   }
 
+  /** Whether the block also has the series of other shards. */
+  public boolean isInherited() {
+    return deletes.stream().anyMatch(BlockDelete::isBySplit);
+  }
+
   /**
-   * What they hide of the selected series of a block, and perhaps of others. The result for all
-   * series is cached on the block, so only the first query looks a delete up. A retention filter
-   * may match millions of series and stay pending for weeks, so a small query tests its own
-   * instead.
+   * The series of the block that are this shard's. Readers test their labels, since tombstones for
+   * all others would take memory for most series of every block, in each sibling.
+   */
+  public Piece kept() {
+    for (BlockDelete delete : deletes.reversed()) {
+      if (delete.kept() != null) {
+        return delete.kept().piece(); // within those of earlier splits
+      }
+    }
+    return Piece.WHOLE;
+  }
+
+  /**
+   * What they hide of the selected series of a block, and perhaps of others, apart from {@link
+   * #kept}. The result for all series is cached on the block, so only the first query looks a
+   * delete up. A retention filter may match millions of series and stay pending for weeks, so a
+   * small query tests its own instead.
    */
   Tombstones hiddenIn(Block block, List<Matcher> selected, BudgetScope budget) throws IOException {
     if (deletes.isEmpty()) {
       return Tombstones.NONE;
+    }
+    if (isInherited()) {
+      return new PartDeletes(deletes.stream().filter(each -> !each.isBySplit()).toList())
+          .hiddenIn(block, selected, budget);
     }
     List<Long> numbers = deletes.stream().map(BlockDelete::number).toList();
     HiddenSamples known = block.cachedHidden();
@@ -75,6 +98,10 @@ public record PartDeletes(List<BlockDelete> deletes) {
 
   /** The ranges of filters are not clamped to each series, so that all can share one instance. */
   Tombstones tombstonesOf(Block block) throws IOException {
+    if (isInherited()) {
+      throw new IllegalStateException(
+          block + " is inherited, and must be rewritten to be exported");
+    }
     Tombstones all = Tombstones.NONE;
     for (BlockDelete delete : deletes) {
       if (!delete.isByFilter()) {
