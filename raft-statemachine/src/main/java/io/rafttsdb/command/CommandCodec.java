@@ -7,7 +7,9 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
@@ -48,6 +50,9 @@ public final class CommandCodec {
   private static final int KIND_COMMIT = 13;
   private static final int KIND_SPLIT = 14;
   private static final int KIND_EXPIRE = 15;
+  private static final int KIND_SEAL = 16;
+  private static final int KIND_UNSEAL = 17;
+  private static final int KIND_RELEASE = 18;
 
   private static final int KEY_GOES = 0;
   private static final int KEY_HAS_VALUE = 1;
@@ -152,6 +157,9 @@ public final class CommandCodec {
           encoded(KIND_RESTORE, out -> encodeRange(upToMs, newestMs, out));
       case LogCommand.Commit(Transaction transaction) ->
           encoded(KIND_COMMIT, out -> encode(transaction, out));
+      case LogCommand.SealShard(Seal seal) -> encoded(KIND_SEAL, out -> encode(seal, out));
+      case LogCommand.UnsealShard(Seal seal) -> encoded(KIND_UNSEAL, out -> encode(seal, out));
+      case LogCommand.ReleaseShard _ -> encoded(KIND_RELEASE, _ -> {});
       case LogCommand.Malformed(String reason) ->
           throw new IllegalArgumentException("a malformed command can't be encoded: " + reason);
     };
@@ -194,6 +202,12 @@ public final class CommandCodec {
     out.text(expiry.filter().encode());
     encodeRange(expiry.fromMs(), expiry.upToMs(), out);
     encode(expiry.unaffected(), out);
+  }
+
+  private static void encode(Seal seal, ByteWriter out) {
+    out.u8(seal.piece().index());
+    out.u8(seal.piece().count());
+    out.list(seal.children(), out::u8);
   }
 
   private static void encodeRange(long fromMs, long toMs, ByteWriter out) {
@@ -282,7 +296,10 @@ public final class CommandCodec {
             case KIND_COMMIT -> new LogCommand.Commit(transaction(in));
             case KIND_SPLIT -> valid("split: ", () -> split(in));
             case KIND_EXPIRE -> valid("expiry: ", () -> expire(in));
-            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_EXPIRE);
+            case KIND_SEAL -> new LogCommand.SealShard(seal(in));
+            case KIND_UNSEAL -> new LogCommand.UnsealShard(seal(in));
+            case KIND_RELEASE -> new LogCommand.ReleaseShard();
+            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_RELEASE);
           };
       in.expectEnd("the entry");
       return command;
@@ -406,6 +423,11 @@ public final class CommandCodec {
   private static LogCommand expire(ByteReader in) throws MalformedBytes, UnknownFormat {
     return new LogCommand.Expire(
         new Expiry(RetentionFilter.decode(in.text()), in.signed(), in.signed(), ulids(in)));
+  }
+
+  private static Seal seal(ByteReader in) throws MalformedBytes, UnknownFormat {
+    return valid(
+        "seal: ", () -> new Seal(new Piece(in.u8(), in.u8()), in.list("child", 1, in::u8)));
   }
 
   private static LogCommand delete(ByteReader in) throws MalformedBytes, UnknownFormat {

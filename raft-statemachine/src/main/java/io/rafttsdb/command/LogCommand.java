@@ -3,6 +3,7 @@ package io.rafttsdb.command;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -126,6 +127,15 @@ public sealed interface LogCommand {
   /** Atomically changes key-values and writes samples. */
   record Commit(Transaction transaction) implements LogCommand {}
 
+  /** Stops all changes to the series for a split; from {@link ClusterVersions#SCALE_OUT} on. */
+  record SealShard(Seal seal) implements LogCommand {}
+
+  /** Takes back the seal of a split that was aborted. */
+  record UnsealShard(Seal seal) implements LogCommand {}
+
+  /** Drops the series and blocks of a sealed shard 0, which its children have taken over. */
+  record ReleaseShard() implements LogCommand {}
+
   /**
    * Bytes of a known kind that can't be decoded. A value and not an exception: every replica sees
    * the same bytes, changes nothing, and goes on.
@@ -139,6 +149,9 @@ public sealed interface LogCommand {
 
     /** The command no longer fits the state and changed nothing: a repeat, or an outdated plan. */
     record Refused(String reason) implements CommandResult {}
+
+    /** The shard is sealed or released, so nothing changed. Route the command again and retry. */
+    record Sealed() implements CommandResult {}
 
     /** The outcome of a {@link Commit}, successful or not. */
     record Committed(Transaction.Outcome outcome) implements CommandResult {}

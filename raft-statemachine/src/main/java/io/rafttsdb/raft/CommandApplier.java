@@ -9,6 +9,8 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -20,6 +22,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
@@ -49,74 +52,93 @@ final class CommandApplier {
 
   AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
-        switch (command) {
-          case LogCommand.Append(List<SampleBatch> batches) ->
-              AppliedEntry.of(append(tsdb, batches));
-          case LogCommand.Malformed(String reason) -> {
-            malformed.increment();
-            LOG.error(
-                "skipping log entry {}, which can't be decoded: {}. Every node skips it;"
-                    + " please report this as a bug",
-                index,
-                reason);
-            yield AppliedEntry.of(new CommandResult.Refused(reason));
-          }
-          case LogCommand.Commit(Transaction transaction) -> {
-            Transaction.Outcome outcome = tsdb.commit(transaction);
-            LOG.debug("entry {}: {}", index, outcome);
-            yield AppliedEntry.of(new CommandResult.Committed(outcome));
-          }
-          case LogCommand.Configure(Settings settings) ->
-              reported(
-                  index,
-                  command,
-                  tsdb.configure(settings)
-                      ? new CommandResult.Done()
-                      : new CommandResult.Refused("expected the present block range"));
-          case LogCommand.CutHead(long upToMs, Ulid ulid) ->
-              reported(index, command, result(tsdb.cut(upToMs, ulid)));
-          case LogCommand.CutOutOfOrder(List<ImmutableHeadRange> ranges) ->
-              reported(index, command, result(tsdb.cutOutOfOrder(ranges)));
-          case LogCommand.BlockBuilt(Ulid ulid, BlockFacts facts) ->
-              reported(index, command, result(tsdb.built(ulid, facts)));
-          case LogCommand.Compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) ->
-              reported(index, command, result(tsdb.compact(result, sources, encoding)));
-          case LogCommand.Split(BlockSplit split) ->
-              reported(index, command, result(tsdb.split(split)));
-          case LogCommand.DropBlocks(List<Ulid> ulids) ->
-              reported(index, command, result(tsdb.drop(ulids)));
-          case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
-              reported(index, command, result(tsdb.delete(matchers, minMs, maxMs)));
-          case LogCommand.Expire(Expiry expiry) ->
-              reported(index, command, result(tsdb.expire(expiry)));
-          case LogCommand.ClusterVersion(int version) ->
-              reported(
-                  index,
-                  command,
-                  tsdb.raiseClusterVersion(version)
-                      ? new CommandResult.Done()
-                      : new CommandResult.Refused(
-                          "expected cluster version "
-                              + (tsdb.clusterVersion() + 1)
-                              + ", got "
-                              + version));
-          case LogCommand.Freeze freeze -> reported(index, command, new CommandResult.Done());
-          case LogCommand.ImportBlock(
-                  Ulid ulid,
-                  long minMs,
-                  long endMs,
-                  BlockFacts facts,
-                  var encoding) ->
-              reported(
-                  index, command, result(tsdb.importBlock(ulid, minMs, endMs, facts, encoding)));
-          case LogCommand.Restore(long upToMs, long newestMs) ->
-              reported(index, command, result(tsdb.restore(upToMs, newestMs)));
-        };
+        tsdb.isSealedOrReleased() && !passesSeal(tsdb, command)
+            ? reported(index, command, new CommandResult.Sealed())
+            : execute(tsdb, index, command);
     tsdb.publish(index);
     if (!(command instanceof LogCommand.Append || command instanceof LogCommand.Commit)) {
       afterChange.run();
     }
     return applied;
+  }
+
+  /** Nothing that a child inherits may change under a seal: replicas fork at different entries. */
+  private static boolean passesSeal(Shard tsdb, LogCommand command) {
+    return switch (command) {
+      case LogCommand.Append _, LogCommand.Commit _ -> true; // the shard judges each request
+      case LogCommand.SealShard _, LogCommand.UnsealShard _, LogCommand.ReleaseShard _ -> true;
+      case LogCommand.Freeze _, LogCommand.Malformed _ -> true;
+      case LogCommand.Configure _, LogCommand.ClusterVersion _ -> tsdb.isReleased();
+      default -> false;
+    };
+  }
+
+  private AppliedEntry execute(Shard tsdb, long index, LogCommand command) {
+    return switch (command) {
+      case LogCommand.Append(List<SampleBatch> batches) -> AppliedEntry.of(append(tsdb, batches));
+      case LogCommand.Malformed(String reason) -> {
+        malformed.increment();
+        LOG.error(
+            "skipping log entry {}, which can't be decoded: {}. Every node skips it;"
+                + " please report this as a bug",
+            index,
+            reason);
+        yield AppliedEntry.of(new CommandResult.Refused(reason));
+      }
+      case LogCommand.Commit(Transaction transaction) -> {
+        Transaction.Outcome outcome = tsdb.commit(transaction);
+        LOG.debug("entry {}: {}", index, outcome);
+        yield AppliedEntry.of(new CommandResult.Committed(outcome));
+      }
+      case LogCommand.Configure(Settings settings) ->
+          reported(
+              index,
+              command,
+              tsdb.configure(settings)
+                  ? new CommandResult.Done()
+                  : new CommandResult.Refused("expected the present block range"));
+      case LogCommand.CutHead(long upToMs, Ulid ulid) ->
+          reported(index, command, result(tsdb.cut(upToMs, ulid)));
+      case LogCommand.CutOutOfOrder(List<ImmutableHeadRange> ranges) ->
+          reported(index, command, result(tsdb.cutOutOfOrder(ranges)));
+      case LogCommand.BlockBuilt(Ulid ulid, BlockFacts facts) ->
+          reported(index, command, result(tsdb.built(ulid, facts)));
+      case LogCommand.Compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) ->
+          reported(index, command, result(tsdb.compact(result, sources, encoding)));
+      case LogCommand.Split(BlockSplit split) ->
+          reported(index, command, result(tsdb.split(split)));
+      case LogCommand.DropBlocks(List<Ulid> ulids) ->
+          reported(index, command, result(tsdb.drop(ulids)));
+      case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
+          reported(index, command, result(tsdb.delete(matchers, minMs, maxMs)));
+      case LogCommand.Expire(Expiry expiry) ->
+          reported(index, command, result(tsdb.expire(expiry)));
+      case LogCommand.ClusterVersion(int version) ->
+          reported(
+              index,
+              command,
+              tsdb.raiseClusterVersion(version)
+                  ? new CommandResult.Done()
+                  : new CommandResult.Refused(
+                      "expected cluster version "
+                          + (tsdb.clusterVersion() + 1)
+                          + ", got "
+                          + version));
+      case LogCommand.Freeze freeze -> reported(index, command, new CommandResult.Done());
+      case LogCommand.ImportBlock(
+              Ulid ulid,
+              long minMs,
+              long endMs,
+              BlockFacts facts,
+              var encoding) ->
+          reported(index, command, result(tsdb.importBlock(ulid, minMs, endMs, facts, encoding)));
+      case LogCommand.Restore(long upToMs, long newestMs) ->
+          reported(index, command, result(tsdb.restore(upToMs, newestMs)));
+      case LogCommand.SealShard(Seal seal) ->
+          reported(index, command, result(tsdb.applySeal(seal, index)));
+      case LogCommand.UnsealShard(Seal seal) -> reported(index, command, result(tsdb.unseal(seal)));
+      case LogCommand.ReleaseShard _ -> reported(index, command, result(tsdb.release()));
+    };
   }
 
   /** Logs the result of a command that is rare enough for that, and counts a refusal. */
@@ -133,6 +155,12 @@ final class CommandApplier {
     }
     LOG.debug("entry {}: {}: {}", index, command, result);
     return AppliedEntry.of(result);
+  }
+
+  private static CommandResult result(Optional<Refusal> refusal) {
+    return refusal.isEmpty()
+        ? new CommandResult.Done()
+        : new CommandResult.Refused(refusal.get().reason());
   }
 
   private static CommandResult result(CutResult cut) {
@@ -166,6 +194,7 @@ final class CommandApplier {
         case AppendResult.UnknownRef unknown -> unknownRefs.increment();
         case AppendResult.WrongLabels _ -> wrongLabels.increment();
         case AppendResult.NoSettings none -> samplesRefused.add(batch.sentCount());
+        case AppendResult.Sealed _ -> {} // not lost: the sender retries
       }
       results.add(result);
     }

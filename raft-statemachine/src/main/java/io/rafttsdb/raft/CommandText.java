@@ -24,6 +24,9 @@ final class CommandText {
 
   static String of(LogCommand command, CommandResult result) {
     Action action = action(command);
+    if (result instanceof CommandResult.Sealed) {
+      return "did not " + action.verb() + " " + action.object() + ": the shard is sealed or split";
+    }
     return result instanceof CommandResult.Refused(String reason)
         ? "did not " + action.verb() + " " + action.object() + ": " + reason
         : action.pastTense() + " " + action.object();
@@ -84,6 +87,17 @@ final class CommandText {
               "block " + block.ulid() + " " + span(block.minMs(), block.endMs()));
       case LogCommand.Restore restore ->
           new Action("prepare", "prepared", "to restore a backup up to " + time(restore.upToMs()));
+      case LogCommand.SealShard(var seal) ->
+          new Action(
+              "seal", "sealed", "the shard for its split into shards " + list(seal.children()));
+      case LogCommand.UnsealShard(var seal) ->
+          new Action(
+              "unseal",
+              "unsealed",
+              "the shard after the aborted split into shards " + list(seal.children()));
+      case LogCommand.ReleaseShard _ ->
+          new Action(
+              "release", "released", "the series and blocks that the shard's children took over");
       case LogCommand.Append _ -> new Action("write", "wrote", "samples");
       case LogCommand.Commit _ -> new Action("apply", "applied", "a transaction");
       case LogCommand.Malformed _ -> new Action("apply", "applied", "a malformed entry");

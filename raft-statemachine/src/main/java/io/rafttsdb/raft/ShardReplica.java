@@ -18,8 +18,10 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -546,6 +548,30 @@ public final class ShardReplica implements AutoCloseable {
     return propose(new LogCommand.Restore(upToMs, newestMs));
   }
 
+  /** Stops all changes to the series for a split, as {@link Shard#applySeal} says. */
+  public CompletableFuture<CommandResult> seal(Seal seal) {
+    return proposeSplitStep(new LogCommand.SealShard(seal));
+  }
+
+  /** Takes a seal back. The caller must know that its children will never run. */
+  public CompletableFuture<CommandResult> unseal(Seal seal) {
+    return proposeSplitStep(new LogCommand.UnsealShard(seal));
+  }
+
+  /** Drops a sealed shard's series and blocks. The caller must know that its children have them. */
+  public CompletableFuture<CommandResult> release() {
+    return proposeSplitStep(new LogCommand.ReleaseShard());
+  }
+
+  /** A member of an earlier release would stop at such an entry. */
+  private CompletableFuture<CommandResult> proposeSplitStep(LogCommand command) {
+    return ifLeading(() ->
+        storage.clusterVersion() < ClusterVersions.SCALE_OUT
+            ? CompletableFuture.completedFuture(
+                new CommandResult.Refused("not all members can split shards: upgrade them"))
+            : raft.propose(command));
+  }
+
   /** Commits a transaction on the leader. It is safe to retry if the outcome is unknown. */
   public CompletableFuture<Transaction.Outcome> commit(Transaction transaction) {
     return propose(new LogCommand.Commit(transaction))
@@ -553,6 +579,7 @@ public final class ShardReplica implements AutoCloseable {
             switch (result) {
               case CommandResult.Committed(Transaction.Outcome outcome) -> outcome;
               case CommandResult.Refused(String reason) -> new Transaction.Outcome.Refused(reason);
+              case CommandResult.Sealed _ -> new Transaction.Outcome.Sealed();
               case CommandResult.Done done ->
                   throw new IllegalStateException("expected the result of a transaction");
             });

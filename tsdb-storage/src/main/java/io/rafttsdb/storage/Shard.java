@@ -17,9 +17,11 @@ import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.head.Head;
+import io.rafttsdb.storage.head.Sealing;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.DeleteLimits;
@@ -72,9 +74,10 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseClusterVersion}, {@link
  * #append}, {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link
  * #expire}, {@link #built}, {@link #compact}, {@link #split}, {@link #drop}, {@link #importBlock},
- * {@link #restore}, {@link #publish}, {@link #snapshot} and {@link #snapshotForBackup}; no reader
- * ever makes it wait. All other methods may be called on any thread, and answer from the state
- * after the last published entry, never from a partly applied one.
+ * {@link #restore}, {@link #applySeal}, {@link #unseal}, {@link #release}, {@link #publish}, {@link
+ * #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All other methods may be
+ * called on any thread, and answer from the state after the last published entry, never from a
+ * partly applied one.
  *
  * <p>The apply thread reads from disk in only one case: a repeated sample older than its series'
  * open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link
@@ -384,6 +387,40 @@ public final class Shard implements ShardReader, Closeable {
         : new Refused("cannot restore a backup into this shard: " + refusal.get().reason());
   }
 
+  /**
+   * Stops all changes to the series, and cancels the planned compactions. {@link #append} and
+   * {@link #commit} then refuse samples and exemplars. The caller must hold back all other changes.
+   *
+   * <p>Refused while a part waits for its block or a block is inherited, for another shard's piece,
+   * and if the shard is released or has another seal. Idempotent.
+   *
+   * @param index of this entry, from which the children's logs continue
+   */
+  public Optional<Refusal> applySeal(Seal seal, long index) {
+    boolean isRepeat = seal().isPresent();
+    Optional<Refusal> refusal = new Sealing(state.head()).seal(seal, index);
+    if (refusal.isEmpty() && !isRepeat) {
+      ManifestChange _ = applyLayoutChange(new Accepted(state.head().manifest().withoutPlans()));
+    }
+    return refusal;
+  }
+
+  /** Takes a seal back. Refused if the shard is released or has another seal. Idempotent. */
+  public Optional<Refusal> unseal(Seal seal) {
+    return new Sealing(state.head()).unseal(seal);
+  }
+
+  /**
+   * Drops the series, exemplars and blocks of a sealed shard for good. It keeps its key-values,
+   * metadata, settings and version, which may change again. Idempotent.
+   */
+  public Optional<Refusal> release() {
+    if (seal().isPresent()) {
+      state.release();
+    }
+    return isSealedOrReleased() ? Optional.empty() : Refusal.because("it is not sealed");
+  }
+
   private ManifestChange applySampleChange(ManifestChange change) {
     return applyChange(change, state.head()::setManifest);
   }
@@ -409,7 +446,7 @@ public final class Shard implements ShardReader, Closeable {
 
   /** Atomically makes all changes since the last entry visible. Indexes must increase. */
   public void publish(long index) {
-    state.head().publish(index);
+    state.publish(index);
   }
 
   // ---- snapshot, install, background work
@@ -454,7 +491,7 @@ public final class Shard implements ShardReader, Closeable {
    * IOException} no more chunks are flushed, but none is lost.
    */
   public int flushChunks() throws IOException {
-    return state.head().flushChunks();
+    return state.flushChunks();
   }
 
   /**
@@ -562,6 +599,21 @@ public final class Shard implements ShardReader, Closeable {
   @Override
   public int clusterVersion() {
     return state.published().clusterVersion();
+  }
+
+  @Override
+  public Optional<Seal> seal() {
+    return state.published().seal();
+  }
+
+  @Override
+  public boolean isReleased() {
+    return state.published().isReleased();
+  }
+
+  @Override
+  public boolean isSealedOrReleased() {
+    return state.published().isSealedOrReleased();
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.merge.JoinedSeries;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -26,6 +27,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +64,22 @@ public interface ShardReader {
    * io.rafttsdb.storage.api.ClusterVersions#NONE}.
    */
   int clusterVersion();
+
+  /** Present while the shard is sealed for a split; empty again once it is released. */
+  Optional<Seal> seal();
+
+  /** Whether the shard has dropped its series for good, after handing them on to its children. */
+  boolean isReleased();
+
+  /**
+   * Both of the above, from one state; asking them in turn could miss a release in between.
+   *
+   * <p>If this is false <em>after</em> a read, the read saw all the shard's series, and no child
+   * had accepted a write: a shard is unsealed only if its children never ran. A read that races
+   * with the release sees the whole sealed state, or fails, or sees no series. In the last case
+   * {@link #isReleased} is already true.
+   */
+  boolean isSealedOrReleased();
 
   /** Returns the key-values whose keys start with the prefix, sorted by key. */
   List<KeyValue> keyValues(String prefix);

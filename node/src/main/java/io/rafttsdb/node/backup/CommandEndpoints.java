@@ -99,6 +99,8 @@ public final class CommandEndpoints {
       return switch (ReplicaFailure.await(proposed, ANSWER_LIMIT)) {
         case CommandResult.Done _ -> HttpReply.text(200, "done");
         case CommandResult.Refused(String reason) -> HttpReply.text(REFUSED, reason);
+        case CommandResult.Sealed _ ->
+            HttpReply.text(UNAVAILABLE, "the shard is being split; try again later");
         case CommandResult.Committed _ ->
             throw new IllegalStateException("unexpected transaction result for a command");
       };

@@ -151,6 +151,8 @@ final class LogAppender {
           }
           case AppendResult.WrongLabels _ ->
               throw new TimeoutException("this node's series changed during the request; retry it");
+          case AppendResult.Sealed _ ->
+              throw new TimeoutException("the shard is being split; try again later");
           case AppendResult.NoSettings _ ->
               throw new TimeoutException(
                   "the cluster has no settings yet because it is still starting; try again later");

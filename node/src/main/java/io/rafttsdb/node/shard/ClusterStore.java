@@ -206,6 +206,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
       return switch (ReplicaFailure.await(proposal.outcome, LIMIT)) {
         case Outcome.Taken(long _, AppendResult samples) -> taken(proposal, samples);
         case Outcome.Overtaken(String key) -> new Answer(OVERTAKEN, key);
+        case Outcome.Sealed _ -> new Answer(503, "the shard is being split; try again later");
         case Outcome.Refused(String reason) -> new Answer(REFUSED, reason);
       };
     } catch (TimeoutException e) {

@@ -72,6 +72,11 @@ public sealed interface AppendResult {
   /** The engine has no settings yet: nothing of the batch was applied. */
   record NoSettings() implements AppendResult {}
 
+  /**
+   * The shard is sealed or released: nothing of the batch was applied. Route it again and retry.
+   */
+  record Sealed() implements AppendResult {}
+
   /** Enough to tell a sender the outcome of each sample of a large request. */
   int REFUSED_KEPT_MAX = 10_000;
 

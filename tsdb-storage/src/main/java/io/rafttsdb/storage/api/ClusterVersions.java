@@ -63,8 +63,11 @@ public final class ClusterVersions {
   /** The settings include {@link HistorySettings}, and blocks may be dense. */
   public static final int HISTORY = 10;
 
+  /** A shard can be {@linkplain Seal sealed} and split, and shard 0 stores the placement table. */
+  public static final int SCALE_OUT = 11;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = HISTORY;
+  public static final int KNOWN = SCALE_OUT;
 
   private ClusterVersions() {}
 }

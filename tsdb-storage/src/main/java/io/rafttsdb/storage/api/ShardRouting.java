@@ -21,6 +21,15 @@ public final class ShardRouting {
     return shardOf(add(begin(), canonical, 0, canonical.length), shards);
   }
 
+  /** The same from the canonical bytes of each label. */
+  public static int shardOf(byte[][] labels, int shards) {
+    long hash = begin();
+    for (byte[] label : labels) {
+      hash = add(hash, label, 0, label.length);
+    }
+    return shardOf(hash, shards);
+  }
+
   /** Identifies a shard's part of an imported block. */
   public static Ulid partOf(Ulid block, int shard, int shards) {
     return shards == 1 ? block : block.derived(new byte[] {(byte) shard});

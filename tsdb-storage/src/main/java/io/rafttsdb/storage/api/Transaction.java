@@ -59,5 +59,11 @@ public record Transaction(
 
     /** It exceeds a limit, or the cluster version is too old. */
     record Refused(String reason) implements Outcome {}
+
+    /**
+     * Its conditions hold, but it has samples and the shard is sealed or released: nothing was
+     * applied.
+     */
+    record Sealed() implements Outcome {}
   }
 }

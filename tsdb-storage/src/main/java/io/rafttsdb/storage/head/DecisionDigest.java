@@ -31,7 +31,11 @@ final class DecisionDigest {
     CUT(6),
     DELETE(7),
     MANIFEST(8),
-    TRANSACTION(9);
+    TRANSACTION(9),
+    SEAL(10),
+    UNSEAL(11),
+    RELEASE(12),
+    FORK(13);
 
     private final int code;
 
@@ -66,6 +70,17 @@ final class DecisionDigest {
     value = digest;
   }
 
+  /** Takes over the value and the recent history of the Head that this one replaces. */
+  void continueFrom(DecisionDigest earlier) {
+    restore(earlier.value);
+    System.arraycopy(earlier.history, 0, history, 0, HISTORY);
+  }
+
+  /** The value with which a child begins. */
+  static long ofChild(long sealIndex, int child) {
+    return mix(mix(mix(0, Kind.FORK.code), sealIndex), child);
+  }
+
   long value() {
     return value;
   }
@@ -85,7 +100,7 @@ final class DecisionDigest {
       case AppendResult.Applied applied -> addSamples(applied);
       case AppendResult.UnknownRef(long ref) -> add(Kind.UNKNOWN_REF, ref);
       case AppendResult.WrongLabels _ -> add(Kind.WRONG_LABELS);
-      case AppendResult.NoSettings _ -> {}
+      case AppendResult.NoSettings _, AppendResult.Sealed _ -> {}
     }
     for (long ref = firstNewRef; ref < table.nextRef(); ref++) {
       addSeries(ref);

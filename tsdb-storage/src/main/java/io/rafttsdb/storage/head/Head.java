@@ -93,13 +93,16 @@ public final class Head implements Closeable {
 
   /**
    * Stores samples one by one, or none if a ref is unknown, the refs stand for other labels than
-   * the leader meant, or there are no settings. An {@link java.io.UncheckedIOException} means that
-   * the disk failed mid-batch, and the node must stop.
+   * the leader meant, there are no settings, or the shard is sealed. An {@link
+   * java.io.UncheckedIOException} means that the disk failed mid-batch, and the node must stop.
    */
   public AppendResult append(SampleBatch batch) {
     Settings settings = contents.settings();
     if (settings == null) {
       return new AppendResult.NoSettings();
+    }
+    if (isSealedFor(batch)) {
+      return new AppendResult.Sealed();
     }
     long firstNewRef = contents.table.nextRef();
     AppendResult result =
@@ -108,6 +111,10 @@ public final class Head implements Closeable {
             : new BatchAppender(contents, settings, batch).append();
     contents.digest.add(result, firstNewRef);
     return result;
+  }
+
+  private boolean isSealedFor(SampleBatch batch) {
+    return !contents.phase.isOpen() && (batch.sampleCount() > 0 || !batch.exemplars().isEmpty());
   }
 
   private boolean hasWrongLabels(SampleBatch batch) {
@@ -163,6 +170,9 @@ public final class Head implements Closeable {
     SampleBatch samples = transaction.samples();
     if (samples != null && contents.settings() == null) {
       return new Outcome.Refused("cannot append samples: the shard has no settings yet");
+    }
+    if (samples != null && isSealedFor(samples)) {
+      return new Outcome.Sealed();
     }
     try {
       KeyValueTable changed = contents.keyValues.with(transaction.changes());

@@ -46,6 +46,7 @@ final class HeadContents {
   long maxMs = Long.MIN_VALUE;
   MetadataTable metadata = MetadataTable.EMPTY;
   KeyValueTable keyValues = KeyValueTable.EMPTY;
+  Phase phase = new Phase.Open();
 
   /** The newest timestamp of a restored backup. A start zero up to it could hide its samples. */
   long restoredMaxMs = Long.MIN_VALUE;
@@ -351,6 +352,7 @@ final class HeadContents {
         exemplars.slice(),
         metadata,
         senders.all(),
-        keyValues);
+        keyValues,
+        phase);
   }
 }

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,20 @@ public final class HeadQuerier {
 
   public int clusterVersion() {
     return head.published().clusterVersion();
+  }
+
+  public Optional<Seal> seal() {
+    return head.published().phase() instanceof Phase.Sealed sealed
+        ? Optional.of(sealed.seal())
+        : Optional.empty();
+  }
+
+  public boolean isReleased() {
+    return head.published().phase() instanceof Phase.Released;
+  }
+
+  public boolean isSealedOrReleased() {
+    return !head.published().phase().isOpen();
   }
 
   public LabelCounts labelCounts() {

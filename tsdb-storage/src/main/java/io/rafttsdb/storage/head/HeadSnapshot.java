@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -165,6 +167,16 @@ public final class HeadSnapshot implements AutoCloseable {
 
   public List<MetricMetadata> metadata() {
     return state.metadata().all();
+  }
+
+  public Optional<Seal> seal() {
+    return state.phase() instanceof Phase.Sealed sealed
+        ? Optional.of(sealed.seal())
+        : Optional.empty();
+  }
+
+  public boolean isReleased() {
+    return state.phase() instanceof Phase.Released;
   }
 
   public HeadStats stats() {

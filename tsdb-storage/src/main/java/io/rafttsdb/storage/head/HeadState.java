@@ -57,7 +57,8 @@ record HeadState(
     ExemplarSlice exemplars,
     MetadataTable metadata,
     List<HaSender> senders,
-    KeyValueTable keyValues) {
+    KeyValueTable keyValues,
+    Phase phase) {
 
   /** The block range; meaningful once the state has samples. */
   long rangeMs() {

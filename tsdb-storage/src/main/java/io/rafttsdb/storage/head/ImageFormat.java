@@ -23,6 +23,9 @@ final class ImageFormat {
   static final int VERSION_OF_DIGESTS = 8;
   static final int VERSION_OF_START_ZEROS = 9;
 
+  /** Written only for a shard that is sealed or released. */
+  static final int VERSION_OF_SEALS = 10;
+
   /** Offset of the index; the state hash begins with {@link #BODY}. */
   static final int INDEX = 8;
 

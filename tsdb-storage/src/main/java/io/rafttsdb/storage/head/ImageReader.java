@@ -110,12 +110,9 @@ public final class ImageReader {
           "magic " + Integer.toHexString(ImageFormat.MAGIC), Integer.toHexString(magic));
     }
     int version = input.int32();
-    if (version < ImageFormat.VERSION_FIRST || version > ImageFormat.VERSION_OF_START_ZEROS) {
+    if (version < ImageFormat.VERSION_FIRST || version > ImageFormat.VERSION_OF_SEALS) {
       throw input.corrupt(
-          "format version "
-              + ImageFormat.VERSION_FIRST
-              + " to "
-              + ImageFormat.VERSION_OF_START_ZEROS,
+          "format version " + ImageFormat.VERSION_FIRST + " to " + ImageFormat.VERSION_OF_SEALS,
           "version " + version + ": upgrade this node, or use a snapshot written by its release");
     }
     long index = input.int64();
@@ -169,6 +166,12 @@ public final class ImageReader {
     if (version >= ImageFormat.VERSION_OF_START_ZEROS) {
       head.restoredMaxMs = input.int64();
       readSeries(this::readStartZeros);
+    }
+    if (version >= ImageFormat.VERSION_OF_SEALS) {
+      if (head.clusterVersion < ClusterVersions.SCALE_OUT || head.settings() == null) {
+        throw input.corrupt("no seal without settings or in an older cluster version", "a seal");
+      }
+      head.phase = Phase.read(input);
     }
   }
 

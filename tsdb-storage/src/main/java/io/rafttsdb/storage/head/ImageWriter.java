@@ -96,7 +96,10 @@ public final class ImageWriter {
   private byte[] write() throws IOException {
     output.startChecksum();
     output.putInt(ImageFormat.MAGIC);
-    int version = ImageFormat.version(state.clusterVersion());
+    int version =
+        state.phase().isOpen()
+            ? ImageFormat.version(state.clusterVersion())
+            : ImageFormat.VERSION_OF_SEALS;
     output.putInt(version);
     output.putLong(state.index());
     output.hash(sha256);
@@ -150,6 +153,7 @@ public final class ImageWriter {
       output.putLong(state.restoredMaxMs());
       StartZeroSeries.write(snapshot, output);
     }
+    state.phase().write(output);
   }
 
   private void writeSettings(@Nullable Settings settings) throws IOException {

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Immutable.
  *
  * @param revision that of the last transaction
- * @param length of all keys and values together
+ * @param length of all keys and values together, except the placement table. That counts towards no
+ *     total, so that a store full of rules cannot keep a split from ending
  */
 record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long length) {
 
@@ -74,8 +75,8 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
       }
     }
     check("all values", sum, LENGTH_MAX);
-    if (changed.size() > KEYS_MAX) {
-      throw new TableFull(changed.size() + " keys, expected at most " + KEYS_MAX);
+    if (countOf(changed) > KEYS_MAX) {
+      throw new TableFull(countOf(changed) + " keys, expected at most " + KEYS_MAX);
     }
     return new KeyValueTable(changed, revision + 1, sum);
   }
@@ -87,7 +88,11 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
   }
 
   private static long lengthOf(String key, String value) {
-    return (long) key.length() + value.length();
+    return key.equals(KeyValue.PLACEMENT_KEY) ? 0 : (long) key.length() + value.length();
+  }
+
+  private static int countOf(NavigableMap<String, KeyValue> values) {
+    return values.size() - (values.containsKey(KeyValue.PLACEMENT_KEY) ? 1 : 0);
   }
 
   /** Returns the entries whose keys start with the prefix, sorted by key. */
@@ -117,7 +122,7 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
     long last = input.uvarint();
     NavigableMap<String, KeyValue> values = new TreeMap<>(Bytewise.ORDER);
     long sum = 0;
-    for (int left = input.length(KEYS_MAX, "key-values"); left > 0; left--) {
+    for (int left = input.length(KEYS_MAX + 1, "key-values"); left > 0; left--) {
       long revision = input.uvarint();
       String key = text(input, KEY_LENGTH_MAX);
       String value = text(input, VALUE_LENGTH_MAX);
@@ -127,6 +132,9 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
         throw input.corrupt("sorted keys within the size limits", key + " of revision " + revision);
       }
       values.put(key, new KeyValue(key, value, revision));
+    }
+    if (countOf(values) > KEYS_MAX) {
+      throw input.corrupt("at most " + KEYS_MAX + " keys", "more");
     }
     return new KeyValueTable(values, last, sum);
   }

@@ -8,11 +8,14 @@ import io.rafttsdb.storage.head.ChunkStore;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.ImageReader;
+import io.rafttsdb.storage.head.Sealing;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of an open shard: its Head, with the blocks that queries read beside it. The
@@ -27,6 +30,12 @@ public final class ShardState implements Closeable {
 
   private final Disk disk;
   private volatile Content content;
+
+  /** Whether the entry being applied releases the shard. Owned by the apply thread. */
+  private boolean isReleasing;
+
+  /** The Head before the release, until its files are deleted, which apply must not wait for. */
+  private final AtomicReference<@Nullable Head> retired = new AtomicReference<>();
 
   private record Content(Head head, ShardQuerier queries) {}
 
@@ -101,6 +110,37 @@ public final class ShardState implements Closeable {
     return disk;
   }
 
+  /** Makes {@link #publish} replace the sealed Head by one without series. */
+  public void release() {
+    isReleasing = true;
+  }
+
+  /** Ends a log entry, and makes its changes visible atomically. */
+  public void publish(long index) {
+    Content before = content;
+    if (!isReleasing) {
+      before.head.publish(index);
+      return;
+    }
+    isReleasing = false;
+    Head rest = new Sealing(before.head).released(index);
+    content = new Content(rest, new ShardQuerier(new HeadQuerier(rest), before.queries.blocks()));
+    retired.set(before.head);
+  }
+
+  /** As {@link Head#flushChunks}; after a release it deletes all chunk files. */
+  public int flushChunks() throws IOException {
+    closeRetired();
+    return head().flushChunks();
+  }
+
+  private void closeRetired() throws IOException {
+    Head head = retired.getAndSet(null);
+    if (head != null) {
+      head.close();
+    }
+  }
+
   /** Takes over the content of another state, which must not be used or closed afterwards. */
   public void install(ShardState loaded) throws IOException {
     Content replaced = content;
@@ -112,5 +152,6 @@ public final class ShardState implements Closeable {
   @Override
   public void close() throws IOException {
     content.head.close();
+    closeRetired();
   }
 }
