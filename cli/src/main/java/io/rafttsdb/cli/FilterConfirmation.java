@@ -15,7 +15,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 
 /** Shows what a new list of retention filters would do, and asks whether to set it. */
@@ -51,7 +50,8 @@ record FilterConfirmation(ClusterOptions cluster, Instant now) {
         showMatches(filter);
       }
     }
-    return ask();
+    return Terminal.confirms(
+        "Samples that a filter deletes can't be brought back. Continue?", this::say);
   }
 
   private void showMatches(RetentionFilter filter) throws InterruptedException {
@@ -94,22 +94,6 @@ record FilterConfirmation(ClusterOptions cluster, Instant now) {
     return series.size() > COUNTED_MAX
         ? "more than " + COUNTED_MAX
         : Integer.toString(series.size());
-  }
-
-  private boolean ask() {
-    if (!Terminal.isInteractive()) {
-      say(
-          "not done: nothing was changed, since there is no terminal to ask on. To confirm, add --yes");
-      return false;
-    }
-    String answer =
-        Objects.requireNonNull(System.console())
-            .readLine("Samples that a filter deletes can't be brought back. Continue? [y/N] ");
-    boolean agrees = answer != null && answer.strip().matches("(?i)y|yes");
-    if (!agrees) {
-      say("not done: nothing was changed");
-    }
-    return agrees;
   }
 
   /** On standard error, so that the output of {@code --json} stays JSON. */

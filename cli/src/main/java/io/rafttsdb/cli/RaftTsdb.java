@@ -47,6 +47,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       MembersCommand.RemoveNode.class,
       MembersCommand.ReplaceNode.class,
       MembersCommand.MoveLeader.class,
+      ScaleOutCommand.class,
       SettingsCommand.class,
       HaCommand.class,
       RulesCommand.class,

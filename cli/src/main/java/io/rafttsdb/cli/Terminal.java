@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.HexFormat;
+import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * Makes untrusted text, such as labels, safe for a terminal. Control characters and bidirectional
@@ -22,6 +24,21 @@ final class Terminal extends FilterWriter {
   static boolean isInteractive() {
     Console console = System.console();
     return console != null && console.isTerminal();
+  }
+
+  /** Asks the user, and says that nothing was changed unless they agree. */
+  static boolean confirms(String question, Consumer<String> say) {
+    if (!isInteractive()) {
+      say.accept(
+          "not done: nothing was changed, since there is no terminal to ask on. To confirm, add --yes");
+      return false;
+    }
+    String answer = Objects.requireNonNull(System.console()).readLine("%s [y/N] ", question);
+    boolean agrees = answer != null && answer.strip().matches("(?i)y|yes");
+    if (!agrees) {
+      say.accept("not done: nothing was changed");
+    }
+    return agrees;
   }
 
   /** The writer for data: escaped on a terminal, exact otherwise. */

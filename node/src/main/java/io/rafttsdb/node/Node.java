@@ -58,10 +58,14 @@ import io.rafttsdb.node.query.AdminEndpoints;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.query.ServerStatusEndpoints;
 import io.rafttsdb.node.rules.Rules;
+import io.rafttsdb.node.scale.PlacementEndpoint;
+import io.rafttsdb.node.scale.ScaleOutEndpoint;
+import io.rafttsdb.node.scale.SplitCoordinator;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardMetrics;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.web.WebPage;
@@ -131,6 +135,7 @@ public final class Node implements AutoCloseable {
   private final BackupSchedule backupSchedule;
   private final MembersEndpoints members;
   private final ShardMembershipReconciler shardMembers;
+  private final SplitCoordinator splits;
   private final Router router;
   private final HttpServer server;
   private final RaftLifecycle raft;
@@ -221,6 +226,7 @@ public final class Node implements AutoCloseable {
         new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock);
     this.members = new MembersEndpoints(bootstrap, table, peers, new LeaderProxy(transport));
     this.shardMembers = new ShardMembershipReconciler(table, peers);
+    this.splits = new SplitCoordinator(table, store, peers);
     this.metrics = metrics();
 
     this.raft =
@@ -266,6 +272,7 @@ public final class Node implements AutoCloseable {
             queries,
             rules,
             backupSchedule,
+            splits,
             new JvmMetrics(),
             new ProcessMetrics(PROC),
             new DiskSize(directory.path()),
@@ -321,6 +328,7 @@ public final class Node implements AutoCloseable {
       node.raft.start();
       node.backupSchedule.start();
       node.rules.start();
+      node.splits.start();
       node.readyWatch.start();
       return node;
     } catch (IOException | StartRefused | ConfigError | RuntimeException e) {
@@ -384,6 +392,8 @@ public final class Node implements AutoCloseable {
     store.register(router);
     replicas.register(router);
     members.register(router);
+    new PlacementEndpoint(table).register(router);
+    new ScaleOutEndpoint(table, store, peers).register(router);
 
     new BootstrapEndpoints(bootstrap).register(router);
     starts.register(router);
@@ -454,6 +464,11 @@ public final class Node implements AutoCloseable {
     return table.home();
   }
 
+  /** For tests, like {@link #replica}. */
+  ShardMap shards() {
+    return table.current();
+  }
+
   /** All routes, for the test that checks who may access each. */
   Set<String> routes() {
     return router.routes();
@@ -481,6 +496,7 @@ public final class Node implements AutoCloseable {
     raft.interrupt();
     backupSchedule.close();
     rules.close();
+    splits.close();
     members.close();
     monitor.close();
     starts.close();

@@ -11,6 +11,8 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.scale.ScaleOutEndpoint;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ShardReplica;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -255,6 +257,51 @@ public final class NodesInProcess implements AutoCloseable {
       }
     }
     return -1;
+  }
+
+  /** Splits the shards, and waits until every running node has deleted or emptied the parents. */
+  public void scaleOut(int shards) {
+    startScaleOut("shards=" + shards);
+    awaitScaleOut();
+  }
+
+  /** Returns once the cluster has accepted these parameters, such as {@code shards=4}. */
+  public void startScaleOut(String parameters) {
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(() -> {
+          var answer = post(anyRunning(), ScaleOutEndpoint.PATH + "?" + parameters, new byte[0]);
+          assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+        });
+  }
+
+  public void awaitScaleOut() {
+    await()
+        .atMost(LIMIT.multipliedBy(2))
+        .pollInterval(Duration.ofMillis(300))
+        .untilAsserted(() ->
+            assertThat(get(anyRunning(), ScaleOutEndpoint.PATH).body())
+                .contains("\"inProgress\" : false", "\"failure\" : \"\""));
+    await("no replica is sealed")
+        .atMost(LIMIT)
+        .until(() ->
+            running()
+                .mapToObj(this::shards)
+                .flatMap(shards -> shards.localReplicas().stream())
+                .allMatch(each -> each.storage().seal().isEmpty() || each.storage().isReleased()));
+  }
+
+  /** A running node's placement table and replicas. */
+  public ShardMap shards(int node) {
+    return Objects.requireNonNull(nodes[node]).shards();
+  }
+
+  private IntStream running() {
+    return IntStream.range(0, size).filter(node -> nodes[node] != null);
+  }
+
+  private int anyRunning() {
+    return running().findFirst().orElseThrow();
   }
 
   /** One sample through a node's HTTP port. */

@@ -145,6 +145,8 @@ final class UserLabelTest {
           "/api/v1/cluster/members/{name}/replace",
           "/api/v1/cluster/members/{name}/status",
           "/api/v1/cluster/restore",
+          "/api/v1/cluster/scale-out",
+          "/api/v1/cluster/placement",
           "/api/v1/cluster/scrub",
           "/api/v1/cluster/settings",
           "/api/v1/cluster/snapshot",

@@ -341,6 +341,8 @@ final class RouteRows {
         "POST /api/v1/cluster/freeze",
         "POST /api/v1/cluster/ha",
         "POST /api/v1/cluster/leader",
+        "GET /api/v1/cluster/placement",
+        "GET,POST,DELETE /api/v1/cluster/scale-out",
         "POST /api/v1/cluster/members",
         "DELETE /api/v1/cluster/members/{name}",
         "POST /api/v1/cluster/members/{name}/replace",

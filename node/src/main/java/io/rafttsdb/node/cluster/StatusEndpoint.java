@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,8 +81,7 @@ public record StatusEndpoint(
             .with("clusterId", joined == null ? null : joined.clusterId())
             .with("incarnation", joined == null ? null : joined.self().incarnation());
     if (replica == null) {
-      status.with("role", "none").with("leader", null).with("term", 0);
-      status.with("commitIndex", -1).with("appliedIndex", -1);
+      noReplica(status);
     } else {
       raft(status, replica.status());
     }
@@ -115,9 +116,36 @@ public record StatusEndpoint(
         .with("timeMs", clock.timeMs())
         .with("cpu", wait.isStarved() ? "starved" : "enough")
         .with("cpuWait", Math.round(wait.share() * 100) / 100.0)
-        .with("shards", shards.localReplicas(), shard -> raft(new JsonObject(), shard.status()))
+        .with("shards", shards(shards))
         .with("members", replica == null ? members(identity) : members(replica));
     return HttpReply.json(status);
+  }
+
+  /** A shard's position in the list is its number, so the list has gaps after a split. */
+  private static List<JsonObject> shards(ShardMap shards) {
+    int last = shards.routes().shards().stream().max(Integer::compare).orElse(-1);
+    return IntStream.rangeClosed(0, last).mapToObj(shard -> shard(shards, shard)).toList();
+  }
+
+  private static JsonObject shard(ShardMap shards, int shard) {
+    return shards
+        .replica(shard)
+        .map(replica -> raft(new JsonObject(), replica.status()))
+        .orElseGet(() -> noReplica(new JsonObject()).with("snapshotIndex", -1))
+        .with("piece", shards.routes().pieceOf(shard).orElse(null));
+  }
+
+  private static JsonObject noReplica(JsonObject json) {
+    return json.with("role", "none")
+        .with("leader", null)
+        .with("term", 0)
+        .with("commitIndex", -1)
+        .with("appliedIndex", -1);
+  }
+
+  /** Without the parent of a split, whose series would count twice. */
+  private static Stream<ShardReplica> owners(ShardMap shards) {
+    return shards.routes().shards().stream().flatMap(shard -> shards.replica(shard).stream());
   }
 
   private static String warning(ShardMap shards) {
@@ -132,25 +160,19 @@ public record StatusEndpoint(
   }
 
   private static long blocks(ShardMap shards) {
-    return shards.localReplicas().stream()
-        .mapToLong(shard -> shard.storage().manifest().parts().size())
-        .sum();
+    return owners(shards).mapToLong(shard -> shard.storage().manifest().parts().size()).sum();
   }
 
   /** Rounded to three decimals; null until a block is built. */
   private static @Nullable Double bytesPerSample(ShardMap shards) {
     List<ManifestPart> parts =
-        shards.localReplicas().stream()
-            .flatMap(shard -> shard.storage().manifest().parts().stream())
-            .toList();
+        owners(shards).flatMap(shard -> shard.storage().manifest().parts().stream()).toList();
     double bytes = ManifestPart.bytesPerSample(parts);
     return bytes == 0 ? null : Math.round(bytes * 1000) / 1000.0;
   }
 
   private static long sum(ShardMap shards, ToLongFunction<HeadStats> of) {
-    return shards.localReplicas().stream()
-        .mapToLong(shard -> of.applyAsLong(shard.storage().stats()))
-        .sum();
+    return owners(shards).mapToLong(shard -> of.applyAsLong(shard.storage().stats())).sum();
   }
 
   private static JsonObject member(String name, String http, String raft) {

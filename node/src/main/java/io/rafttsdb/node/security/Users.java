@@ -47,6 +47,8 @@ public final class Users {
           "/api/v1/cluster/members",
           "/api/v1/cluster/settings",
           "/api/v1/cluster/ha",
+          "/api/v1/cluster/placement",
+          "/api/v1/cluster/scale-out",
           "/api/v1/cluster/blocks");
 
   /** The prefix of single members and their status. */

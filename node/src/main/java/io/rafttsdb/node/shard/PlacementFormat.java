@@ -57,6 +57,7 @@ public final class PlacementFormat {
   private static JsonObject writeGoal(ScaleGoal goal) {
     return new JsonObject()
         .with("shards", goal.shards())
+        .with("replicas", goal.replicas())
         .with("pauseMaxMs", goal.pauseMax().toMillis())
         .with("failure", goal.failure());
   }
@@ -99,6 +100,7 @@ public final class PlacementFormat {
   private static ScaleGoal readGoal(JsonObject json) throws IOException {
     return new ScaleGoal(
         (int) json.number("shards"),
+        (int) json.number("replicas"),
         Duration.ofMillis(json.number("pauseMaxMs")),
         json.text("failure"));
   }

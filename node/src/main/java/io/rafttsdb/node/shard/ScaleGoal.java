@@ -3,19 +3,35 @@ package io.rafttsdb.node.shard;
 import java.time.Duration;
 
 /**
- * What the last {@code scale-out} asked for.
+ * What a {@code scale-out} asked for. It stays in the table until it is reached or replaced.
  *
  * @param shards the number to reach
+ * @param replicas becomes {@link Placement#replicas} after the last split, since a shard can't be
+ *     split while it moves
  * @param pauseMax after which a split that has not switched is aborted
  * @param failure why the cluster has given up, or empty
  */
-public record ScaleGoal(int shards, Duration pauseMax, String failure) {
+public record ScaleGoal(int shards, int replicas, Duration pauseMax, String failure) {
 
   public static final Duration PAUSE_MAX_DEFAULT = Duration.ofMinutes(5);
 
-  public static final ScaleGoal NONE = new ScaleGoal(0, PAUSE_MAX_DEFAULT, "");
+  public static final ScaleGoal NONE = new ScaleGoal(0, Placement.ALL_NODES, PAUSE_MAX_DEFAULT, "");
+
+  public boolean isPending() {
+    return shards > 0 && failure.isEmpty();
+  }
+
+  /** Shard 0 stays on every node, so it hands its series on before there can be fewer copies. */
+  public boolean splits(ShardRow row) {
+    return row.piece().count() < shards
+        || (row.shard() == Placement.HOME_SHARD && replicas != Placement.ALL_NODES);
+  }
+
+  public int childrenOf(ShardRow row) {
+    return shards / row.piece().count();
+  }
 
   public ScaleGoal failed(String reason) {
-    return new ScaleGoal(shards, pauseMax, reason);
+    return new ScaleGoal(shards, replicas, pauseMax, reason);
   }
 }

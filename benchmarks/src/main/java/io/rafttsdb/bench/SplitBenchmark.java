@@ -1,0 +1,138 @@
+package io.rafttsdb.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * How long writes and queries wait while three nodes split their shard: {@code benchmarks/run
+ * split}. It fails if a query fails or changes its answer.
+ */
+final class SplitBenchmark {
+
+  private static final int NODES = 3;
+  private static final long PROBE_PAUSE_MS = 200;
+
+  private final RunningContender cluster;
+  private final Workload workload;
+  private final InstantSource clock = InstantSource.system();
+  private final long filledSeconds = clock.instant().getEpochSecond() - 1;
+  private volatile boolean isOver;
+
+  private SplitBenchmark(RunningContender cluster, Workload workload) {
+    this.cluster = cluster;
+    this.workload = workload;
+  }
+
+  public static void main(String[] arguments) throws Exception {
+    Arguments given = Arguments.parse(arguments, "--series", "--samples", "--shards", "--data");
+    Workload workload =
+        new Workload("split", given.number("--series", 200_000), given.number("--samples", 130));
+    Contender nodes = new Contender.RaftTsdb(NODES, /* isBaseline= */ false);
+    try (RunningContender cluster = RunningContender.start(nodes, given.path("--data", "data"))) {
+      System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
+      IngestRun.write(workload, cluster.url(), InstantSource.system());
+      new SplitBenchmark(cluster, workload).run(given.number("--shards", 6));
+    }
+  }
+
+  private void run(int shards) throws IOException, InterruptedException, ExecutionException {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<Double>> writers = new ArrayList<>();
+      List<Future<Double>> readers = new ArrayList<>();
+      for (int i = 0; i < NODES; i++) {
+        int node = i;
+        writers.add(threads.submit(() -> write(node)));
+        readers.add(threads.submit(() -> read(node)));
+      }
+      try {
+        scaleOut(shards);
+      } finally {
+        isOver = true;
+      }
+      System.out.printf(
+          Locale.ROOT,
+          "%,d series of %,d samples into %d shards: the longest write took %.1f s, the longest query %.1f s; none failed%n",
+          workload.series(),
+          workload.samplesPerSeries(),
+          shards,
+          longest(writers),
+          longest(readers));
+    }
+  }
+
+  private void scaleOut(int shards) throws IOException, InterruptedException {
+    String url = "http://" + cluster.url().getAuthority();
+    int exitCode =
+        new ProcessBuilder(
+                Contender.RaftTsdb.LAUNCHER.toString(),
+                "scale-out",
+                "--shards=" + shards,
+                "--yes",
+                "--url=" + url)
+            .inheritIO()
+            .start()
+            .waitFor();
+    if (exitCode != 0) {
+      throw new IOException("scale-out exited with code " + exitCode);
+    }
+  }
+
+  /** One host's series, which fall into all shards. A write is retried until it is stored. */
+  private double write(int node) throws IOException, InterruptedException {
+    int count = DevopsSeries.SERIES_PER_HOST;
+    SnappyTemplate request = SnappyTemplate.of(node * count, count);
+    try (Sender sender = new Sender(cluster.urlsOf(node))) {
+      return longestSeconds(() -> {
+        for (int i = 0; i < count; i++) {
+          request.set(i, clock.millis(), i);
+        }
+        int _ = sender.write(request.body());
+      });
+    }
+  }
+
+  private double read(int node) throws IOException, InterruptedException {
+    URI server = cluster.urlsOf(node).getFirst();
+    String query = "count(last_over_time({hostname=\"host_" + node + "\"}[1d]))";
+    String target =
+        "/api/v1/query?time=" + filledSeconds + "&query=" + URLEncoder.encode(query, UTF_8);
+    return longestSeconds(() -> {
+      String answer = HttpConnection.get(server, target);
+      if (!answer.contains("\"" + DevopsSeries.SERIES_PER_HOST + "\"]")) {
+        throw new IOException(query + " has a wrong answer: " + answer);
+      }
+    });
+  }
+
+  private double longestSeconds(IngestRun.Action probe) throws IOException, InterruptedException {
+    long longestNanos = 0;
+    while (!isOver) {
+      TimeUnit.MILLISECONDS.sleep(PROBE_PAUSE_MS);
+      long startNanos = System.nanoTime();
+      probe.run();
+      longestNanos = Math.max(longestNanos, System.nanoTime() - startNanos);
+    }
+    return longestNanos / 1e9;
+  }
+
+  private static double longest(List<Future<Double>> probes)
+      throws InterruptedException, ExecutionException {
+    double seconds = 0;
+    for (Future<Double> probe : probes) {
+      seconds = Math.max(seconds, probe.get());
+    }
+    return seconds;
+  }
+}

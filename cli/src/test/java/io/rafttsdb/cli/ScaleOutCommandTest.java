@@ -1,0 +1,108 @@
+package io.rafttsdb.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.cli.Program.Run;
+import io.rafttsdb.client.ClientOptions;
+import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
+import io.rafttsdb.node.scale.ScaleOutEndpoint;
+import io.rafttsdb.node.text.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow
+final class ScaleOutCommandTest {
+
+  private static final int SERIES = 100;
+
+  private final long startMs = System.currentTimeMillis() - 60_000;
+  private int writes;
+
+  @Test
+  void aClusterKeepsItsSamplesThroughAnAbortTwoSplitsAndARestart(@TempDir Path directory)
+      throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 3, "")) {
+      nodes.startAll();
+      writeAndCount(nodes);
+
+      Run unconfirmed = run(nodes, ExitCode.NOT_DONE, "scale-out --shards 2");
+      assertThat(unconfirmed.out())
+          .contains("after   2 shards", "WRITES PAUSE", " 100 ", "add --yes");
+      assertThat(run(nodes, ExitCode.OK, "scale-out --shards 1").out()).contains("nothing to do");
+      assertThat(run(nodes, ExitCode.NOT_DONE, "scale-out --shards 17 --yes").toString())
+          .contains("the limit is 16");
+      assertThat(run(nodes, ExitCode.USAGE, "scale-out --shards 2 --replicas 2").err())
+          .contains("3, 5 or all");
+      assertThat(
+              nodes
+                  .post(0, ScaleOutEndpoint.PATH + "?shards=2&dryrun=true", new byte[0])
+                  .statusCode())
+          .isEqualTo(400);
+      assertThat(nodes.shards(0).hasStoredPlacement()).isFalse();
+
+      Run aborted = run(nodes, ExitCode.NOT_DONE, "scale-out --shards 2 --pause-max 1ms --yes");
+      assertThat(aborted.out()).contains("timed out", "The cluster has 1 shard;");
+      writeAndCount(nodes);
+
+      for (int shards : new int[] {2, 4}) {
+        assertThat(run(nodes, ExitCode.OK, "scale-out --yes --shards " + shards).out())
+            .contains("done: the cluster has " + shards + " shards");
+        writeAndCount(nodes);
+      }
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .untilAsserted(() ->
+              assertThat(nodes.dataOf(1).toFile().list((_, name) -> name.startsWith("shard-")))
+                  .containsExactlyInAnyOrder(
+                      "shard-0", "shard-5", "shard-6", "shard-7", "shard-8"));
+
+      IntStream.range(0, 3).forEach(nodes::stop);
+      nodes.startAll();
+      writeAndCount(nodes);
+      JsonObject status =
+          JsonObject.parse(
+              nodes.get(2, ClusterOptions.STATUS).body().getBytes(StandardCharsets.UTF_8));
+      assertThat(status.number("series")).isEqualTo(SERIES);
+      assertThat(status.list("shards", shard -> shard.has("piece") ? shard.text("piece") : "-"))
+          .containsExactly("-", "-", "-", "-", "-", "0/4", "1/4", "2/4", "3/4");
+    }
+  }
+
+  private static Run run(NodesInProcess nodes, int exitCode, String line) {
+    Run run = Program.run((line + " --url " + nodes.uri(0, "")).split(" ", -1));
+    assertThat(run.exitCode()).as("%s", run).isEqualTo(exitCode);
+    return run;
+  }
+
+  private void writeAndCount(NodesInProcess nodes) throws Exception {
+    long timeMs = startMs + writes++;
+    List<TimeSeries> series =
+        IntStream.range(0, SERIES)
+            .mapToObj(i -> TimeSeries.of(Map.of("__name__", "m", "i", "" + i), timeMs, i))
+            .toList();
+    try (RaftTsdbClient client =
+        new RaftTsdbClient(ClientOptions.of(List.of(nodes.uri(writes % 3, ""))))) {
+      assertThat(client.write(RemoteWriteRequest.of(series), NodesInProcess.LIMIT))
+          .isInstanceOf(WriteOutcome.Acknowledged.class);
+    }
+    for (int i = 0; i < 3; i++) {
+      int node = i;
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> nodes.get(node, "/-/ready").statusCode() == 200);
+      assertThat(nodes.get(node, "/api/v1/query?query=sum(count_over_time(m%5B1h%5D))").body())
+          .contains("\"" + writes * SERIES + "\"]");
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package io.rafttsdb.node.scale;
+
+import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries a scale-out through. It runs on every node: the leader of shard 0 changes the table, and
+ * each shard's leader follows it. All progress is in the table and the shards, so a new leader just
+ * continues.
+ */
+public final class SplitCoordinator implements MetricSource, AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(SplitCoordinator.class);
+
+  private static final Duration ACTIVE_PAUSE = Duration.ofMillis(200);
+  private static final Duration REST_PAUSE = Duration.ofSeconds(1);
+
+  /** Lets senders deliver what they held back; Prometheus retries within 5 s by default. */
+  private static final Duration BETWEEN_SPLITS = Duration.ofSeconds(6);
+
+  private final ShardTable table;
+  private final ClusterStore store;
+  private final PeerClient peers;
+  private final SealDuty seals;
+  private final Rounds thread = new Rounds("splits", this::round);
+
+  // Owned by the thread. Followers keep the time too, so that an election does not extend a pause.
+  private @Nullable ShardSplit seen;
+  private long seenNanos = System.nanoTime() - BETWEEN_SPLITS.toNanos();
+  private String logged = "";
+
+  public SplitCoordinator(ShardTable table, ClusterStore store, PeerClient peers) {
+    this.table = table;
+    this.store = store;
+    this.peers = peers;
+    this.seals = new SealDuty(table);
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  private Duration round() {
+    try {
+      ShardMap shards = table.current();
+      if (!shards.hasStoredPlacement()) {
+        return REST_PAUSE;
+      }
+      Placement placement = shards.placement();
+      if (!Objects.equals(placement.split(), seen)) {
+        seen = placement.split();
+        seenNanos = System.nanoTime();
+      }
+      seals.round(shards);
+      if (SplitPlanner.isActive(placement) && shards.home().takesWrites() && advance(shards)) {
+        return Duration.ZERO;
+      }
+      return placement.split() == null ? REST_PAUSE : ACTIVE_PAUSE;
+    } catch (StoreUnavailable e) {
+      note("updating the placement table failed; retrying: " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException e) {
+      log.error("internal error while splitting shards; retrying", e);
+    }
+    return REST_PAUSE;
+  }
+
+  /** Needs no barrier: a step that was planned from an outdated table is not stored. */
+  private boolean advance(ShardMap shards) throws StoreUnavailable, InterruptedException {
+    Duration inStep = Duration.ofNanos(System.nanoTime() - seenNanos);
+    SplitPlanner.Step step = SplitPlanner.next(ClusterView.collect(shards, peers), inStep);
+    Placement changed = step.changed();
+    if (changed == null) {
+      note(step.text());
+      return false;
+    }
+    boolean isEarly =
+        seen == null && changed.split() != null && inStep.compareTo(BETWEEN_SPLITS) < 0;
+    if (isEarly || !store.update(changed)) {
+      return false;
+    }
+    if (changed.goal().failure().equals(step.text())) {
+      log.warn("scale-out stopped: {}", step.text());
+    } else {
+      note(step.text());
+    }
+    return true;
+  }
+
+  private void note(String text) {
+    if (!text.equals(logged)) {
+      logged = text;
+      log.info("scale-out: {}", text);
+    }
+  }
+
+  @Override
+  public void collect(MetricSink sink) {
+    ShardMap shards = table.current();
+    boolean isActive = shards.hasStoredPlacement() && SplitPlanner.isActive(shards.placement());
+    sink.gauge(
+        "raft_tsdb_scale_out_in_progress",
+        "Whether shards are being split, or wait to be.",
+        isActive ? 1 : 0);
+    sink.gauge(
+        "raft_tsdb_shards_sealed",
+        "Shards on this node whose series can't be written because they are being split.",
+        shards.localReplicas().stream()
+            .filter(replica -> shards.routes().pieceOf(replica.shard()).isPresent())
+            .filter(replica -> replica.storage().seal().isPresent())
+            .count());
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

@@ -1,0 +1,216 @@
+package io.rafttsdb.node.scale;
+
+import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ReplicaReport;
+import io.rafttsdb.node.shard.ReplicaReport.State;
+import io.rafttsdb.node.shard.ScaleGoal;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Refusal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides the next change of the placement table during a scale-out. A pure function. */
+final class SplitPlanner {
+
+  /** How long the parent is kept after the switch, for voters that have yet to fork it. */
+  static final Duration LATE_FORKS_WAIT = Duration.ofMinutes(10);
+
+  private SplitPlanner() {}
+
+  /**
+   * What to do next.
+   *
+   * @param changed the table to store; null to wait
+   * @param text for the operator: what the change does, or what is waited for
+   */
+  record Step(@Nullable Placement changed, String text) {
+
+    static Step waiting(String reason) {
+      return new Step(null, reason);
+    }
+  }
+
+  static boolean isActive(Placement placement) {
+    return placement.split() != null || placement.goal().isPending();
+  }
+
+  /** {@code inStep} is how long the table has had its present {@link Placement#split}. */
+  static Step next(ClusterView view, Duration inStep) {
+    ShardSplit split = view.placement().split();
+    if (split == null) {
+      return view.placement().goal().isPending() ? plan(view) : Step.waiting("");
+    }
+    return split.isSwitched() ? end(view, split, inStep) : switchOrAbort(view, split, inStep);
+  }
+
+  /** Gives up the goal. A split that has switched can only go on to its end. */
+  static Placement aborted(Placement placement, String reason) {
+    ShardSplit split = placement.split();
+    return placement
+        .withGoal(placement.goal().failed(reason))
+        .withSplit(split != null && split.isSwitched() ? split : null);
+  }
+
+  private static Step plan(ClusterView view) {
+    Placement placement = view.placement();
+    ScaleGoal goal = placement.goal();
+    ShardRow parent = placement.rows().stream().filter(goal::splits).findFirst().orElse(null);
+    if (parent == null) {
+      return new Step(
+          placement.withReplicas(goal.replicas()).withGoal(ScaleGoal.NONE), "all shards are split");
+    }
+    // Nodes may have left, and shards moved, since the goal was accepted.
+    Optional<Refusal> impossible = SplitChecks.ofGoal(goal, view);
+    if (impossible.isPresent()) {
+      return new Step(aborted(placement, impossible.get().reason()), impossible.get().reason());
+    }
+    Optional<Refusal> obstacle = SplitChecks.ofShard(parent, view);
+    if (obstacle.isPresent()) {
+      return Step.waiting(obstacle.get().reason());
+    }
+    int first = placement.nextShard();
+    List<Integer> children =
+        IntStream.range(first, first + goal.childrenOf(parent)).boxed().toList();
+    ShardSplit split = new ShardSplit(parent, children, false);
+    return new Step(
+        placement.withSplit(split),
+        "splitting shard " + parent.shard() + " into " + childrenText(split));
+  }
+
+  private static Step switchOrAbort(ClusterView view, ShardSplit split, Duration inStep) {
+    List<String> voters = split.parent().wanted();
+    List<List<String>> forks =
+        voters.stream().flatMap(voter -> hashes(view, split, voter).stream()).toList();
+    for (List<String> hashes : forks) {
+      if (Collections.frequency(forks, hashes) > voters.size() / 2) {
+        return new Step(
+            switched(view.placement(), split, hashes),
+            "switching from shard " + split.parent().shard() + " to " + childrenText(split));
+      }
+    }
+    boolean allDisagree = forks.size() == voters.size();
+    String state =
+        allDisagree
+            ? "the nodes' copies of the shard differ; run raft-tsdb verify"
+            : forkProgress(view, split, forks.size());
+    Duration pauseMax = view.placement().goal().pauseMax();
+    if (!allDisagree && inStep.compareTo(pauseMax) < 0) {
+      return Step.waiting(state);
+    }
+    String reason =
+        "the split of shard "
+            + split.parent().shard()
+            + (allDisagree ? " failed" : " timed out after " + PrometheusDuration.format(pauseMax))
+            + " and was undone ("
+            + state
+            + ")";
+    return new Step(aborted(view.placement(), reason), reason);
+  }
+
+  /** Of the children in order; empty unless the voter has all of them on disk. */
+  private static Optional<List<String>> hashes(ClusterView view, ShardSplit split, String voter) {
+    List<String> hashes =
+        childrenOn(view, split, voter).stream()
+            .filter(child -> child.state() == State.FORKED && !child.forkHash().isEmpty())
+            .map(ReplicaReport::forkHash)
+            .toList();
+    return hashes.size() == split.children().size() ? Optional.of(hashes) : Optional.empty();
+  }
+
+  private static List<ReplicaReport> childrenOn(ClusterView view, ShardSplit split, String voter) {
+    return split.children().stream().flatMap(child -> view.replica(voter, child).stream()).toList();
+  }
+
+  private static String forkProgress(ClusterView view, ShardSplit split, int forked) {
+    int parent = split.parent().shard();
+    if (view.replicas(parent).noneMatch(replica -> replica.group().isSealed())) {
+      return "waiting for the leader of shard "
+          + parent
+          + " to finish its new blocks and pause writes";
+    }
+    List<String> voters = split.parent().wanted();
+    StringBuilder text =
+        new StringBuilder(
+            "writes paused; "
+                + forked
+                + " of "
+                + voters.size()
+                + " nodes have split shard "
+                + parent);
+    for (String voter : voters) {
+      Optional<String> problem =
+          view.reports().containsKey(voter)
+              ? childrenOn(view, split, voter).stream()
+                  .map(ReplicaReport::problem)
+                  .filter(each -> !each.isEmpty())
+                  .findFirst()
+              : Optional.of("no answer");
+      problem.ifPresent(each -> text.append("; " + view.nameOf(voter) + ": " + each));
+    }
+    return text.toString();
+  }
+
+  private static Placement switched(Placement placement, ShardSplit split, List<String> hashes) {
+    ShardRow parent = split.parent();
+    List<Piece> pieces = parent.piece().split(hashes.size());
+    List<ShardRow> rows = new ArrayList<>(placement.rows());
+    rows.removeIf(row -> row.shard() == parent.shard());
+    for (int i = 0; i < hashes.size(); i++) {
+      rows.add(
+          new ShardRow(
+              split.children().get(i),
+              pieces.get(i),
+              parent.wanted(),
+              parent.wanted(),
+              hashes.get(i)));
+    }
+    return placement.withRows(rows).withSplit(new ShardSplit(parent, split.children(), true));
+  }
+
+  private static Step end(ClusterView view, ShardSplit split, Duration inStep) {
+    // A child without a leader may need the vote of a node that has yet to fork it.
+    for (int child : split.children()) {
+      if (view.replicas(child)
+          .noneMatch(each -> each.group().isLeader() && each.group().isReady())) {
+        return Step.waiting("waiting for shard " + child + " to elect a leader");
+      }
+    }
+    List<String> late =
+        split.parent().wanted().stream()
+            .filter(voter -> view.members().contains(voter) && !isFinished(view, split, voter))
+            .map(view::nameOf)
+            .toList();
+    if (!late.isEmpty() && inStep.compareTo(LATE_FORKS_WAIT) < 0) {
+      return Step.waiting(
+          "writes resumed; waiting for "
+              + String.join(", ", late)
+              + " to start "
+              + childrenText(split));
+    }
+    return new Step(
+        view.placement().withSplit(null),
+        "shard " + split.parent().shard() + " is split into " + childrenText(split));
+  }
+
+  private static boolean isFinished(ClusterView view, ShardSplit split, String voter) {
+    return childrenOn(view, split, voter).stream()
+            .filter(child -> child.group().isReady() || child.state() == State.LOST)
+            .count()
+        == split.children().size();
+  }
+
+  private static String childrenText(ShardSplit split) {
+    List<Integer> children = split.children();
+    return children.size() == 1
+        ? "shard " + children.getFirst()
+        : "shards " + children.getFirst() + " to " + children.getLast();
+  }
+}
