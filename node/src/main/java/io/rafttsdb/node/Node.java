@@ -386,7 +386,8 @@ public final class Node implements AutoCloseable {
     rules.register(router);
 
     new HealthEndpoints(table).register(router);
-    new StatusEndpoint(bootstrap, table, disk, clockGauge, cpu, head, config.leaderPriority())
+    new StatusEndpoint(
+            bootstrap, table, disk, clockGauge, cpu, head, monitor, config.leaderPriority())
         .register(router);
     settings.register(router);
     store.register(router);

@@ -7,12 +7,14 @@ import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.Labels;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,8 +66,30 @@ public final class HeadGauge {
   private volatile long limitBytes;
   private volatile HeadRoom room = HeadRoom.UNKNOWN;
   private volatile String filledBy = "";
+
+  /** Null unless another voter is fuller than this node. */
+  private volatile @Nullable Voter fullest;
+
   private final Object reservations = new Object();
   private long reservedBytes; // guarded by reservations
+
+  /** Another voter of a shard that this node leads, with the size of its Heads by shard. */
+  public record Voter(String name, long limitBytes, Map<Integer, Long> headBytes) {
+    /** Shared shards are measured locally, so that a burst between two polls counts at once. */
+    long bytes(List<ShardReplica> local) {
+      long bytes = 0;
+      for (long each : headBytes.values()) {
+        bytes += each;
+      }
+      for (ShardReplica replica : local) {
+        Long reported = headBytes.get(replica.shard());
+        if (reported != null && reported > 0) {
+          bytes += countedBytes(replica) - reported;
+        }
+      }
+      return bytes;
+    }
+  }
 
   private final class RateLimit {
     private final long pauseNanos;
@@ -101,10 +125,12 @@ public final class HeadGauge {
   }
 
   /**
-   * Must be called once a second, by one thread, with the limits that the other voters reported.
+   * Must be called once a second, by one thread, with the limits of the voters that have the same
+   * shards as this node, and the voters that may have others. The fullest one decides.
    */
-  public void update(LongStream others) {
+  public void update(LongStream others, List<Voter> voters) {
     limitBytes = others.filter(each -> each > 0).reduce(ownLimitBytes, Math::min);
+    fullest = fullestOf(voters);
     Level before = room.level();
     HeadRoom now = room();
     boolean isLarge = now.level() != Level.ROOM;
@@ -120,10 +146,43 @@ public final class HeadGauge {
     }
   }
 
+  private @Nullable Voter fullestOf(List<Voter> voters) {
+    List<ShardReplica> local = localReplicas.get();
+    Voter found = null;
+    double highest = (double) ownBytes() / limitBytes;
+    for (Voter voter : voters) {
+      double part = (double) voter.bytes(local) / voter.limitBytes;
+      if (part > highest || (part == highest && voter.limitBytes < limitBytes)) {
+        found = voter;
+        highest = part;
+      }
+    }
+    return found;
+  }
+
+  /** A sealed Head is about to be replaced by its children's, and the heap has room for both. */
+  public static long countedBytes(ShardReplica replica) {
+    return isSealed(replica) ? 0 : replica.storage().memoryBytes();
+  }
+
+  private static boolean isSealed(ShardReplica replica) {
+    return replica.storage().seal().isPresent();
+  }
+
+  /** The size of this node's Heads, without sealed ones. */
+  public long ownBytes() {
+    return localReplicas.get().stream().mapToLong(HeadGauge::countedBytes).sum();
+  }
+
   /** Counts which metric and label fill the Heads, at most once in {@link #CARDINALITY_PERIOD}. */
   private void countSeries() {
     if (cardinality.tryAcquire()) {
-      filledBy = largest(localReplicas.get().stream().map(s -> s.storage().labelCounts()).toList());
+      filledBy =
+          largest(
+              localReplicas.get().stream()
+                  .filter(s -> !isSealed(s))
+                  .map(s -> s.storage().labelCounts())
+                  .toList());
     }
   }
 
@@ -134,11 +193,21 @@ public final class HeadGauge {
   public HeadRoom room() {
     long bytes = 0;
     boolean hasImmutableHead = false;
-    for (ShardReplica shard : localReplicas.get()) {
-      bytes += shard.storage().memoryBytes();
+    List<ShardReplica> local = localReplicas.get();
+    for (ShardReplica shard : local) {
+      bytes += countedBytes(shard);
       hasImmutableHead |= shard.storage().hasImmutableHead();
     }
-    HeadRoom now = room.next(bytes, limitBytes, hasImmutableHead);
+    long limit = limitBytes;
+    Voter other = fullest;
+    if (other != null) {
+      long theirs = other.bytes(local);
+      if ((double) theirs / other.limitBytes >= (double) bytes / limit) {
+        bytes = theirs;
+        limit = other.limitBytes;
+      }
+    }
+    HeadRoom now = room.next(bytes, limit, hasImmutableHead);
     room = now;
     return now;
   }
@@ -293,11 +362,13 @@ public final class HeadGauge {
     if (filledBy.isEmpty() && now.level() != Level.ROOM) {
       countSeries();
     }
+    Voter other = fullest;
     return "the Head takes "
         + now.bytes()
         + " of "
         + now.limitBytes()
         + " bytes (storage.head-bytes-max)"
+        + (other == null ? "" : " on " + other.name)
         + (filledBy.isEmpty() ? "" : "; " + filledBy);
   }
 

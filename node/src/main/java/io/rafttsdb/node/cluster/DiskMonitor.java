@@ -128,17 +128,26 @@ public final class DiskMonitor implements AutoCloseable {
     return gauge.state();
   }
 
-  /** {@code said} is the state that this follower reported before it asked the others. */
+  /**
+   * Stops a full node if all its shards can spare it. {@code said} is the state that this follower
+   * reported before it asked the others.
+   */
   void decideAsFollower(
-      DiskState said, List<Member> voters, String self, Map<String, NodeState> answers) {
-    Set<String> withRoom =
-        voters.stream()
-            .filter(voter -> isServingWithRoom(voter, answers))
-            .map(Member::name)
-            .collect(Collectors.toSet());
-    DiskPlan plan = DiskPlan.ofFollower(said, self, namesOf(voters), withRoom);
-    gauge.decided(plan);
-    fullRounds = plan.stops() ? fullRounds + 1 : 0;
+      DiskState said,
+      Map<Integer, List<Member>> votersByShard,
+      String self,
+      Map<String, NodeState> answers) {
+    boolean stops = true;
+    for (Map.Entry<Integer, List<Member>> shard : votersByShard.entrySet()) {
+      Set<String> withRoom =
+          shard.getValue().stream()
+              .filter(voter -> isServingWithRoom(voter, shard.getKey(), answers))
+              .map(Member::name)
+              .collect(Collectors.toSet());
+      stops &= DiskPlan.ofFollower(said, self, namesOf(shard.getValue()), withRoom).stops();
+    }
+    clearPlan();
+    fullRounds = stops ? fullRounds + 1 : 0;
     if (fullRounds >= FULL_ROUNDS) {
       stop.accept(
           "the disk is full: "
@@ -157,11 +166,12 @@ public final class DiskMonitor implements AutoCloseable {
         : "";
   }
 
-  private static boolean isServingWithRoom(Member voter, Map<String, NodeState> answers) {
+  private static boolean isServingWithRoom(
+      Member voter, int shard, Map<String, NodeState> answers) {
     NodeState state = answers.get(voter.name());
     return state != null
         && state.hasRoom()
-        && state.runs()
+        && state.runs(shard)
         && state.incarnation().equals(voter.incarnation());
   }
 
@@ -169,17 +179,31 @@ public final class DiskMonitor implements AutoCloseable {
     return voters.stream().map(Member::name).collect(Collectors.toSet());
   }
 
-  /** Names voters of which one should lead instead. Contacts are by {@link Member#id}. */
-  List<String> decideAsLeader(
-      List<Member> voters,
-      String self,
-      Map<String, NodeState> answers,
-      Map<String, RaftGroupAdmin.Contact> contacts) {
-    DiskPlan plan =
-        DiskPlan.ofLeader(
-            gauge.state(), self, namesOf(voters), reportsOf(voters, answers, contacts));
-    gauge.decided(plan);
-    return plan.handOverTo();
+  /** A shard that this node leads. Contacts are by {@link Member#id}. */
+  record LedShard(
+      boolean hasSeries, List<Member> voters, Map<String, RaftGroupAdmin.Contact> contacts) {}
+
+  /**
+   * Names the voters that should lead instead. Samples are refused if any of the shards lacks room,
+   * since nearly every request has samples for all of them.
+   */
+  Set<String> decideAsLeader(List<LedShard> led, String self, Map<String, NodeState> answers) {
+    DiskPlan refusing = DiskPlan.NOTHING;
+    Set<String> successors = new HashSet<>();
+    for (LedShard shard : led) {
+      DiskPlan plan =
+          DiskPlan.ofLeader(
+              gauge.state(),
+              self,
+              namesOf(shard.voters),
+              reportsOf(shard.voters, answers, shard.contacts));
+      if (shard.hasSeries && refusing.refusal().isEmpty()) {
+        refusing = plan;
+      }
+      successors.addAll(plan.handOverTo());
+    }
+    gauge.decided(refusing);
+    return successors;
   }
 
   private DiskReports reportsOf(

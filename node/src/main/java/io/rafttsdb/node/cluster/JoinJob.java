@@ -195,7 +195,7 @@ final class JoinJob {
     }
     step = "the node receives the log";
     give(node, RoleChange.Role.LISTENER);
-    for (ShardReplica shard : shards.requireAllReplicas()) {
+    for (ShardReplica shard : shards.localReplicas()) {
       awaitListed(node, shard);
       awaitCaughtUp(node, shard);
     }

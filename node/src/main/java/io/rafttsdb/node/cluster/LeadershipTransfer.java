@@ -1,6 +1,5 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
@@ -8,15 +7,8 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,89 +93,5 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
       }
     }
     return Optional.ofNullable(best);
-  }
-
-  /**
-   * Spreads the shard leaders over the voters. Only the healthy voters with the highest priority
-   * should lead. Among these, one that leads at least two more shards than another hands shards
-   * over, highest shard number first. This converges from any state and leaves a difference of one
-   * alone.
-   *
-   * <p>It acts only after the leaders have been stable for {@link #SETTLED}, so a leader moved by
-   * an operator stays at least that long. {@link PeerMonitor} calls it every second. Not
-   * thread-safe.
-   */
-  static final class LeaderBalancer {
-
-    private static final Duration SETTLED = Duration.ofMinutes(1);
-    private static final Duration HAND_OVER_LIMIT = Duration.ofSeconds(4);
-
-    private final PeerClient peers;
-    private List<String> leaders = List.of();
-    private long sinceNanos = System.nanoTime();
-
-    LeaderBalancer(PeerClient peers) {
-      this.peers = peers;
-    }
-
-    void round(ShardMap shards, String self, int priority, Map<String, Integer> fit)
-        throws InterruptedException {
-      List<String> now = shards.requireAllReplicas().stream().map(LeaderBalancer::leader).toList();
-      if (!now.equals(leaders)) {
-        leaders = now;
-        sinceNanos = System.nanoTime();
-        return;
-      }
-      if (System.nanoTime() - sinceNanos < SETTLED.toNanos()) {
-        return;
-      }
-      sinceNanos = System.nanoTime(); // even if nothing moves
-      for (Move move : plan(now, self, priority, fit)) {
-        LeadershipTransfer transfer =
-            new LeadershipTransfer(shards.requireReplica(move.shard()), peers);
-        List<Member> candidates = transfer.others(move.to());
-        if (!candidates.isEmpty()) {
-          transfer.tryHandOver(candidates, HAND_OVER_LIMIT);
-        }
-      }
-    }
-
-    private static String leader(ShardReplica shard) {
-      Member leader = shard.leader();
-      return leader == null ? "" : leader.name();
-    }
-
-    record Move(int shard, String to) {}
-
-    /** {@code leaders} is indexed by shard, with an empty name for an unknown leader. */
-    static List<Move> plan(List<String> leaders, String self, int own, Map<String, Integer> fit) {
-      int highest = fit.values().stream().mapToInt(Integer::intValue).max().orElse(-1);
-      if (highest < own || leaders.contains("")) {
-        return List.of();
-      }
-      Set<String> best = new TreeSet<>();
-      fit.forEach((name, priority) -> {
-        if (priority == highest) {
-          best.add(name);
-        }
-      });
-      Map<String, Integer> counts = new HashMap<>();
-      leaders.forEach(leader -> counts.merge(leader, 1, Integer::sum));
-      int led = counts.getOrDefault(self, 0);
-      List<Move> moves = new ArrayList<>();
-      for (int shard = leaders.size() - 1; shard >= 0; shard--) {
-        String to =
-            Collections.min(best, Comparator.comparing(name -> counts.getOrDefault(name, 0)));
-        if (own == highest && led - counts.getOrDefault(to, 0) < 2) {
-          break;
-        }
-        if (leaders.get(shard).equals(self)) {
-          moves.add(new Move(shard, to));
-          counts.merge(to, 1, Integer::sum);
-          led--;
-        }
-      }
-      return moves;
-    }
   }
 }

@@ -20,7 +20,8 @@ record NodeState(
     int priority,
     long timeMs,
     long arrivedNanos,
-    Duration roundTrip) {
+    Duration roundTrip,
+    ShardView shards) {
 
   static final long NO_TIME = Long.MIN_VALUE;
 
@@ -28,9 +29,15 @@ record NodeState(
     return !role.equals("none");
   }
 
+  /** A node without a placement table runs all shards or none. */
+  boolean runs(int shard) {
+    return runs() && (shards.equals(ShardView.NONE) || shards.headBytes().containsKey(shard));
+  }
+
   /** Reads an answer; nodes of earlier releases leave fields out. */
   static NodeState parse(byte[] status, long askedNanos, long arrivedNanos) throws IOException {
-    Map<String, String> fields = JsonObject.parse(status).texts();
+    JsonObject json = JsonObject.parse(status);
+    Map<String, String> fields = json.texts();
     String timeMs = fields.get("timeMs");
     return new NodeState(
         fields.getOrDefault("incarnation", ""),
@@ -43,6 +50,7 @@ record NodeState(
             fields.getOrDefault("leaderPriority", "" + NodeConfig.LEADER_PRIORITY_DEFAULT)),
         timeMs == null ? NO_TIME : Long.parseLong(timeMs),
         arrivedNanos,
-        Duration.ofNanos(arrivedNanos - askedNanos));
+        Duration.ofNanos(arrivedNanos - askedNanos),
+        json.has(ShardView.FIELD) ? ShardView.of(json.object(ShardView.FIELD)) : ShardView.NONE);
   }
 }

@@ -4,13 +4,14 @@ import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.admission.HeadGauge;
-import io.rafttsdb.node.cluster.LeadershipTransfer.LeaderBalancer;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
@@ -19,19 +20,26 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the other voters every second, checks disk and clock, and transfers leadership if needed.
+ * Polls the other voters of this node's shards every second, checks disk and clock, and transfers
+ * leadership if needed. With a placement table, shard 0's leader polls all members, and tells the
+ * others who is up and who leads.
  */
 public final class PeerMonitor implements MetricSource, AutoCloseable {
 
@@ -58,6 +66,12 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
           Thread.ofPlatform().name("peers").daemon().factory());
 
   private volatile Map<Member, PeerState> peerStates = Map.of();
+
+  /** Member ids by shard, from the last poll. */
+  private volatile Map<Integer, String> heardLeaders = Map.of();
+
+  /** The members that this node does not poll, and that shard 0's leader last said are up. */
+  private volatile Set<String> heardUp = Set.of();
 
   // owned by the thread
   private long handedOverNanos = System.nanoTime() - HAND_OVER_PAUSE.toNanos();
@@ -101,6 +115,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       } else {
         disk.clearPlan();
         health.update(Set.of(), Set.of()); // no peer is polled
+        heardUp = Set.of();
         peerStates = Map.of();
       }
     } catch (InterruptedException e) {
@@ -111,8 +126,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   }
 
   private void evaluate(ShardMap shards, String self) throws InterruptedException {
-    List<Member> voters = shards.members().voters();
-    List<Member> others = voters.stream().filter(voter -> !voter.name().equals(self)).toList();
+    Map<Integer, List<Member>> voters = votersByShard(shards);
+    List<Member> others = polled(shards, voters);
     DiskState ownDisk = disk.state(); // before the others are asked: see DiskPlan.ofFollower
     Map<String, NodeState> answers = new HashMap<>();
     health.pollStarted();
@@ -121,32 +136,147 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         .forEach((member, state) -> answers.put(member.name(), state));
     health.update(others.stream().map(Member::name).collect(Collectors.toSet()), answers.keySet());
     peerStates = states(others, answers);
-    head.update(answers.values().stream().mapToLong(NodeState::headLimitBytes));
+    List<ShardReplica> led =
+        shards.localReplicas().stream().filter(ShardReplica::isLeader).toList();
+    if (shards.hasStoredPlacement()) {
+      noteViews(shards, others, answers);
+      head.update(LongStream.empty(), headsOfVoters(shards, led, answers));
+    } else {
+      head.update(answers.values().stream().mapToLong(NodeState::headLimitBytes), List.of());
+    }
     for (ShardReplica shard : shards.localReplicas()) {
       ReplicaStatus status = shard.status();
       Member leader = status.leader();
       leaderLog.update(shard.shard(), leader == null ? null : leader.name(), status.term());
     }
-    Set<String> rightClocks = comparison.judge(voters, self, answers);
-    List<ShardReplica> led =
-        shards.localReplicas().stream().filter(ShardReplica::isLeader).toList();
+    Set<String> rightClocks = comparison.judge(timekeepers(shards), self, answers);
     if (led.isEmpty()) {
       disk.decideAsFollower(ownDisk, voters, self, answers);
       return;
     }
     Set<String> withRoom =
-        Set.copyOf(
-            disk.decideAsLeader(voters, self, answers, led.getFirst().membership().contacts()));
+        disk.decideAsLeader(
+            led.stream().map(each -> ledShard(shards, each)).toList(), self, answers);
     boolean isClockOff = clock.verdict().kind() == ClockVerdict.Kind.UNFIT;
     if (withRoom.isEmpty() && !isClockOff) {
-      balancer.round(shards, self, priority, fit(answers, rightClocks));
+      balancer.round(shards, priority, fit(answers, rightClocks), heardLeaders);
       return;
     }
     Set<String> wanted = isClockOff ? rightClocks : withRoom;
     Set<String> alsoWanted = isClockOff ? withRoom : rightClocks;
     List<Member> candidates = others.stream().filter(o -> wanted.contains(o.name())).toList();
     List<Member> best = candidates.stream().filter(o -> alsoWanted.contains(o.name())).toList();
-    handOver(isClockOff ? "clock skew" : "low disk space", led, best.isEmpty() ? candidates : best);
+    handOver(isClockOff ? "clock skew" : "low disk space", led, best, candidates);
+  }
+
+  /** Without a placement table, shard 0 stands for all shards. */
+  private static Map<Integer, List<Member>> votersByShard(ShardMap shards) {
+    Map<Integer, List<Member>> voters = new TreeMap<>();
+    voters.put(Placement.HOME_SHARD, shards.members().voters());
+    if (shards.hasStoredPlacement()) {
+      for (ShardReplica replica : shards.localReplicas()) {
+        Membership group = replica.membership().present();
+        if (group.contains(shards.self().id()) && !group.voters().isEmpty()) {
+          voters.put(replica.shard(), group.voters());
+        }
+      }
+    }
+    return voters;
+  }
+
+  private static List<Member> polled(ShardMap shards, Map<Integer, List<Member>> voters) {
+    Stream<Member> members =
+        shards.hasStoredPlacement() && shards.home().isLeader()
+            ? shards.members().all().stream()
+            : voters.values().stream().flatMap(List::stream);
+    return members.distinct().filter(each -> !each.name().equals(shards.self().name())).toList();
+  }
+
+  /**
+   * Whose clocks form the median: those of shard 0's voters, and this node's if it is a lasting
+   * listener.
+   */
+  private static List<Member> timekeepers(ShardMap shards) {
+    Membership members = shards.members();
+    return shards.hasStoredPlacement() && !members.isVoter(shards.self())
+        ? Stream.concat(members.voters().stream(), Stream.of(shards.self())).toList()
+        : members.voters();
+  }
+
+  private static boolean hasSeries(ShardMap shards, ShardReplica replica) {
+    return shards.routes().shards().contains(replica.shard());
+  }
+
+  private static DiskMonitor.LedShard ledShard(ShardMap shards, ShardReplica replica) {
+    return new DiskMonitor.LedShard(
+        hasSeries(shards, replica),
+        replica.membership().present().voters(),
+        replica.membership().contacts());
+  }
+
+  private static List<HeadGauge.Voter> headsOfVoters(
+      ShardMap shards, List<ShardReplica> led, Map<String, NodeState> answers) {
+    Set<String> names =
+        led.stream()
+            .filter(replica -> hasSeries(shards, replica))
+            .flatMap(replica -> replica.membership().present().voters().stream())
+            .map(Member::name)
+            .collect(Collectors.toSet());
+    List<HeadGauge.Voter> voters = new ArrayList<>();
+    answers.forEach((name, state) -> {
+      if (names.contains(name) && state.headLimitBytes() > 0) {
+        voters.add(new HeadGauge.Voter(name, state.headLimitBytes(), state.shards().headBytes()));
+      }
+    });
+    return voters;
+  }
+
+  /** What a node says about itself is newer than what shard 0's leader has heard. */
+  private void noteViews(ShardMap shards, List<Member> polled, Map<String, NodeState> answers) {
+    Map<Integer, String> leaders = new HashMap<>();
+    Set<String> up = new HashSet<>(heardUp);
+    for (Member member : polled) {
+      NodeState answer = answers.get(member.name());
+      ShardView view = answer == null ? ShardView.NONE : answer.shards();
+      view.leaders()
+          .forEach((shard, id) -> {
+            if (id.equals(member.id()) || !leaders.containsKey(shard)) {
+              leaders.put(shard, id);
+            }
+          });
+      if (!view.up().isEmpty()) {
+        up = new HashSet<>(view.up());
+      }
+    }
+    up.removeAll(polled.stream().map(Member::name).collect(Collectors.toSet()));
+    up.remove(shards.self().name());
+    up.removeIf(name -> shards.members().named(name).isEmpty());
+    heardUp = up;
+    heardLeaders = leaders;
+    leaders.forEach(table.leaderHints()::heard);
+  }
+
+  /** For this node's brief status; empty without a placement table. Any thread. */
+  Optional<ShardView> shardView() {
+    ShardMap shards = table.current();
+    if (!shards.hasStoredPlacement()) {
+      return Optional.empty();
+    }
+    Map<Integer, Long> heads = new TreeMap<>();
+    Map<Integer, String> leaders = new TreeMap<>();
+    Set<String> up = new TreeSet<>();
+    if (shards.home().isLeader()) {
+      leaders.putAll(heardLeaders);
+      up.addAll(answering());
+      up.add(shards.self().name());
+    }
+    for (ShardReplica replica : shards.localReplicas()) {
+      heads.put(replica.shard(), HeadGauge.countedBytes(replica));
+      if (replica.isLeader()) {
+        leaders.put(replica.shard(), shards.self().id());
+      }
+    }
+    return Optional.of(new ShardView(heads, leaders, up));
   }
 
   /** A voter that has missed only a poll or two keeps its state. */
@@ -179,7 +309,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     return fit;
   }
 
-  private void handOver(String why, List<ShardReplica> led, List<Member> candidates)
+  private void handOver(
+      String why, List<ShardReplica> led, List<Member> best, List<Member> candidates)
       throws InterruptedException {
     if (candidates.isEmpty() || System.nanoTime() - handedOverNanos < HAND_OVER_PAUSE.toNanos()) {
       return;
@@ -187,13 +318,24 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     handedOverNanos = System.nanoTime();
     log.warn("{} on this node: trying to transfer leadership", why);
     for (ShardReplica shard : led) {
-      new LeadershipTransfer(shard, peers).tryHandOver(candidates, HAND_OVER_LIMIT);
+      Membership group = shard.membership().present();
+      List<Member> successors =
+          LeadershipTransfer.electable(
+              best.stream().anyMatch(group::isVoter) ? best : candidates, group);
+      if (!successors.isEmpty()) {
+        new LeadershipTransfer(shard, peers).tryHandOver(successors, HAND_OVER_LIMIT);
+      }
     }
   }
 
-  /** Names of the other voters that have answered recently. Any thread. */
+  /**
+   * Names of the other voters that have answered recently, and with a placement table of the
+   * listeners too. Any thread.
+   */
   public Set<String> answering() {
-    return health.answering();
+    Set<String> names = new HashSet<>(heardUp);
+    names.addAll(health.answering());
+    return names;
   }
 
   /** The other voters by HTTP address; null unless this node leads the first shard. Any thread. */
@@ -332,9 +474,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       this.gauge = gauge;
     }
 
-    /**
-     * Judges this node's clock, and returns the other voters whose clocks are good enough to lead.
-     */
+    /** Judges this node's clock, and returns the peers whose clocks are good enough to lead. */
     Set<String> judge(List<Member> voters, String self, Map<String, NodeState> answers) {
       long now = System.nanoTime();
       answers.forEach((name, state) -> record(name, state));
@@ -342,19 +482,22 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       Set<String> names = new HashSet<>();
       voters.forEach(voter -> names.add(voter.name()));
       names.remove(self);
-      readings.keySet().retainAll(names);
+
       long own = gauge.wallLessSteadyMs();
       List<Long> ahead = new ArrayList<>();
-      readings.values().forEach(each -> ahead.add(each.wallLessSteadyMs - own));
+      readings.forEach((name, each) -> {
+        if (names.contains(name)) {
+          ahead.add(each.wallLessSteadyMs - own);
+        }
+      });
       ClockVerdict before = gauge.verdict();
       ClockVerdict verdict = ClockVerdict.of(before, voters.size(), ahead);
       gauge.judged(verdict, own);
       logChange(before, verdict);
-      names.removeIf(name -> {
-        Reading other = readings.get(name);
-        return other == null || !verdict.isFit(other.wallLessSteadyMs - own);
-      });
-      return names;
+      return readings.entrySet().stream()
+          .filter(each -> verdict.isFit(each.getValue().wallLessSteadyMs - own))
+          .map(Map.Entry::getKey)
+          .collect(Collectors.toSet());
     }
 
     /** Assumes that the peer read its clock halfway through the round trip. */

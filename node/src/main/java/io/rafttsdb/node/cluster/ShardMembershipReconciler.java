@@ -68,12 +68,13 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   /** The first shard whose membership is unsettled or differs from the home shard's. */
   static Optional<ShardReplica> lagging(ShardMap shards) {
     Membership home = shards.members();
-    return shards.requireAllReplicas().stream()
-        .filter(shard -> {
-          Membership present = shard.membership().present();
-          return !present.settled() || !ReconcileStep.isSame(home, present);
-        })
-        .findFirst();
+    return (shards.hasStoredPlacement() ? List.of(shards.home()) : shards.localReplicas())
+        .stream()
+            .filter(shard -> {
+              Membership present = shard.membership().present();
+              return !present.settled() || !ReconcileStep.isSame(home, present);
+            })
+            .findFirst();
   }
 
   /** Catches exceptions, since an uncaught one would cancel the schedule. */
@@ -85,7 +86,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
               .filter(replica -> replica.shard() > 0)
               .filter(ShardReplica::isReadyLeader)
               .toList();
-      if (!led.isEmpty()) {
+      if (!led.isEmpty() && !shards.hasStoredPlacement()) {
         reconcile(shards.home(), led);
       }
     } catch (InterruptedException e) {

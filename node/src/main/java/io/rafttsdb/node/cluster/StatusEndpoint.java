@@ -39,6 +39,7 @@ public record StatusEndpoint(
     ClockGauge clock,
     CpuGauge cpu,
     HeadGauge head,
+    PeerMonitor monitor,
     int leaderPriority) {
 
   /** Asks for only the fields of a {@link NodeState}. Earlier releases ignore it. */
@@ -54,7 +55,7 @@ public record StatusEndpoint(
   /** What each voter asks of every other once a second. */
   private HttpReply brief(HttpRequest request) {
     ReplicaStatus raft = table.replica(request).map(ShardReplica::status).orElse(null);
-    return HttpReply.json(
+    JsonObject brief =
         new JsonObject()
             .with(
                 "incarnation",
@@ -67,7 +68,9 @@ public record StatusEndpoint(
             .with("leaderPriority", leaderPriority)
             .with("disk", name(disk.state().level()))
             .with("headBytesMax", head.ownLimitBytes())
-            .with("timeMs", clock.timeMs()));
+            .with("timeMs", clock.timeMs());
+    monitor.shardView().ifPresent(view -> brief.with(ShardView.FIELD, view.toJson()));
+    return HttpReply.json(brief);
   }
 
   private HttpReply status(HttpRequest request) {
@@ -106,7 +109,7 @@ public record StatusEndpoint(
         .with("leaderPriority", leaderPriority)
         .with("disk", name(disk.state().level()))
         .with("head", name(room.level()))
-        .with("headBytes", room.bytes())
+        .with("headBytes", head.ownBytes())
         .with("headBytesMax", head.ownLimitBytes())
         .with("headFilledBy", head.filledBy())
         .with("clock", name(verdict.kind()))

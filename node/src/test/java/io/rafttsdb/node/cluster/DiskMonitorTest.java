@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.admission.Ballast;
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.DiskGauge.DiskState.Level;
+import io.rafttsdb.node.cluster.DiskMonitor.LedShard;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,7 +61,18 @@ final class DiskMonitorTest {
     for (String name : names) {
       states.put(
           name,
-          new NodeState("of" + name, "follower", true, 5, hasRoom, 0, 0, 0, 0, Duration.ZERO));
+          new NodeState(
+              "of" + name,
+              "follower",
+              true,
+              5,
+              hasRoom,
+              0,
+              0,
+              0,
+              0,
+              Duration.ZERO,
+              ShardView.NONE));
     }
     return states;
   }
@@ -82,22 +95,22 @@ final class DiskMonitorTest {
   @Test
   void anUnresponsiveMemberIsNotCountedAsFull() {
     monitor.measure(0);
-    assertThat(monitor.decideAsLeader(VOTERS, "n1", SILENCE, heard(3))).isEmpty();
+    assertThat(lead(SILENCE, heard(3))).isEmpty();
     assertThat(gauge.refusal()).isEmpty();
   }
 
   @Test
   void aDiskReportExpiresAfterTenSeconds() {
     monitor.measure(0);
-    monitor.decideAsLeader(VOTERS, "n1", said(false, "n2", "n3"), heard(3));
+    lead(said(false, "n2", "n3"), heard(3));
     assertThat(gauge.refusal().orElseThrow().reason())
         .startsWith("low disk: less than the reserve is left on n2, n3; 2 of 3 nodes");
 
     nowNanos += DiskMonitor.ANSWER_MAX_AGE.toNanos();
-    monitor.decideAsLeader(VOTERS, "n1", SILENCE, heard(3));
+    lead(SILENCE, heard(3));
     assertThat(gauge.refusal()).isNotEmpty();
     nowNanos++;
-    monitor.decideAsLeader(VOTERS, "n1", SILENCE, heard(3));
+    lead(SILENCE, heard(3));
     assertThat(gauge.refusal()).isEmpty();
   }
 
@@ -106,7 +119,7 @@ final class DiskMonitorTest {
     monitor.measure(0);
     Map<String, RaftGroupAdmin.Contact> contacts = new HashMap<>(heard(3));
     contacts.put(VOTERS.get(2).id(), new RaftGroupAdmin.Contact(5, 60_000));
-    monitor.decideAsLeader(VOTERS, "n1", said(false, "n2"), contacts);
+    lead(said(false, "n2"), contacts);
     assertThat(gauge.refusal().orElseThrow().reason())
         .contains("left on n2, and n3 can't be reached");
   }
@@ -117,14 +130,44 @@ final class DiskMonitorTest {
     monitor.measure(0);
     assertThat(monitor.state().level()).isEqualTo(Level.FULL);
     for (int round = 1; round < DiskMonitor.FULL_ROUNDS; round++) {
-      monitor.decideAsFollower(monitor.state(), VOTERS, "n1", said(true, "n2", "n3"));
+      monitor.decideAsFollower(monitor.state(), Map.of(0, VOTERS), "n1", said(true, "n2", "n3"));
     }
-    monitor.decideAsFollower(monitor.state(), VOTERS, "n1", said(true, "n2"));
+    monitor.decideAsFollower(monitor.state(), Map.of(0, VOTERS), "n1", said(true, "n2"));
     for (int round = 1; round < DiskMonitor.FULL_ROUNDS; round++) {
-      monitor.decideAsFollower(monitor.state(), VOTERS, "n1", said(true, "n2", "n3"));
+      monitor.decideAsFollower(monitor.state(), Map.of(0, VOTERS), "n1", said(true, "n2", "n3"));
     }
     assertThat(stops).isEmpty();
-    monitor.decideAsFollower(monitor.state(), VOTERS, "n1", said(true, "n2", "n3"));
+    monitor.decideAsFollower(monitor.state(), Map.of(0, VOTERS), "n1", said(true, "n2", "n3"));
     assertThat(stops).singleElement().asString().startsWith("the disk is full: 124 bytes are free");
+  }
+
+  @Test
+  void aFullFollowerStaysWhileOneOfItsShardsNeedsIt() {
+    freeBytes = 0;
+    monitor.measure(0);
+    Map<Integer, List<Member>> shards =
+        Map.of(0, VOTERS, 9, List.of(member("n1"), member("n2"), member("n4")));
+    for (int round = 0; round < DiskMonitor.FULL_ROUNDS; round++) {
+      monitor.decideAsFollower(monitor.state(), shards, "n1", said(true, "n2", "n3"));
+    }
+    assertThat(stops).isEmpty();
+  }
+
+  @Test
+  void onlyTheVotersOfShardsWithSeriesDecideAboutSamples() {
+    monitor.measure(0);
+    List<LedShard> led =
+        List.of(
+            new LedShard(false, VOTERS, Map.of()),
+            new LedShard(true, List.of(member("n1"), member("n2"), member("n4")), Map.of()));
+    monitor.decideAsLeader(led, "n1", said(false, "n2", "n3"));
+    assertThat(gauge.refusal()).isEmpty();
+    monitor.decideAsLeader(led, "n1", said(false, "n4"));
+    assertThat(gauge.refusal().orElseThrow().reason()).contains("left on n2, n4;");
+  }
+
+  private Set<String> lead(
+      Map<String, NodeState> answers, Map<String, RaftGroupAdmin.Contact> contacts) {
+    return monitor.decideAsLeader(List.of(new LedShard(true, VOTERS, contacts)), "n1", answers);
   }
 }

@@ -2,8 +2,8 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.cluster.LeadershipTransfer.LeaderBalancer;
-import io.rafttsdb.node.cluster.LeadershipTransfer.LeaderBalancer.Move;
+import io.rafttsdb.node.cluster.LeaderBalancer.Move;
+import io.rafttsdb.node.cluster.LeaderBalancer.Seat;
 import io.rafttsdb.node.cluster.ShardMembershipReconciler.CatchUpTimeout;
 import io.rafttsdb.node.cluster.ShardMembershipReconciler.ReconcileStep;
 import io.rafttsdb.raft.Member;
@@ -20,6 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -192,7 +193,7 @@ final class ShardMembershipReconcilerTest {
     for (String name : fit) {
       equals.put(name, 1);
     }
-    return LeaderBalancer.plan(leaders, self, 1, equals);
+    return balance(leaders, self, 1, equals);
   }
 
   @Test
@@ -210,10 +211,10 @@ final class ShardMembershipReconcilerTest {
   @Test
   void onlyThoseOfTheHighestPriorityLead() {
     Map<String, Integer> others = Map.of("b", 2, "c", 1);
-    assertThat(LeaderBalancer.plan(List.of("a"), "a", 1, others)).containsExactly(new Move(0, "b"));
-    assertThat(LeaderBalancer.plan(List.of("a"), "a", 2, others)).isEmpty();
-    assertThat(LeaderBalancer.plan(List.of("a"), "a", 3, others)).isEmpty();
-    assertThat(LeaderBalancer.plan(List.of("a", "b", "a"), "a", 0, Map.of("b", 2, "c", 2)))
+    assertThat(balance(List.of("a"), "a", 1, others)).containsExactly(new Move(0, "b"));
+    assertThat(balance(List.of("a"), "a", 2, others)).isEmpty();
+    assertThat(balance(List.of("a"), "a", 3, others)).isEmpty();
+    assertThat(balance(List.of("a", "b", "a"), "a", 0, Map.of("b", 2, "c", 2)))
         .containsExactly(new Move(2, "c"), new Move(0, "b"));
   }
 
@@ -237,7 +238,7 @@ final class ShardMembershipReconcilerTest {
           Map<String, Integer> fit = new TreeMap<>(priorities);
           fit.remove(node);
           int own = priorities.getOrDefault(node, 0);
-          for (Move move : LeaderBalancer.plan(seen, node, own, fit)) {
+          for (Move move : balance(seen, node, own, fit)) {
             leaders.set(move.shard(), move.to());
             isMoving = true;
           }
@@ -248,5 +249,27 @@ final class ShardMembershipReconcilerTest {
       int highest = Collections.max(priorities.values());
       assertThat(leaders).allSatisfy(each -> assertThat(priorities).containsEntry(each, highest));
     }
+  }
+
+  @Test
+  void leadershipGoesOnlyToTheShardsOwnVoters() {
+    List<Seat> seats =
+        List.of(
+            new Seat(0, "a", List.of("a", "b", "c"), 0),
+            new Seat(7, "a", List.of("a", "b"), 1),
+            new Seat(9, "a", List.of("a", "c"), 1),
+            new Seat(200, "a", List.of(), 1));
+    assertThat(LeaderBalancer.plan(seats, "a", 1, Map.of("b", 1, "c", 1, "d", 5)))
+        .containsExactly(new Move(9, "c"), new Move(7, "b"));
+  }
+
+  /** For shards that every node votes in. */
+  private static List<Move> balance(
+      List<String> leaders, String self, int own, Map<String, Integer> fit) {
+    List<Seat> seats =
+        IntStream.range(0, leaders.size())
+            .mapToObj(shard -> new Seat(shard, leaders.get(shard), List.copyOf(fit.keySet()), 1))
+            .toList();
+    return LeaderBalancer.plan(seats, self, own, fit);
   }
 }
