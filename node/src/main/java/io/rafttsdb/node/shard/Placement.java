@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextShard the lowest unused shard number; numbers are never reused
  * @param rows the shards that own series, in the order of their pieces. Shard 0 is among them only
  *     until its first split
+ * @param draining the members whose replicas are being moved away, and that get no new ones
  */
 public record Placement(
     UUID clusterId,
@@ -29,7 +30,8 @@ public record Placement(
     int nextShard,
     List<ShardRow> rows,
     @Nullable ShardSplit split,
-    ScaleGoal goal) {
+    ScaleGoal goal,
+    List<String> draining) {
 
   /** The shard with the members, settings, rules, metadata and this table. Every node has it. */
   public static final int HOME_SHARD = 0;
@@ -37,10 +39,23 @@ public record Placement(
   public static final int ALL_NODES = 0;
 
   public Placement {
+    draining = draining.stream().distinct().sorted().toList();
     rows = rows.stream().sorted(Comparator.comparing(ShardRow::piece)).toList();
     if (!Piece.areComplete(rows.stream().map(ShardRow::piece).toList())) {
       throw new IllegalArgumentException("the shards do not have every series once: " + rows);
     }
+  }
+
+  /** A table in which no node is draining. */
+  public Placement(
+      UUID clusterId,
+      long revision,
+      int replicas,
+      int nextShard,
+      List<ShardRow> rows,
+      @Nullable ShardSplit split,
+      ScaleGoal goal) {
+    this(clusterId, revision, replicas, nextShard, rows, split, goal, List.of());
   }
 
   /** The shards of the bootstrap, each on all members. */
@@ -52,6 +67,13 @@ public record Placement(
             .mapToObj(shard -> new ShardRow(shard, new Piece(shard, shards), voters, all, ""))
             .toList();
     return new Placement(clusterId, KeyValue.ABSENT, ALL_NODES, shards, rows, null, ScaleGoal.NONE);
+  }
+
+  /**
+   * If not, shards have {@link #replicas} copies, and shard 0 may have listeners that never vote.
+   */
+  public boolean isOnAllNodes() {
+    return replicas == ALL_NODES || row(HOME_SHARD).isPresent();
   }
 
   public boolean isStored() {
@@ -77,20 +99,24 @@ public record Placement(
   }
 
   public Placement withRows(List<ShardRow> changed) {
-    return new Placement(clusterId, revision, replicas, nextShard, changed, split, goal);
+    return new Placement(clusterId, revision, replicas, nextShard, changed, split, goal, draining);
   }
 
   /** The numbers of the split's children count as used from now on. */
   public Placement withSplit(@Nullable ShardSplit changed) {
     int next = changed == null ? nextShard : Math.max(nextShard, changed.children().getLast() + 1);
-    return new Placement(clusterId, revision, replicas, next, rows, changed, goal);
+    return new Placement(clusterId, revision, replicas, next, rows, changed, goal, draining);
   }
 
   public Placement withGoal(ScaleGoal changed) {
-    return new Placement(clusterId, revision, replicas, nextShard, rows, split, changed);
+    return new Placement(clusterId, revision, replicas, nextShard, rows, split, changed, draining);
   }
 
   public Placement withReplicas(int changed) {
-    return new Placement(clusterId, revision, changed, nextShard, rows, split, goal);
+    return new Placement(clusterId, revision, changed, nextShard, rows, split, goal, draining);
+  }
+
+  public Placement withDraining(List<String> changed) {
+    return new Placement(clusterId, revision, replicas, nextShard, rows, split, goal, changed);
   }
 }

@@ -34,6 +34,7 @@ public final class PlacementFormat {
         .with("shards", placement.rows(), PlacementFormat::writeRow)
         .with("split", split == null ? null : writeSplit(split))
         .with("goal", writeGoal(placement.goal()))
+        .with("draining", placement.draining())
         .toLine();
   }
 
@@ -75,7 +76,8 @@ public final class PlacementFormat {
                   (int) json.number("nextShard"),
                   json.list("shards", PlacementFormat::readRow),
                   json.has("split") ? readSplit(json.object("split")) : null,
-                  readGoal(json.object("goal"))));
+                  readGoal(json.object("goal")),
+                  json.texts("draining")));
     } catch (IOException e) {
       throw new UncheckedIOException("the placement table is invalid: " + e.getMessage(), e);
     }
