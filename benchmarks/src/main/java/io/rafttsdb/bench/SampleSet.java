@@ -20,8 +20,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -123,26 +123,39 @@ record SampleSet(String name, List<Series> series) {
     DurableFiles.delete(scratch);
     try (Shard shard = new Shard()) {
       shard.configure(new Settings(Duration.ofDays(31).toMillis(), 0));
-      // Oldest first, or the Head would refuse a long series after a short, recent one.
-      for (Series each :
-          series.stream().sorted(Comparator.comparingLong(one -> one.timesMs[0])).toList()) {
-        Labels.Builder labels = new Labels.Builder();
-        each.labels.forEach(labels::set);
-        SampleBatch.Builder batch = new SampleBatch.Builder().series(labels.build());
-        for (int i = 0; i < each.timesMs.length; i++) {
-          batch.sample(each.timesMs[i], each.valueBits[i]);
+      // Day by day, since the Head refuses what is half its range behind its newest sample.
+      LongSummaryStatistics times =
+          series.stream().flatMapToLong(each -> Arrays.stream(each.timesMs)).summaryStatistics();
+      for (long fromMs = times.getMin(); fromMs <= times.getMax(); fromMs += DAY_MS) {
+        for (Series each : series) {
+          appendDay(shard, each, fromMs);
         }
-        if (!(shard.append(batch.build()) instanceof AppendResult.Applied applied)
-            || applied.refusedCount() > 0) {
-          throw new IOException(
-              "samples of " + each.labels + " were refused as too old or out of order");
-        }
-        shard.publish(shard.publishedIndex() + 1);
       }
       try (ShardSnapshot snapshot = shard.snapshot()) {
         snapshot.writeBlocks(Files.createDirectories(scratch), new Ulid(1, 1));
       }
     }
     return scratch;
+  }
+
+  private static void appendDay(Shard shard, Series series, long fromMs) throws IOException {
+    int[] ofDay =
+        IntStream.range(0, series.timesMs.length)
+            .filter(i -> series.timesMs[i] >= fromMs && series.timesMs[i] < fromMs + DAY_MS)
+            .toArray();
+    if (ofDay.length == 0) {
+      return;
+    }
+    Labels.Builder labels = new Labels.Builder();
+    series.labels.forEach(labels::set);
+    SampleBatch.Builder batch = new SampleBatch.Builder().series(labels.build());
+    for (int i : ofDay) {
+      batch.sample(series.timesMs[i], series.valueBits[i]);
+    }
+    if (!(shard.append(batch.build()) instanceof AppendResult.Applied applied)
+        || applied.refusedCount() > 0) {
+      throw new IOException("samples of " + series.labels + " were refused as out of order");
+    }
+    shard.publish(shard.publishedIndex() + 1);
   }
 }
