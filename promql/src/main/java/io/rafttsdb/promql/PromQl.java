@@ -7,8 +7,12 @@ import io.rafttsdb.promql.eval.Evaluator;
 import io.rafttsdb.promql.eval.Grid;
 import io.rafttsdb.promql.eval.MetricNames;
 import io.rafttsdb.promql.eval.Plan;
+import io.rafttsdb.promql.eval.PushPlan;
+import io.rafttsdb.promql.eval.PushedQuery;
 import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.eval.RangeSlices;
+import io.rafttsdb.promql.eval.ShardAnswers;
+import io.rafttsdb.promql.eval.ShardEvaluation;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
@@ -151,9 +155,23 @@ public final class PromQl {
    * result.
    */
   public boolean isDivisible(Expr expr, long stepMs) {
+    return hasPlainNames() && RangeSlices.areIndependent(expr, stepMs);
+  }
+
+  private boolean hasPlainNames() {
     return !features.contains(Feature.DELAYED_NAME_REMOVAL)
-        && !features.contains(Feature.TYPE_AND_UNIT_LABELS)
-        && RangeSlices.areIndependent(expr, stepMs);
+        && !features.contains(Feature.TYPE_AND_UNIT_LABELS);
+  }
+
+  /**
+   * A shard's part of {@link ShardedSource#selectAndAggregate}. The answer and the parsed query
+   * stay charged to the budget.
+   *
+   * @param selected the shard's series for all selections
+   * @throws IllegalArgumentException if the request is malformed
+   */
+  public byte[] aggregate(byte[] request, List<List<SeriesView>> selected, RequestBudget budget) {
+    return new ShardEvaluation(helpers, windowBytesMax, budget).answer(request, selected);
   }
 
   /**
@@ -177,20 +195,46 @@ public final class PromQl {
 
   private QueryResult evaluate(
       Plan plan, SeriesSource source, Budget budget, Function<Evaluator, Value> shape) {
-    Annotations annotations = new Annotations(budget.costs());
+
     long beginNanos = System.nanoTime();
-    List<List<SeriesView>> series = source.select(plan.selections());
+    Input input = select(plan, source, budget);
     long selectedNanos = System.nanoTime();
     Evaluator evaluator =
-        new Evaluator(plan, series, budget, annotations, helpers, names, windowBytesMax);
+        new Evaluator(plan, input.series, input.pushed, budget, helpers, names, windowBytesMax);
     Value value = shape.apply(evaluator);
     QueryStats stats =
         new QueryStats(
             evaluator.samplesPerStep(),
+            input.seriesCount(),
             budget.peak(),
             budget.keptBytes(),
             selectedNanos - beginNanos,
             System.nanoTime() - selectedNanos);
+    Annotations annotations = evaluator.annotations;
     return new QueryResult(value, annotations.warnings(), annotations.infos(), stats);
+  }
+
+  private record Input(List<List<SeriesView>> series, ShardAnswers pushed) {
+    long seriesCount() {
+      return series.isEmpty()
+          ? -1
+          : pushed.seriesCount() + series.stream().mapToLong(List::size).sum();
+    }
+  }
+
+  private Input select(Plan plan, SeriesSource source, Budget budget) {
+    if (source instanceof ShardedSource shards && hasPlainNames()) {
+      PushPlan pushed = PushPlan.of(plan, shards::isStored);
+      if (!pushed.isEmpty()) {
+        byte[] request =
+            PushedQuery.of(shards.queryText(), features, pushed, budget).encode(budget.request());
+        ShardedSource.Selected selected =
+            shards.selectAndAggregate(pushed.selections(), pushed.plainCount(), request);
+        return new Input(
+            pushed.inPlanOrder(selected.series()),
+            ShardAnswers.of(pushed, selected.answers(), budget.costs()));
+      }
+    }
+    return new Input(source.select(plan.selections()), ShardAnswers.NONE);
   }
 }

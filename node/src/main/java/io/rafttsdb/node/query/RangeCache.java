@@ -118,7 +118,7 @@ final class RangeCache implements MetricSource {
     /** The whole result, with statistics that show no work. */
     QueryResult result(long resultBytes) {
       return new QueryResult(
-          matrix, warnings, infos, new QueryStats(new long[0], 0, resultBytes, 0, 0));
+          matrix, warnings, infos, new QueryStats(new long[0], 0, 0, resultBytes, 0, 0));
     }
 
     long bytesWithPrinted() {
@@ -252,6 +252,7 @@ final class RangeCache implements MetricSource {
         infos,
         new QueryStats(
             stats.samplesPerStep(),
+            stats.series(),
             stats.peakSamples(),
             stats.resultBytes() + cached.bytes,
             stats.preparationNanos(),

@@ -17,7 +17,6 @@ import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.SeriesView;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -213,9 +212,9 @@ final class GroupEvaluation {
     storage.beginRule();
     try (ScopedBudget inputs = new ScopedBudget(storage.budget());
         ScopedBudget results = new ScopedBudget(storage.budget())) {
-      FoundSeries found = new FoundSeries();
-      List<Element> elements = value(rule.expr(), settings.lookback(), found::over, inputs);
-      read = found.count;
+      QueryResult result = query(rule.expr(), settings.lookback(), inputs);
+      List<Element> elements = elements(result);
+      read = Math.toIntExact(result.stats().series());
       if (rule.isAlert()) {
         boolean restores = past.isNew && rule.forMs() > 0 && !elements.isEmpty();
         Map<Labels, Long> since = restores ? restoredActiveTimes(rule, inputs) : Map.of();
@@ -252,21 +251,6 @@ final class GroupEvaluation {
     return String.valueOf(known.getMessage());
   }
 
-  /** Counts the series that an expression's selectors match; -1 if it has no selector. */
-  private static final class FoundSeries {
-    private int count = -1;
-
-    SeriesSource over(SeriesSource source) {
-      return selections -> {
-        List<List<SeriesView>> series = source.select(selections);
-        if (!selections.isEmpty()) {
-          count = series.stream().mapToInt(List::size).sum();
-        }
-        return series;
-      };
-    }
-  }
-
   /** A failed rule keeps its alerts, and its series get no stale markers. */
   private void fail(Rule rule, List<Alert> before) {
     alerts.addAll(before);
@@ -274,15 +258,15 @@ final class GroupEvaluation {
   }
 
   private List<Element> value(String expr, RequestBudget holder) throws ApiError, RuleFailure {
-    return value(expr, settings.lookback(), source -> source, holder);
+    return elements(query(expr, settings.lookback(), holder));
   }
 
-  private List<Element> value(
-      String expr, Duration lookback, UnaryOperator<SeriesSource> seen, RequestBudget holder)
-      throws ApiError, RuleFailure {
-    UnaryOperator<SeriesSource> overlay =
-        source -> seen.apply(recorded.over(source, storage.budget()));
-    QueryResult result = storage.instant(expr, slot.sampleMs, lookback, overlay, holder);
+  private QueryResult query(String expr, Duration lookback, RequestBudget holder) throws ApiError {
+    UnaryOperator<SeriesSource> overlay = source -> recorded.over(source, storage.budget());
+    return storage.instant(expr, slot.sampleMs, lookback, overlay, holder);
+  }
+
+  private static List<Element> elements(QueryResult result) throws RuleFailure {
     return switch (result.value()) {
       case Value.Vector(long _, List<Element> elements) -> elements;
       case Value.Scalar(long _, double value) -> List.of(new Element(Labels.EMPTY, value));
@@ -387,7 +371,7 @@ final class GroupEvaluation {
     Map<Labels, Long> since = new HashMap<>();
     String selector =
         Alert.SINCE_SERIES + "{" + Alert.NAME + "=" + Quoting.quote(rule.name()) + "}";
-    for (Element each : value(selector, RESTORED_WITHIN, source -> source, budget)) {
+    for (Element each : elements(query(selector, RESTORED_WITHIN, budget))) {
       long sinceMs = (long) (each.value() * 1000);
       if (sinceMs > 0 && sinceMs <= slot.slotMs) {
         budget.charge(RESTORED_BYTES + each.labels().canonical().length);

@@ -87,7 +87,7 @@ class ResultJsonTest {
             SlowQueriesTest.query("h", 0, 0, 0),
             RangeCache.Answer.of(
                 new QueryResult(
-                    value, List.of(), List.of(), new QueryStats(new long[0], 0, 0, 0, 0))),
+                    value, List.of(), List.of(), new QueryStats(new long[0], 0, 0, 0, 0, 0))),
             Integer.MAX_VALUE,
             null)
         .write(json);

@@ -36,7 +36,7 @@ final class Aggregator {
   private final Evaluator evaluator;
   private final Aggregation aggregation;
   private final Grid grid;
-  private final Grouping grouping;
+  final Grouping grouping;
   private Labels added = Labels.EMPTY; // labels of the series being added
 
   Aggregator(Evaluator evaluator, Aggregation aggregation, Grid grid) {
@@ -87,10 +87,14 @@ final class Aggregator {
     }
   }
 
-  private void add(Labels labels, double[] column, Map<Labels, Group> groups, double[] quantiles) {
+  void dropIgnoredHistograms(double[] column) {
     if (takesFloatsOnly() && evaluator.dropHistograms(column)) {
       annotateIgnoredHistogram(aggregation.operand().span());
     }
+  }
+
+  private void add(Labels labels, double[] column, Map<Labels, Group> groups, double[] quantiles) {
+    dropIgnoredHistograms(column);
     boolean keepsColumns = aggregation.op() == AggregateOp.QUANTILE;
     Labels key = grouping.key(labels);
     Group group = groups.get(key);

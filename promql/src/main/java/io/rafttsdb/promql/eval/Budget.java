@@ -82,7 +82,7 @@ public final class Budget {
     return new Kept(this);
   }
 
-  RequestBudget request() {
+  public RequestBudget request() {
     return request;
   }
 

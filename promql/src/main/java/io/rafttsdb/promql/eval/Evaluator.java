@@ -51,7 +51,7 @@ public final class Evaluator {
 
   final Plan plan;
   final Budget budget;
-  final Annotations annotations;
+  public final Annotations annotations;
   final QueryHelpers helpers;
   final MetricNames names;
   final HistogramTable histograms;
@@ -62,6 +62,7 @@ public final class Evaluator {
   final long windowBytesMax;
 
   private final List<List<SeriesView>> series;
+  private final ShardAnswers pushed;
 
   /** Series of expressions that were evaluated in advance; see {@link #prepareChain}. */
   private final IdentityHashMap<Expr, List<Series>> ready = new IdentityHashMap<>();
@@ -73,8 +74,8 @@ public final class Evaluator {
   public Evaluator(
       Plan plan,
       List<List<SeriesView>> series,
+      ShardAnswers pushed,
       Budget budget,
-      Annotations annotations,
       QueryHelpers helpers,
       MetricNames names,
       long windowBytesMax) {
@@ -85,7 +86,8 @@ public final class Evaluator {
     this.plan = plan;
     this.series = series;
     this.budget = budget;
-    this.annotations = annotations;
+    this.pushed = pushed;
+    this.annotations = new Annotations(budget.costs());
     this.histograms = new HistogramTable(budget.costs(), budget::hold);
     budget.keep((long) Long.BYTES * plan.query.count());
     this.samples = new SampleCounts(plan.query.count());
@@ -215,6 +217,8 @@ public final class Evaluator {
       case Call call when Functions.of(call.function()) instanceof OverRange function ->
           RangeCall.evaluate(this, call, function, grid, sink);
       case Call call -> new Calls(this, call, grid).vector(sink);
+      case Aggregation aggregation when pushed.has(aggregation) ->
+          pushed.merge(this, aggregation, grid, sink);
       case Aggregation aggregation -> new Aggregator(this, aggregation, grid).evaluate(sink);
       case Binary binary -> binary(binary, grid, sink);
       case Unary unary when unary.minus() -> changed(unary.operand(), grid, this::negate, sink);

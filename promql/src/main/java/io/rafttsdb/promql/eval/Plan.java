@@ -56,7 +56,8 @@ public final class Plan {
   public final Expr expr;
 
   public final Grid query;
-  private final long endMs;
+  final long endMs;
+  final long stepMs;
   final long lookbackMs;
   private final List<Selection> selections = new ArrayList<>();
   private final Map<Key, Integer> distinct = new TreeMap<>(KEY_ORDER); // places in selections
@@ -70,6 +71,7 @@ public final class Plan {
         new QueryConstants(query.startMs() / 1000.0, endMs / 1000.0, stepMs / 1000.0).in(parsed);
     this.query = query;
     this.endMs = endMs;
+    this.stepMs = stepMs;
     this.lookbackMs = lookback.toMillis();
     visit(expr, query);
   }
@@ -98,6 +100,12 @@ public final class Plan {
 
   int place(VectorSelector selector) {
     return requireNonNull(places.get(selector), "the selector was not planned");
+  }
+
+  int[] selectorsPerSelection() {
+    int[] counts = new int[selections.size()];
+    places.values().forEach(place -> counts[place]++);
+    return counts;
   }
 
   boolean isInvariant(Expr expr) {

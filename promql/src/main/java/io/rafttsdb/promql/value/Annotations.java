@@ -70,6 +70,11 @@ public final class Annotations {
     add(infos, INFO + message, span);
   }
 
+  /** Adds an annotation of another evaluation, given its whole {@link Annotation#message}. */
+  public void adopt(String message, Span span) {
+    add(message.startsWith(INFO) ? infos : warnings, message, span);
+  }
+
   private void add(Set<Annotation> kind, String message, Span span) {
     costs.work(message.length() / Long.BYTES);
     Annotation annotation = new Annotation(message, span);

@@ -17,12 +17,14 @@ public record QueryResult(
    *
    * @param samplesPerStep samples that selectors found at each step; a sample counts once for every
    *     step and selector that needs it, and for a subquery its results count instead
+   * @param series how many series the distinct selectors matched; -1 if there is no selector
    * @param preparationNanos time to select the series
    * @param evaluationNanos the remaining time
    */
   @SuppressWarnings("ArrayRecordComponent") // handed through once, never compared
   public record QueryStats(
       long[] samplesPerStep,
+      long series,
       long peakSamples,
       long resultBytes,
       long preparationNanos,

@@ -1,0 +1,143 @@
+package io.rafttsdb.promql.eval;
+
+import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.ast.Expr.Aggregation;
+import io.rafttsdb.promql.ast.Expr.Subquery;
+import io.rafttsdb.promql.ast.Expr.VectorSelector;
+import io.rafttsdb.promql.value.PushDownDeclined;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The aggregations of a query that shards compute, and the selections that they make for it.
+ * Assumes that names are dropped at once, without type and unit labels.
+ */
+public final class PushPlan {
+  final Plan plan;
+  final List<Pushed> aggregations;
+
+  /** For each selection that the shards make, its place in the plan. The plain ones come first. */
+  private final int[] places;
+
+  private final int plainCount;
+
+  /**
+   * An aggregation with its only selector, and the steps at which the evaluator will ask for it.
+   */
+  record Pushed(Aggregation aggregation, VectorSelector selector, Grid grid, boolean isInSubquery) {
+    int position() {
+      return aggregation.span().start();
+    }
+  }
+
+  private PushPlan(Plan plan, Predicate<Pushed> isWanted) {
+    this.plan = plan;
+    List<Pushed> found = new ArrayList<>();
+    find(plan.expr, plan.query, false, found);
+    aggregations = found.stream().filter(isWanted).toList();
+    int[] plainReaders = plan.selectorsPerSelection();
+    aggregations.forEach(each -> plainReaders[plan.place(each.selector)]--);
+    int[] plain =
+        IntStream.range(0, plainReaders.length).filter(i -> plainReaders[i] > 0).toArray();
+    IntStream others = IntStream.range(0, plainReaders.length).filter(i -> plainReaders[i] == 0);
+    places = IntStream.concat(Arrays.stream(plain), others).toArray();
+    plainCount = plain.length;
+  }
+
+  /** Pushes down all that can be, over the selections that pass the test. */
+  public static PushPlan of(Plan plan, Predicate<Selection> isStored) {
+    return new PushPlan(
+        plan, each -> isStored.test(plan.selections().get(plan.place(each.selector))));
+  }
+
+  /** A shard's copy of the asker's plan. Declines if they differ, as two releases' plans may. */
+  static PushPlan at(Plan plan, List<Integer> positions, int selections) {
+    Set<Integer> wanted = new HashSet<>(positions);
+    PushPlan copy = new PushPlan(plan, each -> wanted.contains(each.position()));
+    if (!copy.positions().equals(positions) || copy.places.length != selections) {
+      throw new PushDownDeclined("the shard plans the query differently");
+    }
+    return copy;
+  }
+
+  public boolean isEmpty() {
+    return aggregations.isEmpty();
+  }
+
+  public List<Selection> selections() {
+    return Arrays.stream(places).mapToObj(plan.selections()::get).toList();
+  }
+
+  /** How many of the selections, from the first on, are read outside of pushed aggregations. */
+  public int plainCount() {
+    return plainCount;
+  }
+
+  /** Where the aggregations start in the query's text. */
+  List<Integer> positions() {
+    return aggregations.stream().map(Pushed::position).toList();
+  }
+
+  /** Arranges the series of the leading {@link #selections} for the evaluator; others are empty. */
+  public List<List<SeriesView>> inPlanOrder(List<List<SeriesView>> selected) {
+    List<List<SeriesView>> series = new ArrayList<>(Collections.nCopies(places.length, List.of()));
+    for (int i = 0; i < selected.size(); i++) {
+      series.set(places[i], selected.get(i));
+    }
+    return series;
+  }
+
+  private void find(Expr expr, Grid grid, boolean isInSubquery, List<Pushed> found) {
+    if (grid.count() == 0) {
+      return;
+    }
+    if (expr instanceof Subquery subquery) {
+      find(subquery.operand(), plan.steps(subquery, grid), true, found);
+      return;
+    }
+    if (expr instanceof Aggregation aggregation && PartialGroup.supports(aggregation.op())) {
+      VectorSelector selector = mappedSelector(aggregation.operand());
+      if (selector != null && plan.reads(selector)) {
+        Grid steps = grid.count() > 1 && plan.isInvariant(expr) ? grid.first() : grid;
+        found.add(new Pushed(aggregation, selector, steps, isInSubquery));
+        return;
+      }
+    }
+    for (Expr child : expr.children()) {
+      find(child, grid, isInSubquery, found);
+    }
+  }
+
+  /** The selector whose series the operand maps independently of each other, if there is one. */
+  private static @Nullable VectorSelector mappedSelector(Expr operand) {
+    Expr source = operand;
+    boolean keepsNames = true;
+    while (SeriesMapping.of(source) instanceof SeriesMapping(Expr inner, boolean keeps)) {
+      source = inner;
+      keepsNames &= keeps;
+    }
+    // Without their names, series of two shards could collide, and no shard would notice.
+    return source instanceof VectorSelector selector
+            && (keepsNames || selector.metricName() != null)
+            && countSelectors(operand) == 1
+        ? selector
+        : null;
+  }
+
+  private static int countSelectors(Expr expr) {
+    int count = expr instanceof VectorSelector ? 1 : 0;
+    for (Expr child : expr.children()) { // a stream would need several stack frames a level
+      count += countSelectors(child);
+    }
+    return count;
+  }
+}

@@ -1,0 +1,98 @@
+package io.rafttsdb.promql.eval;
+
+import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.eval.Budget.Kept;
+import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.promql.parse.Parser;
+import io.rafttsdb.promql.value.Costs;
+import io.rafttsdb.promql.value.PushDownDeclined;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What a shard needs to plan a query as its asker did. The shard's own configuration plays no part.
+ *
+ * @param stepMs 0 for an instant query
+ * @param positions where the pushed aggregations start in the text
+ */
+public record PushedQuery(
+    String text,
+    Set<Feature> features,
+    Grid grid,
+    long endMs,
+    long stepMs,
+    long lookbackMs,
+    long samplesMax,
+    List<Integer> positions) {
+
+  /** Raise it when the request, the answer or the order of a plan's selections changes. */
+  private static final int VERSION = 1;
+
+  public static PushedQuery of(String text, Set<Feature> features, PushPlan pushed, Budget budget) {
+    Plan plan = pushed.plan;
+    return new PushedQuery(
+        text,
+        features,
+        plan.query,
+        plan.endMs,
+        plan.stepMs,
+        plan.lookbackMs,
+        budget.left(),
+        pushed.positions());
+  }
+
+  /** The result stays charged. */
+  public byte[] encode(RequestBudget request) {
+    try (PushCodec.Writer out = new PushCodec.Writer(request)) {
+      out.number(VERSION).text(text).number(features.size());
+      features.forEach(feature -> out.text(feature.word()));
+      out.number(grid.startMs()).number(grid.stepMs()).number(grid.count());
+      out.number(endMs).number(stepMs).number(lookbackMs).number(samplesMax);
+      out.number(positions.size());
+      positions.forEach(out::number);
+      return out.toBytes();
+    }
+  }
+
+  static PushedQuery decode(byte[] bytes, Costs costs) {
+    PushCodec.Reader in = new PushCodec.Reader(bytes);
+    if (in.number() != VERSION) {
+      throw new PushDownDeclined("the shard does not know this version of the request");
+    }
+    costs.add(3L * bytes.length); // the texts, as bytes and as characters
+    String text = in.text();
+    Set<Feature> features = Feature.none();
+    for (int left = in.count(); left > 0; left--) {
+      features.add(
+          Feature.of(in.text())
+              .orElseThrow(() -> new PushDownDeclined("the shard lacks a feature")));
+    }
+    Grid grid = new Grid(in.number(), in.number(), in.count());
+    return new PushedQuery(
+        text,
+        features,
+        grid,
+        in.number(),
+        in.number(),
+        in.number(),
+        in.number(),
+        readPositions(in, costs));
+  }
+
+  private static List<Integer> readPositions(PushCodec.Reader in, Costs costs) {
+    List<Integer> positions = new ArrayList<>();
+    for (int left = in.count(); left > 0; left--) {
+      costs.add(Kept.ENTRY_BYTES);
+      positions.add(in.count());
+    }
+    return positions;
+  }
+
+  Plan plan(RequestBudget request) {
+    Expr expr = Parser.parse(text, features, request);
+    return new Plan(expr, grid, endMs, stepMs, Duration.ofMillis(lookbackMs));
+  }
+}

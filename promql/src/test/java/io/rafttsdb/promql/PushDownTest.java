@@ -1,0 +1,336 @@
+package io.rafttsdb.promql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.promql.value.PushDownDeclined;
+import io.rafttsdb.promql.value.QueryException.EvaluationError;
+import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
+import io.rafttsdb.promql.value.QueryResult;
+import io.rafttsdb.promql.value.Value;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.SeriesView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Aggregating in shards gives what the plain evaluation gives, except for the rounding of sums. */
+class PushDownTest {
+  private static final int QUERIES = 120;
+  private static final double TOLERANCE = 1e-12;
+  private static final List<String> OPS = List.of("sum", "avg", "min", "max", "count", "group");
+  private static final List<String> GROUPINGS =
+      List.of("", " by (a)", " without (a)", " by (__name__, b)");
+  private static final List<String> AROUND =
+      List.of(
+          "%s",
+          "%s",
+          "%s or g",
+          "max_over_time(%s[5m:45s] offset 1m)",
+          "last_over_time(%s[3m:] @ end())",
+          "min_over_time(last_over_time(%s[10s:7m])[9m:2m] @ start())",
+          "vector(scalar(%s))");
+
+  private final PromQl engine =
+      new PromQl(
+          QueryLimits.DEFAULT,
+          EnumSet.complementOf(
+              EnumSet.of(Feature.DELAYED_NAME_REMOVAL, Feature.TYPE_AND_UNIT_LABELS)));
+
+  /** Divides a source among shards, whose engine is configured unlike the asker's. */
+  private static final class Shards implements ShardedSource {
+    private final PromQl engine =
+        new PromQl(QueryLimits.DEFAULT, EnumSet.of(Feature.DELAYED_NAME_REMOVAL));
+    private final String text;
+    private final SeriesSource all;
+    private final int count;
+    private final ToIntFunction<Labels> hash;
+    RequestBudget budget = RequestBudget.UNLIMITED;
+    UnaryOperator<byte[]> transport = request -> request;
+    int plainCount = -1; // until something is pushed
+
+    Shards(String text, SeriesSource all, int count, ToIntFunction<Labels> hash) {
+      this.text = text;
+      this.all = all;
+      this.count = count;
+      this.hash = hash;
+    }
+
+    @Override
+    public String queryText() {
+      return text;
+    }
+
+    @Override
+    public boolean isStored(Selection selection) {
+      return selection.matchers().stream().noneMatch(each -> each.value().equals("uncommitted"));
+    }
+
+    @Override
+    public List<List<SeriesView>> select(List<Selection> selections) {
+      return all.select(selections);
+    }
+
+    @Override
+    public Selected selectAndAggregate(List<Selection> selections, int plainCount, byte[] request) {
+      this.plainCount = plainCount;
+      List<List<SeriesView>> found = all.select(selections);
+      List<byte[]> answers =
+          IntStream.range(0, count)
+              .mapToObj(shard -> found.stream().map(series -> in(shard, series)).toList())
+              .map(own -> engine.aggregate(transport.apply(request), own, budget))
+              .toList();
+      return new Selected(found.subList(0, plainCount), answers);
+    }
+
+    private List<SeriesView> in(int shard, List<SeriesView> series) {
+      return series.stream()
+          .filter(each -> Math.floorMod(hash.applyAsInt(each.labels()), count) == shard)
+          .toList();
+    }
+  }
+
+  static LongStream seeds() {
+    return LongStream.range(0, Long.getLong("rafttsdb.pushdown.seeds", 8));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void randomQueriesAnswerAsWithoutShards(long seed) {
+    MemorySource source = RandomData.source(seed);
+    RandomQueries queries = new RandomQueries(seed);
+    SplittableRandom random = new SplittableRandom(seed);
+    int pushed = 0;
+    for (int i = 0; i < QUERIES; i++) {
+      String text = i % 4 == 0 ? queries.query(3) : aggregation(queries, random);
+      Shards shards =
+          new Shards(
+              text,
+              source,
+              random.nextInt(1, 7),
+              labels -> new SplittableRandom(seed + labels.hashCode()).nextInt());
+      long startMs = random.nextLong(RandomData.LENGTH_MS);
+      long stepMs = random.nextInt(3) * 37_000L;
+      long endMs = startMs + random.nextLong(600_000);
+      Outcome expected = outcome(text, startMs, endMs, stepMs, source);
+      try {
+        Outcome actual = outcome(text, startMs, endMs, stepMs, shards);
+        boolean isRounded = shards.count > 1 && text.matches(".*\\b(sum|avg)\\b.*");
+        assertThat(actual.shape).as(text).isEqualTo(expected.shape);
+        assertThat(actual.values)
+            .as(text)
+            .usingElementComparator(
+                (a, b) -> isRounded && Math.abs(a / b - 1) < TOLERANCE ? 0 : Double.compare(a, b))
+            .isEqualTo(expected.values);
+        pushed += shards.plainCount < 0 ? 0 : 1;
+      } catch (PushDownDeclined e) {
+        assertThat(e).as(text).hasMessageNotContaining("the shard");
+      }
+    }
+    assertThat(pushed).isGreaterThan(QUERIES / 4);
+  }
+
+  private static String aggregation(RandomQueries queries, SplittableRandom random) {
+    String operand =
+        queries
+            .vector(random.nextInt(3))
+            .replace("@ 1200", pick(List.of("@ start()", "@ end()"), random));
+    return pick(AROUND, random)
+        .replace("%s", pick(OPS, random) + pick(GROUPINGS, random) + "(" + operand + ")");
+  }
+
+  private static String pick(List<String> from, SplittableRandom random) {
+    return from.get(random.nextInt(from.size()));
+  }
+
+  /** {@code shape} is all of an answer but its floats. */
+  private record Outcome(List<Object> shape, List<Double> values) {}
+
+  private Outcome outcome(String text, long startMs, long endMs, long stepMs, SeriesSource source) {
+    Expr expr = engine.parse(text);
+    QueryResult result;
+    try {
+      result =
+          stepMs == 0
+              ? engine.instant(expr, startMs, source)
+              : engine.range(expr, startMs, endMs, stepMs, source);
+    } catch (EvaluationError e) {
+      return new Outcome(List.of(e.toString()), List.of());
+    }
+    List<Object> shape = new ArrayList<>(List.of(result.warnings(), result.infos()));
+    shape.add(Arrays.toString(result.stats().samplesPerStep()));
+    shape.add(result.stats().series());
+    List<Double> values = new ArrayList<>();
+    if (result.value() instanceof Value.Vector vector) {
+      for (Value.Element each : vector.elements()) {
+        shape.add(each.labels() + " " + each.histogram());
+        values.add(each.value());
+      }
+    } else {
+      for (Value.Points each : ((Value.Matrix) result.value()).series()) {
+        for (int i = 0; i < each.count(); i++) {
+          shape.add(each.labels() + " " + each.timeMs(i) + " " + each.histogram(i));
+          values.add(each.value(i));
+        }
+      }
+    }
+    return new Outcome(shape, values);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          sum by (a) (rate(c_total[5m]))                            |  0
+          max({a="1"} > 2)                                          |  0
+          count(nh)                                                 |  0
+          count(g)[10m:1m]                                          |  0
+          max(max_over_time(g[step() + 1m]) * start())              |  0
+          histogram_quantile(0.9, sum by (le) (rate(d_bucket[5m]))) |  0
+          g / on () group_left max(g)                               |  1
+          max(g * scalar(count(h)))                                 |  1
+          count(g) + count(uncommitted)                             |  1
+          max(g * scalar(h))                                        | -1
+          max(abs({c="z"}))                                         | -1
+          max(label_join(g, "d", "-", "a"))                         | -1
+          stddev(g)                                                 | -1
+          """)
+  void onlySeriesThatTheAskerNeedsAreSent(String text, int plainCount) {
+    MemorySource source = RandomData.source(1);
+    Shards shards = new Shards(text, source, 1, _ -> 0);
+    assertThat(outcome(text, 900_000, 0, 0, shards))
+        .isEqualTo(outcome(text, 900_000, 0, 0, source));
+    assertThat(shards.plainCount).isEqualTo(plainCount);
+  }
+
+  @Test
+  void featuresThatChangeNamesPushNothing() {
+    for (Feature feature : List.of(Feature.DELAYED_NAME_REMOVAL, Feature.TYPE_AND_UNIT_LABELS)) {
+      Shards shards = inTwoShards("sum(m)", "1 2");
+      var _ =
+          new PromQl(QueryLimits.DEFAULT, EnumSet.of(feature))
+              .instant(engine.parse(shards.text), 0, shards);
+      assertThat(shards.plainCount).isNegative();
+    }
+  }
+
+  @Test
+  void metricsWithEqualLabelsCollideAcrossShards() {
+    MemorySource source = new MemorySource();
+    for (String name : List.of("x", "y")) {
+      source.add(Labels.of("__name__", name, "job", "a"), -60_000, 0);
+      source.add(Labels.of("__name__", name, "job", "a"), 0, 0);
+    }
+    Shards shards =
+        new Shards(
+            "sum(rate({job=\"a\"}[5m]))", source, 2, labels -> labels.metricName().charAt(0));
+    assertThatThrownBy(() -> engine.instant(engine.parse(shards.text), 0, shards))
+        .hasMessage("vector cannot contain metrics with the same labelset");
+  }
+
+  /** A series for each value, alternating between the shards. */
+  private static Shards inTwoShards(String text, String values) {
+    MemorySource source = new MemorySource();
+    String[] each = values.split(" ", -1);
+    for (int i = 0; i < each.length; i++) {
+      source.add(
+          Labels.of("__name__", "m", "i", "" + i),
+          0,
+          Double.doubleToRawLongBits(Double.parseDouble(each[i])));
+    }
+    return new Shards(text, source, 2, labels -> Integer.parseInt(labels.get("i")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "sum(m), 1e100 -1e100 1 2, 3",
+    "avg(m), 1e100 -1e100 1 2 7, 2",
+    "avg(m), 1 Infinity 3, Infinity",
+    "sum(m), Infinity -Infinity, NaN",
+    "min(m), NaN 4 NaN, 4",
+    "max(m), -0 -0 0, -0"
+  })
+  void mergingKeepsCompensationsAndSpecialValues(String text, String values, Double expected) {
+    // Enough equal steps for several runs of the encoding.
+    assertThat(outcome(text, 0, 499, 1, inTwoShards(text, values)).values)
+        .hasSize(500)
+        .containsOnly(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"sum(m), 1e308 1e308 -1e308", "avg(m), 1e308 1e308", "min(m), 1 -0 0"})
+  void declinesWhereTheOrderOfSeriesMatters(String text, String values) {
+    assertThatThrownBy(() -> outcome(text, 0, 0, 0, inTwoShards(text, values)))
+        .isInstanceOf(PushDownDeclined.class);
+  }
+
+  @Test
+  void declinesARequestOfAnotherVersionAndRefusesATruncatedOne() {
+    Shards shards = inTwoShards("sum(m)", "1");
+    shards.transport = _ -> new byte[] {2};
+    assertThatThrownBy(() -> outcome(shards.text, 0, 0, 0, shards))
+        .isInstanceOf(PushDownDeclined.class);
+    shards.transport = request -> Arrays.copyOf(request, request.length - 1);
+    assertThatThrownBy(() -> outcome(shards.text, 0, 0, 0, shards))
+        .hasMessageContaining("malformed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 5})
+  void theSampleLimitHoldsInEachShardAndForAllTogether(long samplesMax) {
+    Shards shards = inTwoShards("count(sum by (i) (m))", "1 2 3 4 5 6");
+    QueryLimits limits = new QueryLimits(samplesMax, Duration.ofMinutes(1), Duration.ofMinutes(5));
+    assertThatThrownBy(() -> new PromQl(limits).instant(engine.parse(shards.text), 0, shards))
+        .isInstanceOf(QueryLimitExceeded.class);
+  }
+
+  @Test
+  void bothSidesChargeTheirGroups() {
+    Shards shards = inTwoShards("count(avg by (i) (m))", "1 ".repeat(40).trim());
+    CountedBudget ofShards = new CountedBudget();
+    CountedBudget ofAsker = new CountedBudget();
+    shards.budget = ofShards;
+    var _ =
+        engine.range(engine.parse(shards.text), 1, 5000, 1, shards, QueryLimits.DEFAULT, ofAsker);
+    long groupBytes = 3L * Double.BYTES * 5000;
+    assertThat(ofAsker.peak).isGreaterThan(40 * groupBytes);
+    assertThat(ofShards.peak).isGreaterThan(20 * groupBytes);
+    assertThat(ofShards.used).isLessThan(groupBytes);
+  }
+
+  private static final class CountedBudget implements RequestBudget {
+    long used;
+    long peak;
+
+    @Override
+    public void charge(long bytes) {
+      used += bytes;
+      peak = Math.max(peak, used);
+    }
+
+    @Override
+    public void release(long bytes) {
+      used -= bytes;
+    }
+
+    @Override
+    public void checkDeadline() {}
+  }
+}
