@@ -30,6 +30,7 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -122,7 +123,7 @@ public final class ShardReplica implements AutoCloseable {
             config.limits().groupWaitMax(),
             (thread, error) -> fatal.fatal("the thread that submits log entries failed", error));
     this.barrier = new ReadBarrier(raft::barrier);
-    this.version = new VersionDuty(storage, raft, System::nanoTime);
+    this.version = new VersionDuty(storage, raft, this::versionMax, System::nanoTime);
     this.settings = new ShardSettings(prepared, raft, version::isSettled);
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
@@ -193,6 +194,13 @@ public final class ShardReplica implements AutoCloseable {
       return Pace.REST_PAUSE;
     }
     return leaderDuties.isUrgent() ? BLOCKS_PAUSE : LEADER_REST_PAUSE;
+  }
+
+  /** Only shard 0 has all members, and any of them may get a replica of this shard. */
+  private int versionMax() {
+    return shard() == 0
+        ? ClusterVersions.KNOWN
+        : node.shards().getFirst().storage().clusterVersion();
   }
 
   private Duration versionRestPause() {
@@ -505,9 +513,9 @@ public final class ShardReplica implements AutoCloseable {
     }
   }
 
-  /** Whether this shard has settings, or may have its first ones. */
+  /** Whether this shard may get settings now, be it its first ones. */
   boolean mayBegin() {
-    return storage.settings() != null || version.isSettled();
+    return storage.seal().isEmpty() && (storage.settings() != null || version.isSettled());
   }
 
   /** Requests a snapshot at the entry that {@link #freeze} will append. One request at a time. */
@@ -561,6 +569,16 @@ public final class ShardReplica implements AutoCloseable {
   /** Drops a sealed shard's series and blocks. The caller must know that its children have them. */
   public CompletableFuture<CommandResult> release() {
     return proposeSplitStep(new LogCommand.ReleaseShard());
+  }
+
+  /**
+   * Writes some children of this sealed replica into new directories, complete and forced, and
+   * returns their state hashes. Both are by shard number. Works on any replica, and blocks. After a
+   * failure, such as a block that is not here yet, delete the directories and retry.
+   */
+  public Map<Integer, String> fork(Seal seal, Map<Integer, Path> directories, List<Member> voters)
+      throws IOException, InterruptedException {
+    return new ReplicaFork(storage, prepared.config, seal, voters).write(directories);
   }
 
   /** A member of an earlier release would stop at such an entry. */

@@ -149,10 +149,15 @@ final class ShardSettings {
     }
   }
 
-  /** Proposes settings; false if this node does not lead or a proposal is in flight. */
+  /**
+   * Proposes settings; false if the shard is sealed, this node does not lead, or a proposal is in
+   * flight.
+   */
   private boolean propose(Settings settings, Runnable whenStored) {
     boolean mine =
-        raft.division().getInfo().isLeaderReady() && proposing.compareAndSet(false, true);
+        storage.seal().isEmpty()
+            && raft.division().getInfo().isLeaderReady()
+            && proposing.compareAndSet(false, true);
     if (mine) {
       raft.submit(
           RaftEntry.of(new LogCommand.Configure(settings)),

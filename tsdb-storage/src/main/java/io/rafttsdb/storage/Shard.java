@@ -462,6 +462,15 @@ public final class Shard implements ShardReader, Closeable {
     return new ShardSnapshot(state, directory().store.hold(), directory().policy().shards());
   }
 
+  /**
+   * Prepares to write the children of a sealed shard. Throws if it lacks this seal, or a block is
+   * not here yet. The thread must not be interrupted meanwhile: that would close the chunk file
+   * that this finishes, and no more chunks could be flushed.
+   */
+  public ShardFork fork(Seal seal) throws IOException {
+    return new ShardFork(directory(), seal);
+  }
+
   /** The snapshots on disk, from which the shard restarts. */
   public SnapshotTaker snapshots() {
     return directory().taker;

@@ -147,6 +147,9 @@ public final class SnapshotTaker {
     if (bytes > 0 && (bytes >= bytesDue || nowNanos - lastNanos >= nanosDue)) {
       wanted = true;
     }
+    if (state.published().isReleasedAfter(purgeIndex())) {
+      wanted = true; // the snapshots and the log still hold what the children have taken over
+    }
     return wanted;
   }
 
@@ -282,6 +285,10 @@ public final class SnapshotTaker {
     long start = nanoTime.getAsLong();
     SnapshotManifest manifest = snapshot.writeTo(snapshots);
     snapshots.deleteOld();
+    if (snapshot.head().isReleased() && state.published().isReleasedAfter(purgeIndex())) {
+      // The older one links all blocks, and no entry may come that would make the next one due.
+      boolean _ = snapshots.deleteOld(1);
+    }
     isRoomShort = false;
     writtenBytes = manifest.writtenBytes();
     writeSeconds = secondsSince(start);

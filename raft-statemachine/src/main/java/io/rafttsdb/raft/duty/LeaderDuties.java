@@ -95,7 +95,7 @@ public final class LeaderDuties {
 
   /** Whether memory is short, or a block or a caller waits for the next rounds. */
   public boolean isUrgent() {
-    return isEarly
+    return (isEarly && !storage.isSealedOrReleased())
         || !cleanings.isEmpty()
         || !storage.manifest().pendingBlocks().isEmpty()
         || !blocks.inherited().isEmpty();
@@ -103,7 +103,7 @@ public final class LeaderDuties {
 
   /** Proposes what is due now, if this node leads. */
   public void round() throws InterruptedException {
-    for (int commands = 0; commands < ROUND_MAX && quorum.leads(); commands++) {
+    for (int commands = 0; commands < ROUND_MAX && isOnDuty(); commands++) {
       Settings settings = storage.settings();
       if (settings == null) {
         break;
@@ -114,12 +114,16 @@ public final class LeaderDuties {
       }
     }
     answerCleanings();
-    if (!quorum.leads()) {
+    if (!isOnDuty()) {
       splitBlocks = 0;
       retentionHeldBack = false;
       tooLargeToDrop = null;
       overdue.forget();
     }
+  }
+
+  private boolean isOnDuty() {
+    return quorum.leads() && !storage.isSealedOrReleased();
   }
 
   /** The first command that is due. ULIDs are drawn only for that one. */
@@ -176,16 +180,20 @@ public final class LeaderDuties {
   private void answerCleanings() {
     boolean leads = quorum.leads();
     Manifest manifest = storage.manifest();
+    // Asked after the manifest, which a release empties while the children still have its deletes.
+    boolean isSealed = storage.isSealedOrReleased();
     cleanings.removeIf(cleaning -> {
       boolean isDone =
           manifest.deletes().stream().noneMatch(each -> each.number() <= cleaning.lastDelete);
-      if (isDone) {
+      if (isSealed) {
+        cleaning.done.complete(new CommandResult.Sealed());
+      } else if (isDone) {
         cleaning.done.complete(new CommandResult.Done());
       } else if (!leads) {
         cleaning.done.complete(
             new CommandResult.Refused("this node is no longer the leader; try again"));
       }
-      return isDone || !leads;
+      return cleaning.done.isDone();
     });
   }
 

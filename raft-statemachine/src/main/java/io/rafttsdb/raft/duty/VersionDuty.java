@@ -5,6 +5,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import java.time.Duration;
 import java.util.OptionalInt;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,14 +25,17 @@ public final class VersionDuty {
 
   private final Shard storage;
   private final Quorum quorum;
+  private final IntSupplier versionMax;
   private final LongSupplier nanoTime;
   private long askedNanos;
   private @Nullable Long silentSinceNanos;
   private volatile boolean settled;
 
-  public VersionDuty(Shard storage, Quorum quorum, LongSupplier nanoTime) {
+  /** {@code versionMax} does not bind a new shard, whose members are all the founders. */
+  public VersionDuty(Shard storage, Quorum quorum, IntSupplier versionMax, LongSupplier nanoTime) {
     this.storage = storage;
     this.quorum = quorum;
+    this.versionMax = versionMax;
     this.nanoTime = nanoTime;
     this.askedNanos = nanoTime.getAsLong() - ASK_PAUSE.toNanos();
   }
@@ -57,6 +61,9 @@ public final class VersionDuty {
     long nowNanos = nanoTime.getAsLong();
     boolean isNew = tsdb.settings() == null;
     if ((!isNew && nowNanos - askedNanos < ASK_PAUSE.toNanos()) || !quorum.leads()) {
+      return false;
+    }
+    if (tsdb.seal().isPresent() || (!isNew && next > versionMax.getAsInt())) {
       return false;
     }
     askedNanos = nowNanos;

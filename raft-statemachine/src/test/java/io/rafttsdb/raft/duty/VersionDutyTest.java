@@ -22,7 +22,8 @@ class VersionDutyTest {
   private final Shard tsdb = new Shard();
   private final Group group = new Group();
   private long nowNanos;
-  private final VersionDuty duty = new VersionDuty(tsdb, group, () -> nowNanos);
+  private final VersionDuty duty =
+      new VersionDuty(tsdb, group, () -> ClusterVersions.KNOWN, () -> nowNanos);
   private long index;
 
   /** A group that applies what is proposed at once. */

@@ -246,11 +246,19 @@ public final class ChunkStore implements Closeable {
    * Rotates the current file, hard-links all files, and returns the numbers an image may refer to.
    */
   synchronized Set<Integer> link(Path into) throws IOException {
-    if (files == null) {
-      return Set.of();
+    rotate();
+    return linkFinished(into);
+  }
+
+  synchronized void rotate() throws IOException {
+    if (files != null) {
+      files.rotate();
     }
-    files.rotate();
-    return Set.copyOf(files.link(into));
+  }
+
+  /** As {@link #link}, but leaves out the current file, and so writes to none. */
+  synchronized Set<Integer> linkFinished(Path into) throws IOException {
+    return files == null ? Set.of() : Set.copyOf(files.link(into));
   }
 
   /** Stops flushing and refuses new leases. Idempotent. */
@@ -305,11 +313,13 @@ public final class ChunkStore implements Closeable {
     /** Sorted {@link #digest}s of the referenced chunks, since a series may have very many. */
     private final long[] named;
 
+    private final SeriesTable table;
     private int end;
     long foundCount;
 
     /** {@code count} is the number of chunks on disk over all series of the image. */
     NamedChunks(SeriesTable table, int count) {
+      this.table = table;
       named = new long[count];
       table.forEach(this::add);
       Arrays.sort(named);
@@ -326,6 +336,9 @@ public final class ChunkStore implements Closeable {
     }
 
     private void look(FlushedChunk flushed) {
+      if (table.series(flushed.seriesRef()) == null) {
+        return; // as for most chunks in the files that a child shares with its siblings
+      }
       Chunk chunk = flushed.chunk();
       long digest =
           digest(

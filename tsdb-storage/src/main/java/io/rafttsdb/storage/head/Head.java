@@ -53,6 +53,12 @@ public final class Head implements Closeable {
   final HeadContents contents;
   private volatile HeadState published;
 
+  /**
+   * While the Head is sealed: its series, without a lease. Only the apply thread can capture them,
+   * and no later entry may come to give it the chance.
+   */
+  private volatile @Nullable HeadSnapshot atSeal;
+
   public Head() {
     this(ChunkStore.MEMORY);
   }
@@ -70,7 +76,7 @@ public final class Head implements Closeable {
   /** A Head over contents that are in their state after the given entry. */
   Head(HeadContents contents, long entryIndex) {
     this.contents = contents;
-    this.published = contents.state(entryIndex);
+    this.published = stateToPublish(entryIndex);
   }
 
   /** Applies settings; returns false if they would change the block range. */
@@ -320,9 +326,12 @@ public final class Head implements Closeable {
           "cannot take a snapshot: there are unpublished changes after log index "
               + published.index());
     }
-    ChunkLease lease = contents.chunks.lease();
+    return capture(published, contents.chunks.lease());
+  }
+
+  private HeadSnapshot capture(HeadState state, ChunkLease lease) {
     return new HeadSnapshot(
-        published, contents.table, contents.chunks, lease, contents.immutableHeads.unlinked());
+        state, contents.table, contents.chunks, lease, contents.immutableHeads.unlinked());
   }
 
   /**
@@ -338,8 +347,22 @@ public final class Head implements Closeable {
               + entryIndex);
     }
     contents.immutableHeads.takeForgotten();
-    published = contents.state(entryIndex);
+    published = stateToPublish(entryIndex);
     contents.immutableHeads.collectGarbage(GC_SERIES_MIN + contents.takeStoredCount());
+  }
+
+  private HeadState stateToPublish(long entryIndex) {
+    HeadState state = contents.state(entryIndex);
+    boolean isSealed = state.phase() instanceof Phase.Sealed;
+    if (isSealed != (atSeal != null)) {
+      atSeal = isSealed ? capture(state, ChunkLease.MEMORY) : null;
+    }
+    return state;
+  }
+
+  /** Thread-safe. */
+  @Nullable HeadSnapshot atSeal() {
+    return atSeal;
   }
 
   /** Thread-safe. */

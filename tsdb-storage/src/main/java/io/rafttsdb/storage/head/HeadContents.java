@@ -36,7 +36,9 @@ final class HeadContents {
   final StartZeroSeries startZeros = new StartZeroSeries(totals);
   final ExemplarBuffer exemplars = new ExemplarBuffer();
   final HaSenders senders = new HaSenders();
-  final SeriesLimits limits = new SeriesLimits(table, immutableHeads, () -> this.clusterVersion);
+  final SeriesLimits limits =
+      new SeriesLimits(
+          table, immutableHeads, () -> this.clusterVersion, () -> this.manifest.piece());
   final DecisionDigest digest = new DecisionDigest(table);
 
   private @Nullable Settings settings;

@@ -83,6 +83,11 @@ public final class HeadQuerier {
     return head.published().phase() instanceof Phase.Released;
   }
 
+  /** Whether the shard was released by an entry after this one. */
+  public boolean isReleasedAfter(long index) {
+    return head.published().phase() instanceof Phase.Released released && released.index() > index;
+  }
+
   public boolean isSealedOrReleased() {
     return !head.published().phase().isOpen();
   }

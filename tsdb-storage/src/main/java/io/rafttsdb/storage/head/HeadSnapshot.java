@@ -24,6 +24,7 @@ import io.rafttsdb.storage.model.SampleCursor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -78,6 +79,31 @@ public final class HeadSnapshot implements AutoCloseable {
     this.openBitLengths = new int[size];
     Portion portion = new Portion();
     table.forEachPage(page -> add(page, portion));
+  }
+
+  /** The series at some ascending places of another snapshot. */
+  HeadSnapshot(HeadState state, HeadSnapshot all, int[] places, ChunkLease lease) {
+    this.state = state;
+    this.chunks = all.chunks;
+    this.lease = lease;
+    this.unlinked = all.unlinked;
+    this.count = places.length;
+    this.series = picked(all.series, places);
+    this.newest = picked(all.newest, places);
+    this.openCounts = Arrays.stream(places).map(all::openCount).toArray();
+    this.openBitLengths = Arrays.stream(places).map(all::openBitLength).toArray();
+    this.outOfOrder = all.outOfOrder == null ? null : picked(all.outOfOrder, places);
+    this.histograms = all.histograms == null ? null : picked(all.histograms, places);
+    this.ownerships = all.ownerships == null ? null : picked(all.ownerships, places);
+    this.startZeros = all.startZeros == null ? null : picked(all.startZeros, places);
+  }
+
+  private static <T extends @Nullable Object> T[] picked(T[] column, int[] places) {
+    T[] picked = Arrays.copyOf(column, places.length);
+    for (int i = 0; i < places.length; i++) {
+      picked[i] = column[places[i]];
+    }
+    return picked;
   }
 
   /**

@@ -19,7 +19,8 @@ sealed interface Phase {
   /** {@code index} is that of the entry that sealed the shard; the children's logs follow it. */
   record Sealed(Seal seal, long index) implements Phase {}
 
-  record Released() implements Phase {}
+  /** {@code index} is that of the entry that released the shard. */
+  record Released(long index) implements Phase {}
 
   default boolean isOpen() {
     return this instanceof Open;
@@ -29,7 +30,10 @@ sealed interface Phase {
   default void write(DiskOutput output) throws IOException {
     switch (this) {
       case Open _ -> {}
-      case Released _ -> output.putByte(CODE_RELEASED);
+      case Released(long index) -> {
+        output.putByte(CODE_RELEASED);
+        output.putLong(index);
+      }
       case Sealed(Seal seal, long index) -> {
         output.putByte(CODE_SEALED);
         output.putLong(index);
@@ -47,16 +51,21 @@ sealed interface Phase {
     int code = input.uint8();
     return switch (code) {
       case CODE_SEALED -> readSealed(input);
-      case CODE_RELEASED -> new Released();
+      case CODE_RELEASED -> new Released(readIndex(input));
       default -> throw input.corrupt("1 (sealed) or 2 (released)", Integer.toString(code));
     };
   }
 
-  private static Sealed readSealed(FileScanner input) throws IOException {
+  private static long readIndex(FileScanner input) throws IOException {
     long index = input.int64();
     if (index < 0) {
-      throw input.corrupt("the log index of a seal", Long.toString(index));
+      throw input.corrupt("the index of a log entry", Long.toString(index));
     }
+    return index;
+  }
+
+  private static Sealed readSealed(FileScanner input) throws IOException {
+    long index = readIndex(input);
     try {
       Piece piece = new Piece(input.uint8(), input.uint8());
       List<Integer> children = new ArrayList<>();

@@ -99,7 +99,7 @@ public final class Sealing {
     HeadContents rest = new HeadContents(1, ChunkStore.MEMORY);
     Settings settings = Objects.requireNonNull(contents.settings());
     boolean _ = rest.configure(settings);
-    rest.phase = new Phase.Released();
+    rest.phase = new Phase.Released(index);
     rest.clusterVersion = contents.clusterVersion;
     rest.metadata = contents.metadata;
     rest.keyValues = contents.keyValues;

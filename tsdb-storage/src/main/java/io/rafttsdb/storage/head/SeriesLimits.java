@@ -3,10 +3,13 @@ package io.rafttsdb.storage.head;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.model.Labels;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +29,16 @@ final class SeriesLimits {
   private final SeriesTable table;
   private final DeletedSeries deleted;
   private final IntSupplier clusterVersion;
+  private final Supplier<Optional<Piece>> piece;
   private @Nullable Map<String, Integer> byMetric;
   private long counted;
 
-  SeriesLimits(SeriesTable table, ImmutableHeads immutableHeads, IntSupplier clusterVersion) {
+  SeriesLimits(
+      SeriesTable table,
+      ImmutableHeads immutableHeads,
+      IntSupplier clusterVersion,
+      Supplier<Optional<Piece>> piece) {
+    this.piece = piece;
     this.deleted = new DeletedSeries(table, immutableHeads);
     this.table = table;
     this.clusterVersion = clusterVersion;
@@ -65,7 +74,7 @@ final class SeriesLimits {
    */
   @Nullable Reason refusal(Labels labels, IngestSettings settings, long live) {
     long present = live - deleted.count();
-    if (settings.seriesMax() > 0 && present >= settings.shareOf(settings.seriesMax())) {
+    if (settings.seriesMax() > 0 && present >= shareOf(settings.seriesMax(), settings)) {
       return Reason.SERIES_LIMIT;
     }
     if (settings.seriesOfMetricMax() == 0) {
@@ -78,12 +87,18 @@ final class SeriesLimits {
       counted = present;
     }
     int known = counts.getOrDefault(labels.metricName(), 0);
-    if (known >= settings.shareOf(settings.seriesOfMetricMax())) {
+    if (known >= shareOf(settings.seriesOfMetricMax(), settings)) {
       return Reason.METRIC_LIMIT;
     }
     counts.put(labels.metricName(), known + 1);
     counted++;
     return null;
+  }
+
+  /** The settings are equal in all shards, so they can only give the share of the first ones. */
+  private long shareOf(long limit, IngestSettings settings) {
+    Optional<Piece> own = piece.get();
+    return own.isPresent() ? Math.ceilDiv(limit, own.get().count()) : settings.shareOf(limit);
   }
 
   /** Members of release 0.1.0 keep outdated counts, and all members must decide alike. */

@@ -195,6 +195,13 @@ public final class BlockKeeper {
             .anyMatch(parent -> store.has(parent.ulid()) || inMemory.contains(parent.ulid()));
   }
 
+  /** Whether a part's block is here, and is no unchecked build of this node. Any thread. */
+  public boolean isVerified(ManifestPart part) {
+    BlockFacts found = known.get(part.ulid());
+    return store.has(part.ulid())
+        && (found == null ? !needsVerification(part, state, store) : found.equals(part.facts()));
+  }
+
   private void check(Ulid ulid) throws IOException {
     known.put(ulid, builder.factsOf(ulid));
   }

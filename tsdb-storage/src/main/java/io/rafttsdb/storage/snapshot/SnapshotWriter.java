@@ -49,6 +49,12 @@ public record SnapshotWriter(
     }
   }
 
+  /** Hard-links head chunk files into an empty directory, and returns their numbers. */
+  @FunctionalInterface
+  public interface ChunkLinker {
+    Set<Integer> link(Path into) throws IOException;
+  }
+
   /** Apply thread, between two entries. Does no I/O. */
   public static SnapshotWriter of(
       ShardState state, PartStore store, long term, long index, List<String> members) {
@@ -63,6 +69,13 @@ public record SnapshotWriter(
    * gets its name. Leaves nothing of one that fails, or that is {@link Uncovered}.
    */
   public SnapshotManifest writeTo(SnapshotDirectory snapshots) throws IOException {
+    return writeTo(snapshots, into -> ImageWriter.link(head, into), List.of(snapshots));
+  }
+
+  /** The same, with the checksums of those chunk files that the {@code earlier} snapshots have. */
+  public SnapshotManifest writeTo(
+      SnapshotDirectory snapshots, ChunkLinker linker, List<SnapshotDirectory> earlier)
+      throws IOException {
     BlockCover cover = cover();
     if (!cover.uncovered().isEmpty()) {
       throw new Uncovered(cover.uncovered());
@@ -70,14 +83,14 @@ public record SnapshotWriter(
     Path temporary = snapshots.temporary(term + "_" + index);
     try {
       List<SnapshotBlock> linked = linkBlocks(snapshots, cover, temporary);
-      byte[] hash = writeHead(head, disk, temporary);
+      byte[] hash = writeHead(head, disk, temporary, linker);
       SnapshotManifest manifest =
           new SnapshotManifest(
               snapshots.clusterId(),
               term,
               index,
               HexFormat.of().formatHex(hash),
-              headFiles(snapshots, temporary),
+              headFiles(earlier, temporary),
               linked,
               members);
       snapshots.publish(temporary, manifest);
@@ -94,9 +107,14 @@ public record SnapshotWriter(
    * caller renames it and forces its parent.
    */
   public static byte[] writeHead(HeadSnapshot head, Disk disk, Path directory) throws IOException {
+    return writeHead(head, disk, directory, into -> ImageWriter.link(head, into));
+  }
+
+  private static byte[] writeHead(HeadSnapshot head, Disk disk, Path directory, ChunkLinker linker)
+      throws IOException {
     Path chunks = directory.resolve(ShardState.CHUNKS_NAME);
     disk.createDirectory(chunks);
-    Set<Integer> files = ImageWriter.link(head, chunks);
+    Set<Integer> files = linker.link(chunks);
     byte[] hash;
     try (DiskFile image = disk.create(directory.resolve(ShardState.IMAGE_NAME))) {
       hash = ImageWriter.write(head, image, files);
@@ -105,13 +123,16 @@ public record SnapshotWriter(
     return hash;
   }
 
-  private static List<SnapshotFile> headFiles(SnapshotDirectory snapshots, Path temporary)
+  private static List<SnapshotFile> headFiles(List<SnapshotDirectory> earlier, Path temporary)
       throws IOException {
     List<SnapshotFile> files = new ArrayList<>();
     files.add(SnapshotFile.of(temporary, ShardState.IMAGE_NAME));
     for (Path each : BlockFiles.list(temporary.resolve(ShardState.CHUNKS_NAME))) {
       String path = ShardState.CHUNKS_NAME + "/" + each.getFileName();
-      Optional<SnapshotFile> known = knownFile(snapshots, each, path);
+      Optional<SnapshotFile> known = Optional.empty();
+      for (int i = 0; i < earlier.size() && known.isEmpty(); i++) {
+        known = knownFile(earlier.get(i), each, path);
+      }
       files.add(known.isPresent() ? known.get() : SnapshotFile.of(temporary, path));
     }
     return files;

@@ -1,0 +1,112 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.api.Seal;
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.head.HeadFork;
+import io.rafttsdb.storage.head.HeadSnapshot;
+import io.rafttsdb.storage.head.ImageWriter;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ChunksHead;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.SnapshotDirectory;
+import io.rafttsdb.storage.snapshot.SnapshotManifest;
+import io.rafttsdb.storage.snapshot.SnapshotWriter;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Writes the first snapshots of a sealed shard's children. Each has the same state hash on every
+ * replica. Several threads may write different children at once. It pins the parent's memory and
+ * files until it is closed.
+ */
+public final class ShardFork implements Closeable {
+
+  /** A child is a new Raft group, so its terms need not continue the parent's. */
+  private static final long FIRST_TERM = 1;
+
+  private final ShardDirectory parent;
+  private final Disk disk;
+  private final HeadFork head;
+  private final PartStore.Hold blocks;
+
+  /** The children so far, which know the checksums of the chunk files that all of them link. */
+  private final List<SnapshotDirectory> written = new CopyOnWriteArrayList<>();
+
+  ShardFork(ShardDirectory parent, Seal seal) throws IOException {
+    this.parent = parent;
+    this.disk = parent.state.disk();
+    this.head = HeadFork.of(parent.state.head(), seal);
+    List<Ulid> lacking =
+        head.manifest().parts().stream()
+            .filter(part -> !parent.keeper.isVerified(part))
+            .map(ManifestPart::ulid)
+            .toList();
+    if (!lacking.isEmpty()) {
+      head.close();
+      throw new IOException("this node has yet to build, fetch or verify the blocks " + lacking);
+    }
+    this.blocks = parent.store.hold();
+  }
+
+  /** The entry that the children's logs follow. */
+  public LogPosition position() {
+    return new LogPosition(FIRST_TERM, head.index());
+  }
+
+  /**
+   * Writes and forces a directory that {@link Shard#open} opens, checks it by loading it, and
+   * returns its state hash. After a failure or a crash the caller must delete the directory.
+   *
+   * @param child its shard number
+   * @param id of its Raft group
+   * @param directory missing or empty, on the parent's file system
+   */
+  public String write(int child, UUID id, Path directory, List<String> members) throws IOException {
+    SnapshotWriter writer =
+        new SnapshotWriter(head.child(child), disk, blocks, FIRST_TERM, head.index(), members);
+    disk.createIfMissing(directory);
+    SnapshotDirectory snapshots =
+        SnapshotDirectory.open(
+            directory.resolve(ShardDirectory.SNAPSHOTS), id, disk, parent.setup.isOutOfFiles());
+    SnapshotManifest manifest = writer.writeTo(snapshots, head::link, written);
+    written.add(snapshots);
+    String loaded = hashOfLoaded(snapshots.pathOf(manifest), directory);
+    if (!loaded.equals(manifest.stateHash())) {
+      throw new IOException(
+          "the snapshot in "
+              + directory
+              + " has the state hash "
+              + loaded
+              + " when it is loaded, expected "
+              + manifest.stateHash()
+              + ": check this node's disk and memory");
+    }
+    disk.forceDirectory(Objects.requireNonNull(directory.toAbsolutePath().getParent()));
+    return loaded;
+  }
+
+  private String hashOfLoaded(Path snapshot, Path directory) throws IOException {
+    Path files = directory.resolve(ShardDirectory.CHUNKS_HEAD);
+    ChunksHead chunks = new ChunksHead(disk, files, HeadChunkFiles.FILE_BYTES, Runnable::run);
+    try (ShardState state = ShardState.load(snapshot, chunks, Blocks.NONE);
+        HeadSnapshot loaded = state.head().snapshot()) {
+      return HexFormat.of().formatHex(ImageWriter.hash(loaded));
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    head.close();
+    blocks.close();
+  }
+}
