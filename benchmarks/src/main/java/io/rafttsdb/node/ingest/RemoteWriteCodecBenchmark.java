@@ -10,6 +10,7 @@ import io.rafttsdb.protocol.prometheus.RemoteWrite2;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -78,7 +79,7 @@ public class RemoteWriteCodecBenchmark {
             shard,
             CodecRequests.NOW_MS,
             RequestDecoder.Naming.BY_REF,
-            new RequestDecoder.Home(0, 1),
+            Piece.WHOLE,
             new Refusals(),
             RequestDecoder.Allowance.UNLIMITED)
         .batch();

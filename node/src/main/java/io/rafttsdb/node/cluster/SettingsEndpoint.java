@@ -211,7 +211,11 @@ public record SettingsEndpoint(
     try {
       CommandResult result =
           ReplicaFailure.await(
-              replica.configure(change.ofShards(table.shardCount())), CHANGE_LIMIT);
+              replica.configure(change.ofShards(table.current().routes().leastPieceCount())),
+              CHANGE_LIMIT);
+      if (result instanceof CommandResult.Sealed) {
+        return askAgain("the settings can't be changed while shard 0 is being split");
+      }
       return result instanceof CommandResult.Refused(String reason)
           ? HttpReply.unavailable(reason)
           : present(replica.storage());

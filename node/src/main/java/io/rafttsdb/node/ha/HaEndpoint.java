@@ -9,6 +9,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
@@ -69,8 +70,10 @@ public final class HaEndpoint implements MetricSource {
   /** This node's view only. */
   private Map<HaSender, Known> local() {
     Map<HaSender, Known> known = activity.present();
-    for (ShardReplica shard : table.localReplicas()) {
-      if (shard.isLeader()) {
+    ShardMap shards = table.current();
+    for (ShardReplica shard : shards.localReplicas()) {
+      // The parent of a split has the same series as its children.
+      if (shard.isLeader() && shards.routes().pieceOf(shard.shard()).isPresent()) {
         for (HaSenderStats stats : shard.storage().haSenderStats()) {
           known.merge(
               stats.haSender(),

@@ -6,11 +6,13 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +30,18 @@ public final class HaFilter {
   /** The label {@code __name__="up"} in canonical bytes. */
   private static final byte[] UP_NAME = {8, '_', '_', 'n', 'a', 'm', 'e', '_', '_', 2, 'u', 'p'};
 
-  private final ConcurrentMap<ShardReader, RecentDuplicates> recentDuplicates =
-      new ConcurrentHashMap<>();
+  /**
+   * Refs are valid only in one storage, which must not stay in memory after its replica is gone.
+   */
+  private record OfStorage(WeakReference<ShardReader> storage, RecentDuplicates duplicates) {
+
+    boolean isObsolete() {
+      ShardReader present = storage.get();
+      return present == null || present.isReleased();
+    }
+  }
+
+  private final List<OfStorage> recentDuplicates = new CopyOnWriteArrayList<>();
   private final HaActivity activity;
 
   public HaFilter(HaActivity activity) {
@@ -55,7 +67,27 @@ public final class HaFilter {
   private record Sent(HaSender sender, List<Sample> samples) {}
 
   private RecentDuplicates of(ShardReader storage) {
-    return recentDuplicates.computeIfAbsent(storage, _ -> new RecentDuplicates());
+    RecentDuplicates known = find(storage);
+    return known != null ? known : create(storage);
+  }
+
+  private @Nullable RecentDuplicates find(ShardReader storage) {
+    for (OfStorage each : recentDuplicates) {
+      if (each.storage.refersTo(storage)) {
+        return each.duplicates;
+      }
+    }
+    return null;
+  }
+
+  private synchronized RecentDuplicates create(ShardReader storage) {
+    RecentDuplicates duplicates = find(storage);
+    if (duplicates == null) {
+      duplicates = new RecentDuplicates();
+      recentDuplicates.removeIf(OfStorage::isObsolete);
+      recentDuplicates.add(new OfStorage(new WeakReference<>(storage), duplicates));
+    }
+    return duplicates;
   }
 
   /**

@@ -56,6 +56,11 @@ public final class BadRequest extends Exception {
     return new BadRequest(503, "the cluster settings are being changed; retry the request");
   }
 
+  /** For series that reach a shard which a split has sealed. */
+  static BadRequest sealed() {
+    return new BadRequest(503, "writes are paused while a shard is being split; retry the request");
+  }
+
   public static BadRequest unsupported(String message) {
     return new BadRequest(415, message);
   }

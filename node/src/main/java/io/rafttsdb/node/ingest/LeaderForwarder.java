@@ -7,10 +7,9 @@ import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
-import io.rafttsdb.node.shard.LeaderProxy;
 import io.rafttsdb.node.shard.LeaderProxy.LeaderChanged;
+import io.rafttsdb.node.shard.LeaderSearch;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.Urgency;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -19,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards a write unchanged to the leader's HTTP port, over pooled connections, and relays the
@@ -65,12 +65,12 @@ final class LeaderForwarder {
 
   /** Sends a write to the leader. Never blocks. */
   Forwarded forward(
-      ShardReplica shard, Member member, String rules, RequestBody body, Duration left) {
+      LeaderSearch search, Member member, String rules, RequestBody body, Duration left) {
     Map<String, String> headers = new HashMap<>();
     headers.put("Content-Type", WriteEndpoint.PROTOBUF);
     headers.put("Content-Encoding", "snappy");
     headers.put(LEFT_HEADER, Long.toString(left.toMillis()));
-    headers.put(SHARD_HEADER, Integer.toString(shard.shard()));
+    headers.put(SHARD_HEADER, Integer.toString(search.shard()));
     headers.put(RULES_HEADER, checksum(rules));
     if (body.wantsPositions()) {
       headers.put(RefusedPositions.HEADER, RefusedPositions.WANTED);
@@ -78,7 +78,7 @@ final class LeaderForwarder {
     if (body.urgency() == Urgency.MAY_WAIT) {
       headers.put(MAY_WAIT_HEADER, "true");
     }
-    PeerAddress leader = PeerAddress.of(shard.clusterId(), member);
+    PeerAddress leader = search.addressOf(member);
     PeerRequest request =
         new PeerRequest(
             leader,
@@ -87,26 +87,32 @@ final class LeaderForwarder {
             headers,
             body.compressed(),
             left.plus(GRACE),
-            LeaderProxy.whileLeading(shard, member));
+            search.whileLeading(member));
     instruments
         .counter("raft_tsdb_write_forwarded_total", "Write requests forwarded to the leader.")
         .inc();
-    return new Forwarded(leader, client.startCall(request));
+    return new Forwarded(search, member, client.startCall(request));
   }
 
   /** A write that is on its way to the leader. */
-  record Forwarded(PeerAddress leader, CompletableFuture<PeerReply> call) {
+  record Forwarded(LeaderSearch search, Member member, CompletableFuture<PeerReply> call) {
 
-    /** The leader's response, or 503 if there is none. */
-    WriteReply await() throws LeaderChanged, InterruptedException {
+    /** The leader's response, or 503 if there is none; null if the search for it goes on. */
+    @Nullable WriteReply await() throws LeaderChanged, InterruptedException {
       try {
-        return relayed(PeerTransport.await(call));
+        PeerReply reply = PeerTransport.await(call);
+        return search.continuesAfter(member, reply) ? null : relayed(reply);
       } catch (LeaderChanged e) {
         throw e;
-      } catch (ConnectException e) {
-        return named(WriteReply.unavailable("the leader " + leader + " can't be reached"));
       } catch (IOException e) {
-        return unanswered(e);
+        if (search.continuesAfter(member, e)) {
+          return null;
+        }
+        return e instanceof ConnectException
+            ? named(
+                WriteReply.unavailable(
+                    "the leader " + search.addressOf(member) + " can't be reached"))
+            : unanswered(e);
       }
     }
 
@@ -123,13 +129,13 @@ final class LeaderForwarder {
       return named(
           WriteReply.unavailable(
               "the leader "
-                  + leader
+                  + search.addressOf(member)
                   + " did not answer; the samples may have been stored, and retrying is safe: "
                   + failure));
     }
 
     private WriteReply named(WriteReply reply) {
-      return reply.withHeader(WriteReply.LEADER, leader.address());
+      return reply.withHeader(WriteReply.LEADER, search.addressOf(member).address());
     }
   }
 }

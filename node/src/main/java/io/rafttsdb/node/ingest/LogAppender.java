@@ -7,14 +7,15 @@ import io.rafttsdb.node.admission.HeadGauge.RoomReserved;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.ingest.RequestBody.Place;
 import io.rafttsdb.node.ingest.RequestDecoder.Allowance;
-import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.ingest.WriteReply.Written;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
@@ -88,6 +89,11 @@ final class LogAppender {
       }
     }
 
+    /** Whether samples were left out because of what this replica has applied. */
+    boolean reliesOnState() {
+      return refusals.haveNewSeries() || refusals.duplicates() > 0;
+    }
+
     void release() {
       series.close();
       budget.close();
@@ -129,6 +135,13 @@ final class LogAppender {
         switch (append(attempt, write)) {
           case AppendResult.Applied judged -> {
             SampleBatch batch = attempt.slice.batch();
+            // Without samples, nothing in the log has met a seal that came after decoding. The
+            // children may need the samples that were left out, as their owner may have failed.
+            if (batch.sampleCount() == 0
+                && attempt.reliesOnState()
+                && ShardLeaders.isSealed(replica)) {
+              throw BadRequest.sealed();
+            }
             attempt.refusals.addAll(judged, batch, replica.storage());
             attempt.notePositions(judged);
             attempt.refusals.byReplica().count();
@@ -151,8 +164,7 @@ final class LogAppender {
           }
           case AppendResult.WrongLabels _ ->
               throw new TimeoutException("this node's series changed during the request; retry it");
-          case AppendResult.Sealed _ ->
-              throw new TimeoutException("the shard is being split; try again later");
+          case AppendResult.Sealed _ -> throw BadRequest.sealed();
           case AppendResult.NoSettings _ ->
               throw new TimeoutException(
                   "the cluster has no settings yet because it is still starting; try again later");
@@ -244,12 +256,29 @@ final class LogAppender {
     RequestDecoder decoder = take(decoders, write.deadlineNanos);
     try {
       long maxMs = clock.millis() + FUTURE_MAX.toMillis();
-      Home home = new Home(write.replica.shard(), table.shardCount());
+      Piece piece = piece(write.replica);
       return decoder.decode(
-          write.body, place, write.replica.storage(), maxMs, naming, home, refusals, allowance);
+          write.body, place, write.replica.storage(), maxMs, naming, piece, refusals, allowance);
     } finally {
       decoders.add(decoder.recycled());
     }
+  }
+
+  /**
+   * The series that a shard accepts now; null if none. A child of a split knows its own piece, and
+   * that of any other shard is the same in every table that lists it.
+   */
+  private @Nullable Piece piece(ShardReplica replica) throws TimeoutException {
+    if (ShardLeaders.isSealed(replica)) {
+      return null;
+    }
+    return replica
+        .storage()
+        .manifest()
+        .piece()
+        .or(() -> table.current().routes().pieceOf(replica.shard()))
+        .orElseThrow(() ->
+            new TimeoutException("this node is restarting or catching up; retry the request"));
   }
 
   static <T> T take(BlockingQueue<T> free, long deadlineNanos)
@@ -271,7 +300,7 @@ final class LogAppender {
     SampleBatch batch = attempt.slice.batch();
     if (batch.isEmpty()) {
       attempt.release();
-      if (attempt.refusals.haveNewSeries() || attempt.refusals.duplicates() > 0) {
+      if (attempt.reliesOnState()) {
         confirmLeadership(write.replica, write.deadlineNanos);
       }
       return NOTHING_APPENDED;

@@ -5,9 +5,9 @@ import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
-import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Labels;
@@ -81,7 +81,7 @@ final class RequestDecoder {
       boolean takesStarts,
       SenderReader senders,
       LabelComparison labels,
-      Home home,
+      @Nullable Piece piece,
       BudgetMeter meter,
       LongFunction<Optional<Refusal>> admission,
       Set<Labels> admitted,
@@ -98,9 +98,6 @@ final class RequestDecoder {
     static final Allowance UNLIMITED =
         new Allowance(RequestBudget.UNLIMITED, _ -> Optional.empty());
   }
-
-  /** Which shard a request is for, of how many. */
-  record Home(int shard, int shards) {}
 
   private final SeriesCache cache;
   private final HaFilter haFilter;
@@ -198,14 +195,18 @@ final class RequestDecoder {
     return buffer.isSpent() ? new RequestDecoder(cache, haFilter) : this;
   }
 
-  /** Decodes one slice of a request. Samples that are invalid or after maxMs go to the refusals. */
+  /**
+   * Decodes one slice of a request. Samples that are invalid or after maxMs go to the refusals.
+   *
+   * @param piece the series that the shard accepts; null if it accepts only metadata
+   */
   RequestBody.Slice decode(
       RequestBody body,
       RequestBody.Place place,
       ShardReader storage,
       long maxMs,
       Naming naming,
-      Home home,
+      @Nullable Piece piece,
       Refusals refusals,
       Allowance allowance)
       throws BadRequest {
@@ -220,7 +221,7 @@ final class RequestDecoder {
             takesStarts,
             of,
             new LabelComparison(of),
-            home,
+            piece,
             new BudgetMeter(allowance.budget),
             allowance.admission,
             new HashSet<>(),
@@ -261,6 +262,9 @@ final class RequestDecoder {
     while (request.hasMore()) {
       int before = request.position();
       int count = lookAhead(context);
+      if (count > 0 && context.piece == null) {
+        throw BadRequest.sealed();
+      }
       context.meter.work(request.position() - before);
       for (int i = 0; i < count; i++) {
         int item = series(i, context);
@@ -313,7 +317,10 @@ final class RequestDecoder {
 
   /** The settings name the replica label, which routing ignores. */
   List<RequestSplitter.ShardMessage> split(
-      RequestBody body, int shards, @Nullable Settings settings, RequestBudget budget)
+      RequestBody body,
+      RequestSplitter.Destinations to,
+      @Nullable Settings settings,
+      RequestBudget budget)
       throws BadRequest {
     SenderReader of = new SenderReader(settings, haFilter);
     return buffer.read(
@@ -321,8 +328,8 @@ final class RequestDecoder {
         budget,
         (plain, length) ->
             body.wantsPositions()
-                ? splitter.splitWithOrigins(plain, length, shards, of, budget)
-                : splitter.split(plain, length, shards, of, budget));
+                ? splitter.splitWithOrigins(plain, length, to, of, budget)
+                : splitter.split(plain, length, to, of, budget));
   }
 
   /**
@@ -737,8 +744,7 @@ final class RequestDecoder {
       return begin(found, more, context);
     }
     // Existing series were checked when they were created.
-    if (context.home.shards > 1
-        && ShardRouting.shardOf(labels, context.home.shards) != context.home.shard) {
+    if (context.piece != null && !context.piece.contains(labels)) {
       throw BadRequest.otherSettings();
     }
     int length = labels.canonical().length;

@@ -1,12 +1,16 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.Routes;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,16 +25,38 @@ final class RequestSplitter {
   /** Memory for more fields, made for one large request, is not kept. */
   private static final int KEPT_FIELDS_MAX = 1 << 16;
 
-  /** The shard for fields that are not series, and for series with invalid labels. */
-  private static final int HOME = 0;
+  /** Longer entries are left to the leader, so that comparing needs no memory worth charging. */
+  private static final int COMPARED_METADATA_BYTES_MAX = 16 << 10;
 
+  /** In place of a shard, for fields that are sent nowhere. */
+  private static final int NOWHERE = -1;
+
+  /**
+   * Where the fields of a request go: series by the routes, and metadata to shard 0.
+   *
+   * @param knownMetadata the local copy of shard 0, if the metadata that it has is to be left out
+   */
+  record Destinations(Routes routes, @Nullable ShardReader knownMetadata) {
+
+    /** For a cluster that has the shards with which it was created. */
+    static Destinations initial(int shards) {
+      return new Destinations(Routes.initial(shards), null);
+    }
+
+    private int shardNumbers() {
+      return Collections.max(routes.shards()) + 1;
+    }
+  }
+
+  private final ExemplarAndMetadataDecoder metadata = new ExemplarAndMetadataDecoder();
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
 
   // For each run of fields with the same shard: its end offset and that shard.
   private int[] ends = new int[FIELDS_FIRST];
-  private byte[] homes = new byte[FIELDS_FIRST];
+  private short[] homes = new short[FIELDS_FIRST];
   private int count;
+  private boolean hasNewMetadata;
 
   private int position; // of the next sample in the request
 
@@ -47,25 +73,26 @@ final class RequestSplitter {
    * message. The shard messages stay charged, at the length of the message.
    */
   List<ShardMessage> split(
-      byte[] message, int length, int shards, SenderReader senders, RequestBudget budget)
+      byte[] message, int length, Destinations to, SenderReader senders, RequestBudget budget)
       throws MalformedMessage {
-    return split(message, length, new SampleOrigins[shards], senders, budget);
+    return split(message, length, to, new SampleOrigins[to.shardNumbers()], senders, budget);
   }
 
   /** The same, with the shard messages' origins. */
   List<ShardMessage> splitWithOrigins(
-      byte[] message, int length, int shards, SenderReader senders, RequestBudget budget)
+      byte[] message, int length, Destinations to, SenderReader senders, RequestBudget budget)
       throws MalformedMessage {
-    @Nullable SampleOrigins[] origins = new SampleOrigins[shards];
-    for (int shard = 0; shard < shards; shard++) {
+    @Nullable SampleOrigins[] origins = new SampleOrigins[to.shardNumbers()];
+    for (int shard : to.routes.shards()) {
       origins[shard] = new SampleOrigins(budget);
     }
-    return split(message, length, origins, senders, budget);
+    return split(message, length, to, origins, senders, budget);
   }
 
   private List<ShardMessage> split(
       byte[] message,
       int length,
+      Destinations to,
       @Nullable SampleOrigins[] origins,
       SenderReader senders,
       RequestBudget budget)
@@ -73,12 +100,12 @@ final class RequestSplitter {
     budget.charge(length);
     BudgetMeter meter = new BudgetMeter(budget);
     try {
-      return shardMessages(message, length, origins, senders, meter);
+      return shardMessages(message, length, to, origins, senders, meter);
     } finally {
       meter.releaseAll();
       if (ends.length > KEPT_FIELDS_MAX) {
         ends = new int[FIELDS_FIRST];
-        homes = new byte[FIELDS_FIRST];
+        homes = new short[FIELDS_FIRST];
       }
     }
   }
@@ -86,22 +113,26 @@ final class RequestSplitter {
   private List<ShardMessage> shardMessages(
       byte[] message,
       int length,
+      Destinations to,
       @Nullable SampleOrigins[] origins,
       SenderReader senders,
       BudgetMeter meter)
       throws MalformedMessage {
     int shards = origins.length;
     position = 0;
+    hasNewMetadata = false;
     int[] lengths = new int[shards];
     count = 0;
     request.reset(message, 0, length);
     int start = 0;
     while (request.hasMore()) {
-      int shard = next(message, origins, senders, meter);
+      int shard = next(message, to, origins, senders, meter);
       int end = request.position();
       keep(end, shard, meter);
       meter.work(end - start);
-      lengths[shard] += end - start;
+      if (shard != NOWHERE) {
+        lengths[shard] += end - start;
+      }
       start = end;
     }
     byte[][] shardMessages = new byte[shards][];
@@ -112,8 +143,10 @@ final class RequestSplitter {
     start = 0;
     for (int i = 0; i < count; i++) {
       int shard = homes[i];
-      System.arraycopy(message, start, shardMessages[shard], filled[shard], ends[i] - start);
-      filled[shard] += ends[i] - start;
+      if (shard != NOWHERE) {
+        System.arraycopy(message, start, shardMessages[shard], filled[shard], ends[i] - start);
+        filled[shard] += ends[i] - start;
+      }
       start = ends[i];
     }
     List<ShardMessage> some = new ArrayList<>(shards);
@@ -126,15 +159,26 @@ final class RequestSplitter {
   }
 
   private int next(
-      byte[] message, @Nullable SampleOrigins[] origins, SenderReader senders, BudgetMeter meter)
+      byte[] message,
+      Destinations to,
+      @Nullable SampleOrigins[] origins,
+      SenderReader senders,
+      BudgetMeter meter)
       throws MalformedMessage {
     int tag = request.tag();
+    if (tag == WriteMessage.METADATA && to.knownMetadata != null) {
+      int end = request.lengthDelimitedEnd();
+      // After a new entry, a known one may change its family back.
+      hasNewMetadata = hasNewMetadata || !isKnown(message, end, to.knownMetadata);
+      request.moveTo(end);
+      return hasNewMetadata ? Placement.HOME_SHARD : NOWHERE;
+    }
     if (tag != WriteMessage.SERIES) {
       request.skip(tag);
-      return HOME;
+      return to.knownMetadata == null ? Placement.HOME_SHARD : NOWHERE;
     }
     int end = request.lengthDelimitedEnd();
-    int shard = shardOf(message, request.position(), end, origins.length, senders, meter);
+    int shard = shardOf(message, request.position(), end, to.routes, senders, meter);
     SampleOrigins ofShard = origins[shard];
     if (ofShard != null) {
       series.reset(message, request.position(), end);
@@ -146,33 +190,45 @@ final class RequestSplitter {
     return shard;
   }
 
+  private boolean isKnown(byte[] message, int end, ShardReader home) throws MalformedMessage {
+    if (end - request.position() > COMPARED_METADATA_BYTES_MAX) {
+      return false;
+    }
+    try {
+      MetricMetadata entry = metadata.metadata(message, request.position(), end);
+      return entry.equals(home.metadataOf(entry.family()));
+    } catch (BadItem e) {
+      return false; // the leader counts it
+    }
+  }
+
   private void keep(int end, int shard, BudgetMeter meter) {
     if (count > 0 && homes[count - 1] == shard) {
       ends[count - 1] = end;
       return;
     }
     if (count == ends.length) {
-      meter.charge(count * (Integer.BYTES + 1L));
+      meter.charge(count * ((long) Integer.BYTES + Short.BYTES));
       ends = Arrays.copyOf(ends, count * 2);
       homes = Arrays.copyOf(homes, count * 2);
     }
     ends[count] = end;
-    homes[count] = (byte) shard;
+    homes[count] = (short) shard;
     count++;
   }
 
   private int shardOf(
-      byte[] message, int start, int end, int shards, SenderReader senders, BudgetMeter meter)
+      byte[] message, int start, int end, Routes routes, SenderReader senders, BudgetMeter meter)
       throws MalformedMessage {
     int labelsEnd = senders.labelsEnd(series, message, start, end);
-    int shard = RawLabels.shardOf(message, start, labelsEnd, shards);
+    int shard = RawLabels.shardOf(message, start, labelsEnd, routes);
     if (shard >= 0) {
       return shard;
     }
     try {
-      return ShardRouting.shardOf(RawLabels.parse(message, start, labelsEnd, meter), shards);
+      return routes.shardOf(RawLabels.parse(message, start, labelsEnd, meter));
     } catch (BadItem e) {
-      return HOME;
+      return routes.shards().getFirst(); // any shard with series refuses it
     }
   }
 }

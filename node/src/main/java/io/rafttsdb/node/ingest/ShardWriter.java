@@ -1,5 +1,7 @@
 package io.rafttsdb.node.ingest;
 
+import static io.rafttsdb.node.shard.Placement.HOME_SHARD;
+
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.api.ReadToken;
@@ -11,6 +13,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
 import io.rafttsdb.node.ingest.WriteReply.Written;
@@ -18,6 +21,8 @@ import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.shard.LeaderProxy.LeaderChanged;
+import io.rafttsdb.node.shard.LeaderSearch;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -86,6 +91,7 @@ public final class ShardWriter {
   private final WriteMemory memory;
   private final BlockingQueue<RequestDecoder> decoders;
   private final LogAppender appender;
+  private final OptionalMetadata optionalMetadata;
 
   private static final int REWRITERS_MAX = 1_000;
 
@@ -119,6 +125,7 @@ public final class ShardWriter {
     this.refusal = refusal;
     this.forwarder = new LeaderForwarder(peers, instruments);
     this.instruments = instruments;
+    this.optionalMetadata = new OptionalMetadata(instruments);
     this.decoders = new ArrayBlockingQueue<>(decodersMax);
     SeriesCache cache = new SeriesCache();
     HaFilter haFilter = new HaFilter(activity);
@@ -137,7 +144,7 @@ public final class ShardWriter {
    * @param budget is charged for compressing the body; not needed if that is compressed already
    */
   private record Write(
-      ShardReplica replica,
+      int shard,
       RequestBody body,
       long deadlineNanos,
       String rules,
@@ -145,12 +152,12 @@ public final class ShardWriter {
       RequestBudget budget) {
 
     static Write of(
-        RequestBody body,
-        ShardReplica replica,
-        String rules,
-        RequestBudget budget,
-        long deadlineNanos) {
-      return new Write(replica, body, deadlineNanos, rules, false, budget);
+        RequestBody body, int shard, String rules, RequestBudget budget, long deadlineNanos) {
+      return new Write(shard, body, deadlineNanos, rules, false, budget);
+    }
+
+    Write until(long otherDeadlineNanos) {
+      return new Write(shard, body, otherDeadlineNanos, rules, isForwarded, budget);
     }
   }
 
@@ -189,7 +196,7 @@ public final class ShardWriter {
   /** Null until this node knows the cluster's settings. */
   @Nullable Settings settings() throws InterruptedException {
     ShardMap shards = table.current();
-    return knowsSettings(shards) ? shards.settings() : null;
+    return KnownSettings.haveCaughtUp(shards, READY_WAIT) ? shards.settings() : null;
   }
 
   String notReady() {
@@ -226,13 +233,13 @@ public final class ShardWriter {
   WriteReply writeRequest(RequestBody block, @Nullable UserLabel user, long deadlineNanos)
       throws InterruptedException {
     ShardMap shards = table.current();
-    if (!knowsSettings(shards)) {
+    if (!KnownSettings.haveCaughtUp(shards, READY_WAIT)) {
       return WriteReply.unavailable(notReady());
     }
     LabelRewriter labels = rewriter(shards, user);
-    if (shards.shardCount() == 1 && labels == null) {
+    if (shards.routes().isHomeOnly() && labels == null) {
       return appendOrForward(
-          new Write(shards.home(), block, deadlineNanos, "", false, RequestBudget.UNLIMITED));
+          new Write(HOME_SHARD, block, deadlineNanos, "", false, RequestBudget.UNLIMITED));
     }
     AtomicInteger splits = new AtomicInteger();
     WriteReply reply =
@@ -258,18 +265,19 @@ public final class ShardWriter {
   @Nullable CompletableFuture<Relay.Outcome> relay(
       RequestBody block, Function<WriteReply, HttpReply> answer) {
     ShardMap shards = table.current();
-    if (shards.shardCount() != 1) {
+    if (shards.isEmpty() || !shards.routes().isHomeOnly()) {
       return null;
     }
     ShardReplica replica = shards.home();
     Member leader = replica.isLeader() ? null : replica.leader();
-    if (leader == null || !replica.hasCaughtUp() || !rules(shards).isEmpty()) {
+    if (leader == null || !replica.hasCaughtUp() || !KnownSettings.rules(shards).isEmpty()) {
       return null;
     }
     Write write =
-        Write.of(block, replica, "", RequestBudget.UNLIMITED, WriteEndpoint.deadlineNanos());
+        Write.of(block, HOME_SHARD, "", RequestBudget.UNLIMITED, WriteEndpoint.deadlineNanos());
     LeaderForwarder.Forwarded sent =
-        forwarder.forward(replica, leader, "", block, WriteEndpoint.DEADLINE);
+        forwarder.forward(
+            new LeaderSearch(shards, HOME_SHARD), leader, "", block, WriteEndpoint.DEADLINE);
     return sent.call()
         .handle((reply, failure) ->
             failure == null && reply.status() == 204
@@ -280,7 +288,8 @@ public final class ShardWriter {
   private WriteReply finish(LeaderForwarder.Forwarded sent, Write write)
       throws InterruptedException {
     try {
-      return sent.await();
+      WriteReply reply = sent.await();
+      return reply != null ? reply : forward(write, sent.search());
     } catch (LeaderChanged e) {
       return appendOrForward(write).retried();
     }
@@ -294,15 +303,15 @@ public final class ShardWriter {
     if (shards.isEmpty()) {
       return WriteReply.unavailable(notReady());
     }
-    if (shard < 0 || shard >= shards.shardCount()) {
+    if (shard < 0) {
       return WriteReply.refused(400, "the cluster has no shard " + shard);
     }
-    if (rulesChecksum != null && !rulesChecksum.equals(LeaderForwarder.checksum(rules(shards)))) {
+    if (rulesChecksum != null
+        && !rulesChecksum.equals(LeaderForwarder.checksum(KnownSettings.rules(shards)))) {
       return WriteReply.unavailable(RULES_CHANGED);
     }
     return appendOrForward(
-        new Write(
-            shards.requireReplica(shard), block, deadlineNanos, "", true, RequestBudget.UNLIMITED));
+        new Write(shard, block, deadlineNanos, "", true, RequestBudget.UNLIMITED));
   }
 
   /** Writes a message that this node built. The caller has charged it to the budget. */
@@ -310,12 +319,12 @@ public final class ShardWriter {
       RequestBody message, @Nullable UserLabel user, RequestBudget budget, long deadlineNanos)
       throws InterruptedException {
     ShardMap shards = table.current();
-    if (!knowsSettings(shards)) {
+    if (!KnownSettings.haveCaughtUp(shards, READY_WAIT)) {
       return WriteReply.unavailable(notReady());
     }
     LabelRewriter labels = rewriter(shards, user);
-    if (shards.shardCount() == 1 && labels == null) {
-      return appendOrForward(Write.of(message, shards.home(), "", budget, deadlineNanos));
+    if (shards.routes().isHomeOnly() && labels == null) {
+      return appendOrForward(Write.of(message, HOME_SHARD, "", budget, deadlineNanos));
     }
     return relabelAndSplit(message, shards, labels, budget, () -> {}, deadlineNanos);
   }
@@ -355,7 +364,7 @@ public final class ShardWriter {
           dropped = request.dropped();
           refusals = request.refusals();
         }
-        messages = decoder.split(relabelled, shards.shardCount(), settings, budget);
+        messages = decoder.split(relabelled, destinations(shards), settings, budget);
         budget.release(labels == null ? 0 : relabelled.bytes().length);
       } finally {
         decoders.add(decoder.recycled());
@@ -380,6 +389,15 @@ public final class ShardWriter {
         : WriteReply.joined(shards.clusterId(), List.of(WriteReply.of(refusals), reply));
   }
 
+  private static boolean hasSeriesAtHome(ShardMap shards) {
+    return shards.routes().pieceOf(HOME_SHARD).isPresent();
+  }
+
+  private static Destinations destinations(ShardMap shards) {
+    return new Destinations(
+        shards.routes(), hasSeriesAtHome(shards) ? null : shards.home().storage());
+  }
+
   /**
    * Answers a request that no series is left of. No leader sees it, so this node makes sure itself
    * that the rules that dropped them still hold.
@@ -389,44 +407,18 @@ public final class ShardWriter {
       return WriteReply.done();
     }
     try {
-      long _ = shards.home().awaitReadable(READY_WAIT);
+      KnownSettings.confirm(shards, READY_WAIT);
     } catch (ReplicaFailure.Unavailable e) {
       return WriteReply.unavailable(e);
     }
-    return rules.equals(rules(shards)) ? WriteReply.done() : WriteReply.unavailable(RULES_CHANGED);
-  }
-
-  /** The relabeling rules as this node knows them; empty if there are none. */
-  private static String rules(ShardMap shards) {
-    Settings settings = shards.settings();
-    String rules = settings == null ? "" : settings.ingest().relabelConfigs();
-    return rules.isBlank() ? "" : rules;
-  }
-
-  /**
-   * The node that receives a write relabels it. Until it has caught up after a start, it has no
-   * rules or outdated ones.
-   */
-  private static boolean knowsSettings(ShardMap shards) throws InterruptedException {
-    if (shards.isEmpty()) {
-      return false;
-    }
-    ShardReplica home = shards.home();
-    if (home.hasCaughtUp()) {
-      return true;
-    }
-    try {
-      return home.leader() != null
-          && home.awaitReadable(READY_WAIT) >= 0
-          && shards.settings() != null;
-    } catch (ReplicaFailure.Unavailable e) {
-      return false;
-    }
+    return rules.equals(KnownSettings.rules(shards))
+        ? WriteReply.done()
+        : WriteReply.unavailable(RULES_CHANGED);
   }
 
   /** The rewriter for a user's writes; null if the labels stay as they are. */
   private @Nullable LabelRewriter rewriter(ShardMap shards, @Nullable UserLabel user) {
-    String rules = rules(shards);
+    String rules = KnownSettings.rules(shards);
     if (rules.isEmpty() && user == null) {
       return null;
     }
@@ -464,13 +456,18 @@ public final class ShardWriter {
     List<FutureTask<WriteReply>> tasks = new ArrayList<>();
     for (ShardMessage each : messages) {
       Write write =
-          Write.of(
-              whole.derived(each.message()),
-              shards.requireReplica(each.shard()),
-              rules,
-              budget,
-              deadlineNanos);
-      tasks.add(new FutureTask<>(() -> appendOrForward(write)));
+          Write.of(whole.derived(each.message()), each.shard(), rules, budget, deadlineNanos);
+      // A message that this node built may be only a part of a request with samples.
+      boolean isOptional =
+          each.shard() == HOME_SHARD
+              && !hasSeriesAtHome(shards)
+              && (messages.size() > 1 || !whole.isCompressed());
+      tasks.add(
+          new FutureTask<>(() ->
+              isOptional
+                  ? optionalMetadata.write(
+                      deadlineNanos, nanos -> appendOrForward(write.until(nanos)))
+                  : appendOrForward(write)));
     }
     tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-shard")::start);
     tasks.getFirst().run();
@@ -498,9 +495,15 @@ public final class ShardWriter {
   }
 
   private WriteReply appendOrForward(Write write) throws InterruptedException {
-    ShardReplica replica = write.replica;
-    if (!replica.isLeader()) {
-      return forward(write, replica.leader());
+    ShardMap shards = table.current();
+    if (shards.isEmpty()) {
+      return WriteReply.unavailable(notReady());
+    }
+    ShardReplica replica = shards.replica(write.shard).orElse(null);
+    if (replica == null || !replica.isLeader()) {
+      return write.isForwarded
+          ? WriteReply.of(ShardLeaders.misdirected(shards, write.shard))
+          : forward(write, new LeaderSearch(shards, write.shard));
     }
     Optional<Refusal> refused = refusal.get().or(head::refusal);
     if (refused.isPresent()) {
@@ -520,7 +523,10 @@ public final class ShardWriter {
       memory.countRefusal();
       return e.reply();
     } catch (NotLeader e) {
-      return forward(write, e.leader()).retried();
+      // Not 421, since earlier slices may be stored.
+      return write.isForwarded
+          ? WriteReply.unavailable("this node is no longer the leader; retry the request")
+          : forward(write, new LeaderSearch(shards, write.shard)).retried();
     } catch (TooLarge e) {
       return WriteReply.refused(413, String.valueOf(e.getMessage()));
     } catch (ReplicaFailure | TimeoutException e) {
@@ -544,13 +550,10 @@ public final class ShardWriter {
     }
   }
 
-  private WriteReply forward(Write write, @Nullable Member leader) throws InterruptedException {
+  private WriteReply forward(Write write, LeaderSearch search) throws InterruptedException {
+    Member leader = search.next();
     if (leader == null) {
-      return WriteReply.unavailable("no leader is known");
-    }
-    if (write.isForwarded) {
-      return WriteReply.unavailable(
-          "this node is no longer the leader; retry the request. The leader is " + leader.name());
+      return WriteReply.unavailable(ShardLeaders.noLeader(table.current(), write.shard));
     }
     Duration left = Duration.ofNanos(Math.max(0, write.deadlineNanos - System.nanoTime()));
     if (left.isZero()) {
@@ -558,13 +561,17 @@ public final class ShardWriter {
           "the write timed out before it could be forwarded to the leader; retry it");
     }
     write.budget.charge(write.body.compressingBytes());
+    boolean hasLeaderChanged = false;
     try {
-      return forwarder.forward(write.replica, leader, write.rules, write.body, left).await();
+      WriteReply reply = forwarder.forward(search, leader, write.rules, write.body, left).await();
+      if (reply != null) {
+        return reply;
+      }
     } catch (LeaderChanged e) {
-      // Retried below; writes are idempotent.
+      hasLeaderChanged = true; // writes are idempotent
     } finally {
       write.budget.release(write.body.compressingBytes());
     }
-    return appendOrForward(write).retried();
+    return hasLeaderChanged ? appendOrForward(write).retried() : forward(write, search);
   }
 }

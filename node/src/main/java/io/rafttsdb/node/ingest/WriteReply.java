@@ -47,13 +47,18 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     return stored(refusals, Written.NOTHING);
   }
 
+  /** Nothing is stored. */
+  static WriteReply of(HttpReply failure) {
+    return new WriteReply(failure, new Refusals(), Written.NOTHING);
+  }
+
   static WriteReply done() {
     return of(new Refusals());
   }
 
   /** Nothing is stored, and a retry would fail too. */
   static WriteReply refused(int status, String reason) {
-    return new WriteReply(HttpReply.text(status, reason), new Refusals(), Written.NOTHING);
+    return of(HttpReply.text(status, reason));
   }
 
   public static WriteReply of(BadRequest e) {
@@ -67,7 +72,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
 
   /** Nothing is known to be stored; the request may be retried. */
   public static WriteReply unavailable(String reason) {
-    return new WriteReply(HttpReply.unavailable(reason), new Refusals(), Written.NOTHING);
+    return of(HttpReply.unavailable(reason));
   }
 
   WriteReply plus(Written more) {

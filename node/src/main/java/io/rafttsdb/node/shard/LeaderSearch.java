@@ -1,5 +1,6 @@
 package io.rafttsdb.node.shard;
 
+import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.raft.Member;
@@ -27,6 +28,14 @@ public final class LeaderSearch {
     this.shard = shard;
   }
 
+  public int shard() {
+    return shard;
+  }
+
+  public PeerAddress addressOf(Member member) {
+    return PeerAddress.of(shards.clusterId(), member);
+  }
+
   /** Whom to ask now; null if no leader is known, or nobody is left to ask. */
   public @Nullable Member next() {
     if (excluded.isEmpty()) {
@@ -34,7 +43,9 @@ public final class LeaderSearch {
     }
     // The hint may name a holder that this node's table lacks so far.
     Stream<Member> hinted = shards.members().all().stream().filter(each -> each.id().equals(hint));
-    return Stream.concat(hinted, shards.holders(shard).stream())
+    List<Member> candidates =
+        shard == Placement.HOME_SHARD ? shards.members().voters() : shards.holders(shard);
+    return Stream.concat(hinted, candidates.stream())
         .filter(each -> !excluded.contains(each.id()) && !each.id().equals(shards.self().id()))
         .findFirst()
         .orElse(null);

@@ -51,6 +51,18 @@ public final class Routes {
     return shards;
   }
 
+  /** Whether shard 0 has all series, so that requests need not be split. */
+  public boolean isHomeOnly() {
+    return owners.length == 1 && owners[0] == Placement.HOME_SHARD;
+  }
+
+  /**
+   * The number of shards before the scale-out in progress, if there is one; else the present one.
+   */
+  public int leastPieceCount() {
+    return pieces.stream().mapToInt(Piece::count).min().orElse(1);
+  }
+
   /** Empty unless the shard owns series. */
   public Optional<Piece> pieceOf(int shard) {
     int position = shards.indexOf(shard);

@@ -19,6 +19,9 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   /** The status with which a node says that it does not lead a shard, and has done nothing. */
   public static final int MISDIRECTED = 421;
 
+  /** The status with which a leader tells another node that its shard {@link #isSealed}. */
+  public static final int SEALED = 423;
+
   /**
    * A request for a leader.
    *
@@ -68,7 +71,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
     }
     LeaderSearch search = new LeaderSearch(shards, shard);
     for (Member asked = search.next(); asked != null; asked = search.next()) {
-      PeerAddress address = PeerAddress.of(shards.clusterId(), asked);
+      PeerAddress address = search.addressOf(asked);
       try {
         PeerReply reply = peers.call(request.to(address, shard, search.whileLeading(asked)));
         if (!search.continuesAfter(asked, reply)) {
@@ -82,6 +85,11 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
       }
     }
     throw new StoreUnavailable(noLeader(shards, shard));
+  }
+
+  /** Whether a split has closed the shard to changes of its series, for now or for good. */
+  public static boolean isSealed(ShardReplica replica) {
+    return replica.storage().seal().isPresent() || replica.storage().isReleased();
   }
 
   /** Why a search has found nobody. */

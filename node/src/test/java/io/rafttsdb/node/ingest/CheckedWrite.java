@@ -7,12 +7,12 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.RequestBody.Place;
-import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -74,7 +74,7 @@ public final class CheckedWrite {
   }
 
   /** Returns the batches, one for each log entry. */
-  List<SampleBatch> store(RequestBody body, Place start, Home home) throws Exception {
+  List<SampleBatch> store(RequestBody body, Place start, Piece piece) throws Exception {
     List<SampleBatch> batches = new ArrayList<>();
     for (Place place = start; place != null; ) {
       RequestBody.Slice slice =
@@ -84,7 +84,7 @@ public final class CheckedWrite {
               shard,
               FuzzTarget.NOW_MS,
               Naming.BY_REF,
-              home,
+              piece,
               refusals,
               RequestDecoder.Allowance.UNLIMITED);
       if (!slice.batch().isEmpty()) {

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RequestBody.Place;
-import io.rafttsdb.node.ingest.RequestDecoder.Home;
+import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.relabel.RelabelRules;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.util.ArrayList;
@@ -45,7 +46,13 @@ public final class RemoteWrite1Target implements FuzzTarget {
     List<RequestSplitter.ShardMessage> shardMessages;
     try {
       shardMessages =
-          write.decoder().split(body, SHARDS, CheckedWrite.SETTINGS, RequestBudget.UNLIMITED);
+          write
+              .decoder()
+              .split(
+                  body,
+                  Destinations.initial(SHARDS),
+                  CheckedWrite.SETTINGS,
+                  RequestBudget.UNLIMITED);
     } catch (BadRequest e) {
       // Splitting reads the labels of series without samples too, which decoding does not.
       assertThat(e).hasMessageStartingWith("expected a protobuf message");
@@ -54,9 +61,10 @@ public final class RemoteWrite1Target implements FuzzTarget {
     long routed = 0;
     for (RequestSplitter.ShardMessage shardMessage : shardMessages) {
       CheckedWrite shard = new CheckedWrite();
-      Home home = new Home(shardMessage.shard(), SHARDS);
+      Piece piece = new Piece(shardMessage.shard(), SHARDS);
       routed +=
-          samples(shard.store(RequestBody.plain(shardMessage.message()), Place.START, home), shard);
+          samples(
+              shard.store(RequestBody.plain(shardMessage.message()), Place.START, piece), shard);
     }
     assertThat(routed).as("samples in all shards").isEqualTo(samples);
     return write.refusals().isEmpty();

@@ -8,6 +8,7 @@ import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HistogramEncoding;
@@ -49,7 +50,7 @@ final class RequestDecoderTest {
   private Refusals refusals = new Refusals();
   private long index;
 
-  static final RequestDecoder.Home ONLY_SHARD = new RequestDecoder.Home(0, 1);
+  static final Piece ONLY_SHARD = Piece.WHOLE;
 
   /** Of a cluster without settings: no replica is told apart. */
   static final SenderReader NOBODY =
@@ -645,7 +646,12 @@ final class RequestDecoderTest {
     byte[] unknownField = new RawRequest().field(15, new byte[5 << 20]).bytes();
     WeakReference<byte[]> large = new WeakReference<>(unknownField);
     RequestDecoder pooled = decoder(cache);
-    var _ = pooled.split(RequestBody.plain(unknownField), 2, null, RequestBudget.UNLIMITED);
+    var _ =
+        pooled.split(
+            RequestBody.plain(unknownField),
+            RequestSplitter.Destinations.initial(2),
+            null,
+            RequestBudget.UNLIMITED);
     unknownField = null;
     pooled = pooled.recycled();
     System.gc();

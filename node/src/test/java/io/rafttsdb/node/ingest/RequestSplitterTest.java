@@ -3,7 +3,9 @@ package io.rafttsdb.node.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
+import io.rafttsdb.node.shard.Routes;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -33,7 +35,11 @@ class RequestSplitterTest {
 
   private List<ShardMessage> split(byte[] message) throws MalformedMessage {
     return splitter.split(
-        message, message.length, SHARDS, RequestDecoderTest.NOBODY, RequestBudget.UNLIMITED);
+        message,
+        message.length,
+        Destinations.initial(SHARDS),
+        RequestDecoderTest.NOBODY,
+        RequestBudget.UNLIMITED);
   }
 
   @Test
@@ -145,7 +151,7 @@ class RequestSplitterTest {
           .as("%s", sent)
           .isEqualTo(ShardRouting.shardOf(set.build(), SHARDS));
       byte[] labels = RawRequest.labels(sent.toArray(String[]::new));
-      straight += RawLabels.shardOf(labels, 0, labels.length, SHARDS) >= 0 ? 1 : 0;
+      straight += RawLabels.shardOf(labels, 0, labels.length, Routes.initial(SHARDS)) >= 0 ? 1 : 0;
     }
     assertThat(straight).isBetween(300, 1700);
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.SplittableRandom;
@@ -256,7 +257,7 @@ final class Version2TranscoderTest {
             .split(
                 message,
                 message.length,
-                3,
+                Destinations.initial(3),
                 RequestDecoderTest.NOBODY,
                 RequestBudget.UNLIMITED); // a message at any rate
       } catch (BadRequest e) {

@@ -1,9 +1,10 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
+import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -39,7 +40,9 @@ public final class WritePath {
       }
       body = RequestBody.plain(decoder.rewrite(body, rewriter, RequestBudget.UNLIMITED).message());
     }
-    return decoder.split(body, shards, settings, RequestBudget.UNLIMITED).stream()
+    return decoder
+        .split(body, Destinations.initial(shards), settings, RequestBudget.UNLIMITED)
+        .stream()
         .map(part -> new Part(part.shard(), shards, part.message()))
         .toList();
   }
@@ -63,7 +66,7 @@ public final class WritePath {
             leader,
             Long.MAX_VALUE,
             naming,
-            new Home(part.shard, part.shards),
+            new Piece(part.shard, part.shards),
             refusals,
             RequestDecoder.Allowance.UNLIMITED);
     if (refusals.count() > 0 || decoded.next() != null) {
