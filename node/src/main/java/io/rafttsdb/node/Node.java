@@ -57,6 +57,7 @@ import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.query.AdminEndpoints;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.query.ServerStatusEndpoints;
+import io.rafttsdb.node.replica.ReplicaReports;
 import io.rafttsdb.node.rules.Rules;
 import io.rafttsdb.node.scale.PlacementEndpoint;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
@@ -138,6 +139,7 @@ public final class Node implements AutoCloseable {
   private final SplitCoordinator splits;
   private final Router router;
   private final HttpServer server;
+  private final ReplicaReports replicaReports;
   private final RaftLifecycle raft;
   private final CompletableFuture<NodeEnd> end = new CompletableFuture<>();
   private final Rounds readyWatch = new Rounds("ready-watch", this::logOnceReady);
@@ -227,6 +229,7 @@ public final class Node implements AutoCloseable {
     this.members = new MembersEndpoints(bootstrap, table, peers, new LeaderProxy(transport));
     this.shardMembers = new ShardMembershipReconciler(table, peers);
     this.splits = new SplitCoordinator(table, store, peers);
+    this.replicaReports = new ReplicaReports(table, disk, head);
     this.metrics = metrics();
 
     this.raft =
@@ -240,6 +243,7 @@ public final class Node implements AutoCloseable {
             new RaftLifecycle.Resources(
                 new UlidSource(clock, random, clockGauge::isTrusted),
                 disk,
+                replicaReports,
                 fatal,
                 security == null ? null : security.ofRaft()),
             this::monitorItself,
@@ -264,6 +268,7 @@ public final class Node implements AutoCloseable {
         List.of(
             security == null ? sink -> {} : security,
             new ShardMetrics(table, config.headBytesMax()),
+            replicaReports,
             new ResourceMetrics(disk, clockGauge, cpu, connections, head),
             monitor,
             write.messageMemory(),
@@ -398,6 +403,7 @@ public final class Node implements AutoCloseable {
 
     new BootstrapEndpoints(bootstrap).register(router);
     starts.register(router);
+    replicaReports.register(router, transport);
     new SnapshotEndpoints(this::servedFiles).register(router);
     new ConsistencyEndpoints(table).register(router);
     new CommandEndpoints(table, config.adminApi()).register(router);

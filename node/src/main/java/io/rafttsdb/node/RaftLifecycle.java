@@ -7,15 +7,18 @@ import io.rafttsdb.node.cluster.Bootstrap;
 import io.rafttsdb.node.cluster.Bootstrap.Outcome;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.cluster.Identity;
-import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.MembersWarnings;
 import io.rafttsdb.node.cluster.MembershipWatch;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.PeerClient;
-import io.rafttsdb.node.cluster.ShardPeers;
 import io.rafttsdb.node.cluster.StartExchange;
+import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.replica.ReplicaDirectories;
+import io.rafttsdb.node.replica.ReplicaKeeper;
+import io.rafttsdb.node.replica.ReplicaReports;
+import io.rafttsdb.node.replica.ReplicaSetups;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.CheckedShard;
@@ -23,11 +26,8 @@ import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.RaftTls;
-import io.rafttsdb.raft.ReplicaConfig;
-import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.ReplicaLimits;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.ShardSetup;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
@@ -36,7 +36,6 @@ import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -45,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs Raft while this node is a member: waits for the bootstrap and restarts Raft when needed. */
+/** Runs Raft while this node is a member, from the bootstrap to its removal. */
 final class RaftLifecycle implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RaftLifecycle.class);
@@ -62,12 +61,18 @@ final class RaftLifecycle implements AutoCloseable {
   private final Consumer<NodeEnd> end;
   private final Thread thread = Thread.ofPlatform().name("join").daemon().unstarted(this::run);
   private @Nullable RaftNode running;
+  private @Nullable ReplicaKeeper keeper;
   private boolean closed;
 
   /** When this node last took part in Raft. Owned by the join thread. */
   private long silentSinceNanos = processStartNanos();
 
-  record Resources(UlidSource ulids, DiskRoom disk, FatalHandler fatal, @Nullable RaftTls tls) {}
+  record Resources(
+      UlidSource ulids,
+      DiskRoom disk,
+      ReplicaReports reports,
+      FatalHandler fatal,
+      @Nullable RaftTls tls) {}
 
   /**
    * Calls {@code serving} once requests reach the replicas, and {@code end} if the node must stop.
@@ -103,7 +108,11 @@ final class RaftLifecycle implements AutoCloseable {
       while (true) {
         Identity.Joined joined = awaitJoined();
         table.waiting("checking the log and the snapshots");
-        List<CheckedShard> checked = CheckedShard.all(shards(joined));
+        ReplicaDirectories directories = new ReplicaDirectories(directory.path());
+        ReplicaSetups setups =
+            new ReplicaSetups(config, limits(config), joined, transport, resources.disk);
+        List<CheckedShard> checked =
+            CheckedShard.all(setups.atStart(directories, starts.hasSeenOthers()));
         table.waiting("checking with the other members that this disk was not rolled back");
         Optional<Refusal> refusal = starts.awaitOthers(joined);
         if (refusal.isPresent()) {
@@ -115,17 +124,25 @@ final class RaftLifecycle implements AutoCloseable {
           RaftNode started =
               RaftNode.start(
                   checked, resources.ulids, resources.fatal, silentSinceNanos, resources.tls);
-          serve(started);
+          ReplicaKeeper itsKeeper =
+              new ReplicaKeeper(
+                  started,
+                  table,
+                  setups,
+                  directories,
+                  resources.reports,
+                  starts::beat,
+                  resources.fatal);
+          serve(started, itsKeeper);
           handleEnd(
               joined,
-              started,
-              new MembershipWatch(new PeerClient(transport), joined, new ShardMap(started.shards()))
-                  .awaitEnd());
+              new MembershipWatch(new PeerClient(transport), joined, table)
+                  .awaitEnd(itsKeeper::check));
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (DirectoryRefused e) {
+    } catch (DirectoryRefused | StartRefused e) {
       end.accept(new NodeEnd(NodeEnd.Kind.START_REFUSED, String.valueOf(e.getMessage())));
     } catch (IOException | RuntimeException e) {
       AccessDenied denied = AccessDenied.of(e);
@@ -151,23 +168,22 @@ final class RaftLifecycle implements AutoCloseable {
     return watch;
   }
 
-  private void handleEnd(Identity.Joined joined, RaftNode ended, MembershipWatch.End end)
-      throws IOException {
+  private void handleEnd(Identity.Joined joined, MembershipWatch.End end) throws IOException {
     switch (end) {
       case REMOVED -> {
         log.warn("{} was removed from the cluster {}", joined.name(), joined.clusterId());
         bootstrap.leave();
-        leave(ended, "this node was removed from the cluster");
+        leave("this node was removed from the cluster");
       }
-      case RESTART -> leave(ended, "restarting to finish joining the cluster");
-      case REPLACED -> leave(ended, "restarting to load a snapshot from the other members");
       case STOPPED ->
           resources.fatal.fatal("the Raft group (Ratis division) stopped unexpectedly", null);
     }
   }
 
-  private synchronized void leave(RaftNode ended, String reason) throws IOException {
-    if (!closed) {
+  private synchronized void leave(String reason) throws IOException {
+    RaftNode ended = running;
+    if (!closed && ended != null) {
+      stopKeeper();
       table.waiting(reason);
       running = null;
       ended.close();
@@ -195,34 +211,6 @@ final class RaftLifecycle implements AutoCloseable {
     }
   }
 
-  private List<ShardSetup> shards(Identity.Joined joined) {
-    List<ShardSetup> setups = new ArrayList<>();
-    for (int shard = 0; shard < joined.shape().shards(); shard++) {
-      ShardPeers replicas =
-          new ShardPeers(transport, joined.clusterId(), shard, joined.foundersVersion());
-      setups.add(new ShardSetup(replicaConfig(joined, shard), replicas, replicas, resources.disk));
-    }
-    return setups;
-  }
-
-  private ReplicaConfig replicaConfig(Identity.Joined joined, int shard) {
-    boolean founder = joined.origin() == Identity.Origin.FOUNDED;
-    Member self = joined.self().inRaft();
-    int shards = joined.shape().shards();
-    return new ReplicaConfig(
-        joined.clusterId(),
-        shard,
-        self,
-        config.raftBind().toString(),
-        founder ? joined.members().stream().map(ClusterMember::inRaft).toList() : List.of(self),
-        DataDirectory.shard(directory.path(), shard),
-        config.firstSettings(joined.shape().blockRangeMs()),
-        config.settings(),
-        config.blockPolicy().ofOne(shards),
-        limits(config).ofOne(shards),
-        founder ? FirstRole.VOTER : FirstRole.LISTENER);
-  }
-
   /** The limits for all shards together. */
   static ReplicaLimits limits(NodeConfig config) {
     return ReplicaLimits.DEFAULT
@@ -230,7 +218,7 @@ final class RaftLifecycle implements AutoCloseable {
         .withGroupWaitMax(config.groupCommitWaitMax());
   }
 
-  private synchronized void serve(RaftNode started) throws IOException {
+  private synchronized void serve(RaftNode started, ReplicaKeeper itsKeeper) throws IOException {
     if (closed) {
       started.close();
       return;
@@ -242,7 +230,8 @@ final class RaftLifecycle implements AutoCloseable {
     int voters = shards.members().voters().size();
     MembersWarnings.ofClusterSize(config, voters).ifPresent(log::warn);
     running = started;
-    table.running(started);
+    keeper = itsKeeper;
+    itsKeeper.start();
     serving.accept(shards.self());
   }
 
@@ -250,6 +239,13 @@ final class RaftLifecycle implements AutoCloseable {
   private static long processStartNanos() {
     return System.nanoTime()
         - TimeUnit.MILLISECONDS.toNanos(ManagementFactory.getRuntimeMXBean().getUptime());
+  }
+
+  private synchronized void stopKeeper() {
+    if (keeper != null) {
+      keeper.close();
+      keeper = null;
+    }
   }
 
   private synchronized boolean isClosed() {
@@ -267,6 +263,7 @@ final class RaftLifecycle implements AutoCloseable {
   @Override
   public void close() throws IOException {
     interrupt();
+    stopKeeper();
     RaftNode last = running;
     if (last != null) {
       last.close();

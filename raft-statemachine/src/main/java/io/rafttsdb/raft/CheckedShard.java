@@ -10,6 +10,7 @@ import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.StoppedShard;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,16 @@ public final class CheckedShard {
       checked.add(of(setup));
     }
     return checked;
+  }
+
+  /** Whether Raft may have run in a directory. */
+  public static boolean hasRaftState(Path directory) {
+    return !Files.notExists(PreparedShard.raftDirectory(directory));
+  }
+
+  /** Whether a start would take a directory, which need not exist, for that of a new replica. */
+  public static boolean isBlank(Path directory) {
+    return !hasRaftState(directory) && Files.notExists(directory.resolve(CommitMark.FILE_NAME));
   }
 
   static CheckedShard of(ShardSetup setup) throws IOException, DirectoryRefused {

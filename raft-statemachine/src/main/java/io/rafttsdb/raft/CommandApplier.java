@@ -9,6 +9,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
@@ -50,6 +51,9 @@ final class CommandApplier {
   /** Called after a command that may make background work due; never for samples or rules. */
   volatile Runnable afterChange = () -> {};
 
+  /** Called after an entry that may have sealed the shard, or changed the placement table. */
+  volatile Runnable afterPlacementChange = () -> {};
+
   AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
         tsdb.isSealedOrReleased() && !passesSeal(tsdb, command)
@@ -59,7 +63,17 @@ final class CommandApplier {
     if (!(command instanceof LogCommand.Append || command instanceof LogCommand.Commit)) {
       afterChange.run();
     }
+    if (concernsPlacement(command)) {
+      afterPlacementChange.run();
+    }
     return applied;
+  }
+
+  private static boolean concernsPlacement(LogCommand command) {
+    return command instanceof LogCommand.SealShard
+        || (command instanceof LogCommand.Commit(Transaction transaction)
+            && transaction.changes().stream()
+                .anyMatch(change -> change.key().equals(KeyValue.PLACEMENT_KEY)));
   }
 
   /** Nothing that a child inherits may change under a seal: replicas fork at different entries. */

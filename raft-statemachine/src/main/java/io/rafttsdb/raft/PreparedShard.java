@@ -19,7 +19,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -61,6 +63,9 @@ final class PreparedShard {
   /** Called when something was applied that a duty waits for. */
   volatile Runnable wake = () -> {};
 
+  /** The factor on the rates and queues of {@link #config}; see {@link #shareAmong}. */
+  volatile double share = 1;
+
   /** Locks, repairs and loads the shard's directory. */
   PreparedShard(CheckedShard checked, UlidSource names, FatalHandler fatalHandler)
       throws IOException, DirectoryRefused {
@@ -71,7 +76,8 @@ final class PreparedShard {
     Path directory = config.directory();
     this.lock = DirectoryLock.take(directory);
     try {
-      this.storage = Shard.open(storageSetup());
+      this.storage =
+          Shard.open(storageSetup(setup, () -> peers.get(), () -> share, snapshotThread()::start));
     } catch (IOException | RuntimeException | Error e) {
       lock.close();
       throw e;
@@ -94,7 +100,8 @@ final class PreparedShard {
       }
       this.installer =
           new SnapshotInstaller(config, storage, setup.source(), () -> peers.get(), fatal);
-      this.snapshotRequests = new SnapshotRequests(hashes, storage, config.policy());
+      this.snapshotRequests =
+          new SnapshotRequests(hashes, storage, () -> config.policy().bytesPerSecond() * share);
       this.stamps = new StampWatch(storage);
       this.machine =
           new TsdbStateMachine(
@@ -107,14 +114,26 @@ final class PreparedShard {
     }
   }
 
-  private Shard.Setup storageSetup() {
+  /** The configured limits are those of one among the shards of the bootstrap. */
+  void shareAmong(int localReplicas) {
+    share = (double) config.policy().shards() / localReplicas;
+  }
+
+  private Thread.Builder snapshotThread() {
+    return Thread.ofPlatform()
+        .name(config.threadName() + "-snapshot")
+        .daemon()
+        .uncaughtExceptionHandler(
+            (failed, error) -> fatal.fatal("writing a snapshot failed", error));
+  }
+
+  static Shard.Setup storageSetup(
+      ShardSetup setup,
+      Supplier<List<Member>> peers,
+      DoubleSupplier share,
+      Executor snapshotWriter) {
+    ReplicaConfig config = setup.config();
     ReplicaLimits limits = config.limits();
-    Thread.Builder snapshotThread =
-        Thread.ofPlatform()
-            .name(config.threadName() + "-snapshot")
-            .daemon()
-            .uncaughtExceptionHandler(
-                (failed, error) -> fatal.fatal("writing a snapshot failed", error));
     return new Shard.Setup(
         config.directory(),
         config.groupId(),
@@ -130,8 +149,9 @@ final class PreparedShard {
             limits.snapshotRetry(),
             1 + SPREAD * config.position() / config.members().size()),
         config.members().stream().map(Member::description).toList(),
-        snapshotThread::start,
-        System::nanoTime);
+        snapshotWriter,
+        System::nanoTime,
+        share);
   }
 
   /** A background thread of this replica, not yet started; its failure is fatal. */

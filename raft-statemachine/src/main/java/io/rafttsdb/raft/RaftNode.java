@@ -1,7 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.command.LogCommand;
-import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
@@ -12,24 +10,26 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ExecutionException;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The replicas of all shards that this process has, on one Raft port: each shard a Raft group of
- * its own, with its log, its snapshots and its storage in its own directory. They start and stop
- * together, and a fatal failure of one is fatal for all. Thread-safe.
+ * its own, with its log, its snapshots and its storage in its own directory. Single replicas can be
+ * added and stopped while the others run, but a fatal failure of one is fatal for all. Thread-safe.
  */
 public final class RaftNode implements AutoCloseable {
   private static final Duration SETTINGS_PAUSE = Duration.ofMillis(500);
@@ -37,13 +37,34 @@ public final class RaftNode implements AutoCloseable {
   /** Short, since a shard's other work on blocks waits meanwhile. */
   private static final Duration FILTER_BARRIER_LIMIT = Duration.ofSeconds(1);
 
-  private final RaftServer server;
-  private final List<ShardReplica> shards = new ArrayList<>();
-  private @Nullable PeriodicTask settings;
-  private final AtomicBoolean closed = new AtomicBoolean();
+  /** How much earlier one voter starts a new group, so that it usually becomes the leader. */
+  private static final Duration HEAD_START = Duration.ofMillis(250);
 
-  private RaftNode(RaftServer server) {
-    this.server = server;
+  private final UlidSource names;
+  private final FatalHandler fatal;
+  private final Map<RaftGroupId, TsdbStateMachine> starting = new ConcurrentHashMap<>();
+  private final RatisServer.StartupInterceptor startup = new RatisServer.StartupInterceptor();
+  private final RaftServer server;
+  private final Map<Integer, ShardReplica> shards = new ConcurrentSkipListMap<>();
+  private volatile Runnable watcher = () -> {};
+
+  // guarded by this
+  private @Nullable PeriodicTask settings;
+  private long lastStopNanos = System.nanoTime();
+  private boolean closed;
+
+  private RaftNode(
+      List<PreparedShard> first, UlidSource names, FatalHandler fatal, @Nullable RaftTls tls)
+      throws IOException {
+    this.names = names;
+    this.fatal = fatal;
+    this.server =
+        RatisServer.start(
+            first.getFirst().config,
+            first.stream().allMatch(PreparedShard::isAlone),
+            group -> Objects.requireNonNull(starting.get(group)),
+            startup,
+            tls);
   }
 
   /**
@@ -77,7 +98,9 @@ public final class RaftNode implements AutoCloseable {
       if (prepared.stream().anyMatch(PreparedShard::mayHaveGrantedALease)) {
         awaitLeaseOver(setups.getFirst().config().limits(), silentSinceNanos);
       }
-      return start(prepared, tls);
+      RaftNode node = new RaftNode(prepared, names, once, tls);
+      node.startFirst(prepared);
+      return node;
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
       for (PreparedShard shard : prepared) {
         closeAfter(e, shard::close);
@@ -94,9 +117,13 @@ public final class RaftNode implements AutoCloseable {
    */
   private static void awaitLeaseOver(ReplicaLimits limits, long silentSinceNanos)
       throws IOException {
-    long silentNanos = System.nanoTime() - silentSinceNanos;
+    awaitElapsed(limits.leaseMax(), silentSinceNanos);
+  }
+
+  private static void awaitElapsed(Duration time, long sinceNanos) throws IOException {
+    long elapsedNanos = System.nanoTime() - sinceNanos;
     try {
-      TimeUnit.NANOSECONDS.sleep(Math.max(0, limits.leaseMax().toNanos() - silentNanos));
+      TimeUnit.NANOSECONDS.sleep(Math.max(0, time.toNanos() - elapsedNanos));
     } catch (InterruptedException e) {
       throw RatisServer.interrupted(e);
     }
@@ -128,42 +155,141 @@ public final class RaftNode implements AutoCloseable {
     };
   }
 
-  private static RaftNode start(List<PreparedShard> prepared, @Nullable RaftTls tls)
-      throws IOException {
-    Map<RaftGroupId, TsdbStateMachine> machines =
-        prepared.stream().collect(Collectors.toMap(PreparedShard::groupId, each -> each.machine));
-    RatisServer.StartupInterceptor startup = new RatisServer.StartupInterceptor();
-    RaftServer server =
-        RatisServer.start(
-            prepared.getFirst().config,
-            prepared.stream().allMatch(PreparedShard::isAlone),
-            group -> Objects.requireNonNull(machines.get(group)),
-            startup,
-            tls);
-    RaftNode node = new RaftNode(server);
+  private synchronized void startFirst(List<PreparedShard> prepared) throws IOException {
     try {
       for (PreparedShard shard : prepared) {
-        RatisServer.addGroup(server, shard);
-        node.shards.add(new ShardReplica(shard, server, node));
+        addGroup(shard, prepared.size());
       }
-      startup.open();
-      node.startWork(prepared.getFirst());
-      return node;
+      shards.values().forEach(this::startWork);
     } catch (IOException | RuntimeException | Error e) {
       closeAfter(e, server);
       throw e;
     }
   }
 
-  private void startWork(PreparedShard home) {
-    shards.forEach(ShardReplica::startWork);
-    if (shards.size() > 1) {
+  private ShardReplica addGroup(PreparedShard shard, int replicas) throws IOException {
+    shard.shareAmong(replicas);
+    shard.applier.afterPlacementChange = () -> watcher.run();
+    starting.put(shard.groupId(), shard.machine);
+    try {
+      RatisServer.addGroup(server, shard);
+    } finally {
+      starting.remove(shard.groupId());
+    }
+    ShardReplica replica = new ShardReplica(shard, server, this);
+    shards.put(replica.shard(), replica);
+    return replica;
+  }
+
+  private void startWork(ShardReplica replica) {
+    startup.open(replica.prepared().groupId());
+    replica.startWork();
+    if (settings == null && shards.size() > 1) {
       settings =
-          home.task(
-              "settings",
-              SETTINGS_PAUSE,
-              new SettingsSync(shards.getFirst(), shards.subList(1, shards.size()))::round);
+          new PeriodicTask(
+              replica.self().name() + "-settings",
+              new Pace(SETTINGS_PAUSE, () -> SETTINGS_PAUSE, System::nanoTime),
+              this::syncSettings,
+              new ReplicaFaultListener(fatal));
       settings.start();
+    }
+  }
+
+  private boolean syncSettings() throws InterruptedException {
+    List<ShardReplica> all = shards();
+    if (!all.isEmpty() && all.getFirst().shard() == 0) {
+      new SettingsSync(all.getFirst(), all.subList(1, all.size())).round();
+    }
+    return false;
+  }
+
+  /** Sets whom to tell, on an apply thread, that the placement table or a seal may have changed. */
+  public void watchPlacement(Runnable onChange) {
+    watcher = onChange;
+  }
+
+  /**
+   * Loads more replicas in parallel, and starts them beside those that run.
+   *
+   * @return by shard, why a replica did not start
+   */
+  public synchronized Map<Integer, Throwable> add(List<ShardSetup> setups) {
+    if (closed) {
+      throw new IllegalStateException("this node has stopped");
+    }
+    Map<Integer, CompletableFuture<PreparedShard>> loading = new TreeMap<>();
+    setups.forEach(setup -> loading.put(setup.config().shard(), load(setup)));
+    Map<Integer, Throwable> failures = new TreeMap<>();
+    List<PreparedShard> loaded = new ArrayList<>();
+    loading.forEach((shard, result) -> {
+      try {
+        loaded.add(result.join());
+      } catch (CompletionException e) {
+        failures.put(shard, result.exceptionNow());
+      }
+    });
+    loaded.sort(Comparator.comparing(RaftNode::yieldsFirstElection));
+    int replicas = shards.size() + loaded.size();
+    long loadedNanos = System.nanoTime();
+    for (PreparedShard shard : loaded) {
+      try {
+        if (shard.mayHaveGrantedALease()) {
+          awaitLeaseOver(shard.config.limits(), lastStopNanos);
+        }
+        if (yieldsFirstElection(shard)) {
+          awaitElapsed(HEAD_START, loadedNanos);
+        }
+        ShardReplica replica = addGroup(shard, replicas);
+        replica.markArriving();
+        startWork(replica);
+      } catch (IOException e) {
+        closeAfter(e, shard::close);
+        failures.put(shard.config.shard(), e);
+      }
+    }
+    divideLimits();
+    return failures;
+  }
+
+  private CompletableFuture<PreparedShard> load(ShardSetup setup) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return new PreparedShard(CheckedShard.of(setup), names, fatal);
+          } catch (IOException | DirectoryRefused e) {
+            throw new CompletionException(e);
+          }
+        },
+        Thread.ofPlatform().name(setup.config().threadName() + "-load").daemon()::start);
+  }
+
+  private static boolean yieldsFirstElection(PreparedShard shard) {
+    ReplicaConfig config = shard.config;
+    return shard.log.voters().isEmpty()
+        && config.shard() % config.members().size() != config.position();
+  }
+
+  private void divideLimits() {
+    shards.values().forEach(each -> each.prepared().shareAmong(shards.size()));
+  }
+
+  /** Stops a replica, if it runs, and unlocks its directory. Open query results stay readable. */
+  public synchronized void stop(int shard) throws IOException {
+    ShardReplica replica = closed ? null : shards.remove(shard);
+    if (replica == null) {
+      return;
+    }
+    RaftGroupId group = replica.prepared().groupId();
+    startup.close(group);
+    replica.prepareStop();
+    boolean isClean = false;
+    try {
+      RatisServer.removeGroup(server, group);
+      isClean = true;
+    } finally {
+      lastStopNanos = System.nanoTime();
+      divideLimits();
+      replica.finishStop(isClean);
     }
   }
 
@@ -182,7 +308,10 @@ public final class RaftNode implements AutoCloseable {
 
   /** Whether the first shard has a retention filter, after a read barrier. */
   boolean confirmsFilter(RetentionFilter filter) throws InterruptedException {
-    ShardReplica home = shards.getFirst();
+    ShardReplica home = shards.get(0);
+    if (home == null) {
+      return false;
+    }
     try {
       long _ = home.awaitReadable(FILTER_BARRIER_LIMIT);
     } catch (Unavailable e) {
@@ -194,29 +323,34 @@ public final class RaftNode implements AutoCloseable {
 
   /** The replicas, in the order of the shards' numbers. */
   public List<ShardReplica> shards() {
-    return List.copyOf(shards);
+    return List.copyOf(shards.values());
+  }
+
+  public Optional<ShardReplica> replica(int shard) {
+    return Optional.ofNullable(shards.get(shard));
   }
 
   /**
    * Takes snapshots, stops Raft, writes the commit marks and unlocks the directories. Idempotent.
    */
   @Override
-  public void close() throws IOException {
-    if (!closed.compareAndSet(false, true)) {
+  public synchronized void close() throws IOException {
+    if (closed) {
       return;
     }
+    closed = true;
     PeriodicTask sharing = settings;
     if (sharing != null) {
       sharing.close();
     }
-    shards.forEach(ShardReplica::prepareStop);
+    shards.values().forEach(ShardReplica::prepareStop);
     IOException failure = null;
     try {
       server.close();
     } catch (IOException e) {
       failure = e;
     }
-    for (ShardReplica shard : shards) {
+    for (ShardReplica shard : shards.values()) {
       try {
         shard.finishStop(failure == null);
       } catch (IOException e) {
@@ -234,61 +368,5 @@ public final class RaftNode implements AutoCloseable {
     }
     first.addSuppressed(next);
     return first;
-  }
-
-  /**
-   * Copies the settings of the first (home) shard to the others: each shard's leader proposes them
-   * if its own differ. It reads them after a read barrier on the home shard, so that a lagging
-   * replica never brings back an older value. Single-threaded.
-   */
-  record SettingsSync(ShardReplica home, List<ShardReplica> others) {
-    private static final Logger LOG = LoggerFactory.getLogger(SettingsSync.class);
-    private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
-    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
-
-    /** One round; false, so that the thread pauses after each. */
-    boolean round() throws InterruptedException {
-      for (ShardReplica shard : others) {
-        if (shard.isReadyLeader() && shard.mayBegin() && differs(shard)) {
-          follow(shard);
-        }
-      }
-      return false;
-    }
-
-    private boolean differs(ShardReplica shard) {
-      Settings wanted = wanted(shard);
-      return wanted != null && !wanted.equals(shard.storage().settings());
-    }
-
-    /** The home shard's settings, as far as the other shard's cluster version supports them. */
-    private @Nullable Settings wanted(ShardReplica shard) {
-      Settings wanted = home.storage().settings();
-      return wanted == null ? null : wanted.knownAt(shard.storage().clusterVersion());
-    }
-
-    private void follow(ShardReplica shard) throws InterruptedException {
-      try {
-        long _ = home.awaitReadable(BARRIER_LIMIT);
-        Settings wanted = wanted(shard);
-        if (wanted != null && differs(shard)) {
-          CommandResult result =
-              shard
-                  .propose(new LogCommand.Configure(wanted))
-                  .get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-          if (result instanceof CommandResult.Refused(String reason)) {
-            LOG.warn("shard {} rejected the cluster's settings: {}", shard.shard(), reason);
-          }
-        }
-      } catch (Unavailable | TimeoutException e) {
-        LOG.info(
-            "updating the settings of shard {} failed; retrying: {}",
-            shard.shard(),
-            e.getMessage());
-      } catch (ExecutionException e) {
-        LOG.info(
-            "updating the settings of shard {} failed; retrying: {}", shard.shard(), e.getCause());
-      }
-    }
   }
 }

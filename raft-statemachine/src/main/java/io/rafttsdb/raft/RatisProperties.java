@@ -63,7 +63,8 @@ final class RatisProperties {
     ReplicaLimits limits = config.limits();
     RaftServerConfigKeys.setStorageDir(properties, List.of(raftDirectory.toFile()));
     addTimeouts(properties, limits);
-    addLog(properties, limits, config.policy().shards());
+    addLog(properties, limits);
+    addLogSizes(properties, config, 1);
     addSnapshots(properties);
     addReadsAndWrites(properties);
     properties.set(RaftConfigKeys.Rpc.TYPE_KEY, ReadIndexRpc.class.getName());
@@ -73,6 +74,19 @@ final class RatisProperties {
     GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf(4L * ENTRY_BYTES_MAX));
     GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(ENTRY_BYTES_MAX));
     return properties;
+  }
+
+  /** Sets what differs between groups. Ratis reads it when it starts the next one. */
+  static void prepareGroup(RaftProperties properties, PreparedShard shard) {
+    ReplicaConfig config = shard.config;
+    RaftServerConfigKeys.setStorageDir(
+        properties, List.of(PreparedShard.raftDirectory(config.directory()).toFile()));
+    addLogSizes(properties, config, shard.share);
+    if (!shard.isAlone()) {
+      // The maximum comes first, since the timers of other groups read both at any time.
+      Rpc.setFirstElectionTimeoutMax(properties, duration(FIRST_ELECTION_MAX));
+      Rpc.setFirstElectionTimeoutMin(properties, duration(FIRST_ELECTION_MIN));
+    }
   }
 
   /** For a node that is the only voter of all its groups. */
@@ -94,14 +108,23 @@ final class RatisProperties {
     RaftServerConfigKeys.setCloseThreshold(properties, duration(STOOD_STILL_MAX));
   }
 
-  private static void addLog(RaftProperties properties, ReplicaLimits limits, int shards) {
-    SizeInBytes segment = SizeInBytes.valueOf(limits.segmentBytes());
-    Log.setSegmentSizeMax(properties, segment);
+  private static void addLogSizes(RaftProperties properties, ReplicaConfig config, double share) {
+    int configuredBytes = config.limits().segmentBytes();
+    long segmentBytes =
+        Math.min(
+            configuredBytes,
+            Math.max(ReplicaLimits.SEGMENT_BYTES_MIN, (long) (configuredBytes * share)));
+    Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
     Log.setPreallocatedSize(
-        properties, SizeInBytes.valueOf(Math.min(PREALLOCATED_BYTES_MAX, limits.segmentBytes())));
+        properties, SizeInBytes.valueOf(Math.min(PREALLOCATED_BYTES_MAX, segmentBytes)));
+    Log.setSegmentCacheSizeMax(
+        properties,
+        SizeInBytes.valueOf((long) (CACHE_BYTES_MAX * share / config.policy().shards())));
+  }
+
+  private static void addLog(RaftProperties properties, ReplicaLimits limits) {
     Log.setWriteBufferSize(properties, SizeInBytes.valueOf(WRITE_BUFFER_BYTES));
     Log.setSegmentCacheNumMax(properties, CACHED_SEGMENTS);
-    Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(CACHE_BYTES_MAX / shards));
     // Halves entries and fsyncs; a restarted node learns the commit index from the leader.
     Log.setLogMetadataEnabled(properties, false);
     // With it, an append could be mistaken for another that starts at the same index.

@@ -2,7 +2,8 @@ package io.rafttsdb.raft;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -22,7 +23,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -34,7 +34,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the Ratis server of this process, and groups in it. */
+/** Starts the Ratis server of this process, and adds and removes its groups. */
 final class RatisServer {
 
   private RatisServer() {}
@@ -46,7 +46,7 @@ final class RatisServer {
    * @param config of any shard; what concerns the server is the same in all
    * @param isAlone whether nobody else votes in any group
    * @param machines by group, for {@link #addGroup}
-   * @param startup to be opened when all groups run
+   * @param startup to be opened for each group once it runs
    * @param tls for all connections; null for plain text
    */
   static RaftServer start(
@@ -69,7 +69,8 @@ final class RatisServer {
     GrpcConfigKeys.Server.setServicesCustomizer( // the interceptor added last runs first
         parameters,
         (builder, types) ->
-            TermCheck.serve(builder, group -> term(started.get(), group))
+            TermCheck.serve(
+                    builder, group -> startup.isOpen(group) ? term(started.get(), group) : -1)
                 .intercept(reads)
                 .intercept(incarnation)
                 .intercept(startup));
@@ -122,22 +123,33 @@ final class RatisServer {
    * put a group when it starts it, so groups are added one after the other.
    */
   static void addGroup(RaftServer server, PreparedShard shard) throws IOException {
-    RaftServerConfigKeys.setStorageDir(
-        server.getProperties(),
-        List.of(PreparedShard.raftDirectory(shard.config.directory()).toFile()));
+    RatisProperties.prepareGroup(server.getProperties(), shard);
+    manage(
+        server,
+        GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 1, shard.group(), false),
+        "start");
+  }
+
+  /** Stops a group and keeps its files. Ratis takes no last snapshot. */
+  static void removeGroup(RaftServer server, RaftGroupId group) throws IOException {
+    manage(
+        server,
+        GroupManagementRequest.newRemove(
+            ClientId.randomId(), server.getId(), 1, group, false, false),
+        "stop");
+    ReadIndexRpc.Quorums.forget(server, group);
+  }
+
+  private static void manage(RaftServer server, GroupManagementRequest request, String verb)
+      throws IOException {
+    String failure = "can't " + verb + " the Raft group " + request.getRaftGroupId();
     try {
-      RaftClientReply reply =
-          server
-              .groupManagementAsync(
-                  GroupManagementRequest.newAdd(
-                      ClientId.randomId(), server.getId(), 1, shard.group(), false))
-              .get();
+      RaftClientReply reply = server.groupManagementAsync(request).get();
       if (!reply.isSuccess()) {
-        throw new IOException(
-            "can't start the Raft group " + shard.groupId(), reply.getException());
+        throw new IOException(failure, reply.getException());
       }
     } catch (ExecutionException e) {
-      throw new IOException("can't start the Raft group " + shard.groupId(), e.getCause());
+      throw new IOException(failure, e.getCause());
     } catch (InterruptedException e) {
       throw interrupted(e);
     }
@@ -151,25 +163,30 @@ final class RatisServer {
   }
 
   /**
-   * Answers UNAVAILABLE to other members until all groups of this process run. Ratis listens first
-   * and hands a message to a group that is just being started, whose start then fails. The sender
-   * tries again, as with a node that does not listen yet.
+   * Answers UNAVAILABLE to messages for a group that does not run. Ratis hands a message to a group
+   * that is just being started, whose start then fails. The sender tries again, as with a node that
+   * does not listen yet.
    */
-  static final class StartupInterceptor implements ServerInterceptor {
-    private volatile boolean isOpen;
+  static final class StartupInterceptor implements MessageFilter {
+    private final Set<RaftGroupId> running = ConcurrentHashMap.newKeySet();
 
-    void open() {
-      isOpen = true;
+    void open(RaftGroupId group) {
+      running.add(group);
+    }
+
+    void close(RaftGroupId group) {
+      running.remove(group);
+    }
+
+    boolean isOpen(RaftGroupId group) {
+      return running.contains(group);
     }
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      if (isOpen) {
-        return next.startCall(call, headers);
-      }
-      call.close(Status.UNAVAILABLE.withDescription("this node is starting"), new Metadata());
-      return new ServerCall.Listener<>() {};
+    public Status judge(RaftRpcRequestProto request) {
+      return isOpen(RaftGroupId.valueOf(request.getRaftGroupId().getId()))
+          ? Status.OK
+          : Status.UNAVAILABLE.withDescription("this node's replica is not running");
     }
   }
 
@@ -178,22 +195,36 @@ final class RatisServer {
    * address. Ratis looks at the group alone: the leader would count what the new incarnation has as
    * an acknowledgement of the old one, which was a voter.
    */
-  record IncarnationInterceptor(RaftPeerId self) implements ServerInterceptor {
+  record IncarnationInterceptor(RaftPeerId self) implements MessageFilter {
 
     @Override
-    public <Q, A> ServerCall.Listener<Q> interceptCall(
+    public Status judge(RaftRpcRequestProto request) {
+      return request.getReplyId().equals(self.toByteString())
+          ? Status.OK
+          : Status.FAILED_PRECONDITION.withDescription("this node is " + self);
+    }
+  }
+
+  /** Ends a call at the first message of another member that is not judged OK. */
+  interface MessageFilter extends ServerInterceptor {
+
+    Status judge(RaftRpcRequestProto request);
+
+    @Override
+    default <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
         private boolean closed;
 
         @Override
         public void onMessage(Q message) {
-          if (!closed && isForSelf(message)) {
+          RaftRpcRequestProto request = header(message);
+          Status status = request == null ? Status.OK : judge(request);
+          if (!closed && status.isOk()) {
             super.onMessage(message);
           } else if (!closed) {
             closed = true;
-            call.close(
-                Status.FAILED_PRECONDITION.withDescription("this node is " + self), new Metadata());
+            call.close(status, new Metadata());
           }
         }
 
@@ -204,11 +235,6 @@ final class RatisServer {
           }
         }
       };
-    }
-
-    private boolean isForSelf(Object message) {
-      RaftRpcRequestProto request = header(message);
-      return request == null || request.getReplyId().equals(self.toByteString());
     }
 
     private static @Nullable RaftRpcRequestProto header(Object message) {

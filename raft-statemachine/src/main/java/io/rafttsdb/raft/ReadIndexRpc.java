@@ -58,6 +58,10 @@ public final class ReadIndexRpc implements RpcType {
       return groups.computeIfAbsent(group, each -> new ReadIndexQuorum());
     }
 
+    static void forget(RaftServer server, RaftGroupId group) {
+      ((Factory) server.getFactory()).quorums.groups.remove(group);
+    }
+
     void putInto(Parameters parameters) {
       parameters.put(QUORUMS, this, Quorums.class);
     }

@@ -40,7 +40,11 @@ public record ReplicaConfig(
     BlockPolicy policy,
     ReplicaLimits limits,
     FirstRole firstRole) {
+  /** Of a new cluster. */
   public static final int SHARDS_MAX = 16;
+
+  /** All shard numbers are below this one. */
+  public static final int SHARD_NUMBERS = 256;
 
   /** A node's initial role; the log overrides it later. */
   public enum FirstRole {
@@ -83,8 +87,9 @@ public record ReplicaConfig(
    * ids do.
    */
   public static UUID groupId(UUID clusterId, int shard) {
-    if (shard < 0 || shard >= SHARDS_MAX) {
-      throw new IllegalArgumentException("shard " + shard + ", expected 0 to " + (SHARDS_MAX - 1));
+    if (shard < 0 || shard >= SHARD_NUMBERS) {
+      throw new IllegalArgumentException(
+          "shard " + shard + ", expected 0 to " + (SHARD_NUMBERS - 1));
     }
     return new UUID(
         clusterId.getMostSignificantBits(), clusterId.getLeastSignificantBits() ^ shard);

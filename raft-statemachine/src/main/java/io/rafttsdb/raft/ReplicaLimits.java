@@ -32,7 +32,7 @@ public record ReplicaLimits(
     Duration checkInterval,
     Duration groupWaitMax) {
 
-  private static final int SEGMENT_BYTES_MIN = 64 << 10;
+  static final int SEGMENT_BYTES_MIN = 64 << 10;
 
   public static final ReplicaLimits DEFAULT =
       new ReplicaLimits(

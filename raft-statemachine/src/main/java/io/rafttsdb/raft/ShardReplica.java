@@ -50,8 +50,8 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of one shard, running as long as its {@link RaftNode}: writes go through the log,
- * reads to the storage engine behind it. Thread-safe.
+ * One replica of one shard, until its {@link RaftNode} stops it: writes go through the log, reads
+ * to the storage engine behind it. Thread-safe.
  *
  * <p>Methods that return a future work only on the leader. Their futures fail with a {@link
  * ReplicaFailure}, and repeating a call is harmless.
@@ -103,6 +103,7 @@ public final class ShardReplica implements AutoCloseable {
 
   private final List<ReplicaMetric> metrics;
   private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile boolean isArriving;
 
   /** The group must be running; {@link #startWork} starts the background threads. */
   ShardReplica(PreparedShard prepared, RaftServer server, RaftNode node) throws IOException {
@@ -119,7 +120,7 @@ public final class ShardReplica implements AutoCloseable {
         new WriteBatcher(
             config.threadName(),
             raft,
-            config.limits().waitingBytesMax(),
+            () -> (long) (config.limits().waitingBytesMax() * prepared.share),
             config.limits().groupWaitMax(),
             (thread, error) -> fatal.fatal("the thread that submits log entries failed", error));
     this.barrier = new ReadBarrier(raft::barrier);
@@ -129,7 +130,8 @@ public final class ShardReplica implements AutoCloseable {
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.peerWatch = new PeerWatch(raft, membership);
     this.deletes =
-        new DeleteAdmission(storage, () -> Runtime.getRuntime().maxMemory() / node.shards().size());
+        new DeleteAdmission(
+            storage, () -> Runtime.getRuntime().maxMemory() / Math.max(1, node.shards().size()));
     this.leaderDuties =
         new LeaderDuties(
             storage,
@@ -200,7 +202,7 @@ public final class ShardReplica implements AutoCloseable {
   private int versionMax() {
     return shard() == 0
         ? ClusterVersions.KNOWN
-        : node.shards().getFirst().storage().clusterVersion();
+        : node.replica(0).map(home -> home.storage().clusterVersion()).orElse(ClusterVersions.NONE);
   }
 
   private Duration versionRestPause() {
@@ -214,6 +216,9 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   private boolean watch() {
+    if (isArriving && status().ready()) {
+      isArriving = false;
+    }
     peerWatch.check();
     return stallDetector.check();
   }
@@ -387,6 +392,15 @@ public final class ShardReplica implements AutoCloseable {
     return prepared.consistency.get() == ConsistencyCheck.Status.CONSISTENT
         && decisions.isTrusted()
         && !decisions.isSplit();
+  }
+
+  void markArriving() {
+    isArriving = true;
+  }
+
+  /** Whether this replica was added to a running node, and has not been ready since. */
+  public boolean isArriving() {
+    return isArriving;
   }
 
   /** Whether this replica has applied what was committed when it started. */
@@ -642,10 +656,7 @@ public final class ShardReplica implements AutoCloseable {
     return membership;
   }
 
-  /**
-   * Whether Raft has stopped because the leader said that this node is not a member. A restart
-   * would not help; the owner verifies the removal and closes the replica.
-   */
+  /** Whether Raft has stopped because the leader said that this node is not a member. */
   public boolean isDismissed() {
     return maintenance.isDismissed();
   }

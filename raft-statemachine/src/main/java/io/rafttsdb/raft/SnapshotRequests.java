@@ -3,7 +3,6 @@ package io.rafttsdb.raft;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +30,11 @@ public final class SnapshotRequests {
   private volatile long replayTo = Long.MAX_VALUE;
   private volatile @Nullable Ticket ticket;
 
-  SnapshotRequests(StateHashes hashes, Shard storage, BlockPolicy policy) {
+  SnapshotRequests(StateHashes hashes, Shard storage, DoubleSupplier bytesPerSecond) {
     this.hashes = hashes;
     this.storage = storage;
-    this.writing = new RateLimiter(policy.bytesPerSecond(), System::nanoTime);
-    this.reading = new RateLimiter(policy.bytesPerSecond(), System::nanoTime);
+    this.writing = new RateLimiter(bytesPerSecond, System::nanoTime);
+    this.reading = new RateLimiter(bytesPerSecond, System::nanoTime);
   }
 
   /** A claim on the snapshot at a future Freeze entry; closing it releases the snapshot. */

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -64,7 +65,7 @@ final class WriteBatcher implements AutoCloseable {
   }
 
   private final Log log;
-  private final long waitingBytesMax;
+  private final LongSupplier waitingBytesMax;
   private final Thread thread;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -88,7 +89,7 @@ final class WriteBatcher implements AutoCloseable {
   WriteBatcher(
       String name,
       Log log,
-      long waitingBytesMax,
+      LongSupplier waitingBytesMax,
       Duration groupWaitMax,
       Thread.UncaughtExceptionHandler died) {
     this.log = log;
@@ -119,12 +120,12 @@ final class WriteBatcher implements AutoCloseable {
       if (closed) {
         return CompletableFuture.failedFuture(stopping());
       }
-      if (waitingBytes + size > waitingBytesMax && waitingBytes > 0) {
+      if (waitingBytes + size > waitingBytesMax.getAsLong() && waitingBytes > 0) {
         return CompletableFuture.failedFuture(
             new Overloaded(
                 waitingBytes
                     + " bytes are waiting to be written to the Raft log; the limit is "
-                    + waitingBytesMax));
+                    + waitingBytesMax.getAsLong()));
       }
       enqueue(pending, urgency);
     } finally {

@@ -80,12 +80,12 @@ class ShardsTest {
   @Test
   void groupIdsAreDistinctAndTheFirstIsTheClusterId() {
     List<UUID> groups = new ArrayList<>();
-    for (int shard = 0; shard < ReplicaConfig.SHARDS_MAX; shard++) {
+    for (int shard = 0; shard < ReplicaConfig.SHARD_NUMBERS; shard++) {
       groups.add(ReplicaConfig.groupId(CLUSTER, shard));
     }
     assertThat(groups).doesNotHaveDuplicates().startsWith(CLUSTER);
-    assertThat(groups.getLast()).isEqualTo(new UUID(3, 4 ^ 15));
-    assertThatThrownBy(() -> ReplicaConfig.groupId(CLUSTER, ReplicaConfig.SHARDS_MAX))
+    assertThat(groups.getLast()).isEqualTo(new UUID(3, 4 ^ 255));
+    assertThatThrownBy(() -> ReplicaConfig.groupId(CLUSTER, ReplicaConfig.SHARD_NUMBERS))
         .isInstanceOf(IllegalArgumentException.class);
   }
 

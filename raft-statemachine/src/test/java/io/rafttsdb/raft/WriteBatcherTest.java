@@ -60,7 +60,8 @@ class WriteBatcherTest {
   private final ScriptedLog log = new ScriptedLog();
   private final List<Throwable> deaths = new CopyOnWriteArrayList<>();
   private final WriteBatcher batcher =
-      new WriteBatcher("test", log, BYTES_MAX, GROUP_WAIT, (thread, error) -> deaths.add(error));
+      new WriteBatcher(
+          "test", log, () -> BYTES_MAX, GROUP_WAIT, (thread, error) -> deaths.add(error));
 
   @AfterEach
   void close() {

@@ -57,6 +57,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -105,6 +106,8 @@ public final class Shard implements ShardReader, Closeable {
    * @param peers the other nodes that have the shard, at the moment of the call
    * @param policy this shard's share of the node's limits
    * @param snapshotWriter writes snapshots, one at a time
+   * @param share a factor on the rates and on the log between snapshots, which changes as the node
+   *     gains and loses replicas
    */
   public record Setup(
       Path path,
@@ -118,7 +121,39 @@ public final class Shard implements ShardReader, Closeable {
       SnapshotTaker.Schedule schedule,
       List<String> members,
       Executor snapshotWriter,
-      LongSupplier nanoTime) {}
+      LongSupplier nanoTime,
+      DoubleSupplier share) {
+
+    /** With fixed limits. */
+    public Setup(
+        Path path,
+        UUID id,
+        String threadName,
+        DiskRoom room,
+        Predicate<IOException> isOutOfFiles,
+        Supplier<List<RemoteShard>> peers,
+        BlockPolicy policy,
+        long pulledBytesPerSecond,
+        SnapshotTaker.Schedule schedule,
+        List<String> members,
+        Executor snapshotWriter,
+        LongSupplier nanoTime) {
+      this(
+          path,
+          id,
+          threadName,
+          room,
+          isOutOfFiles,
+          peers,
+          policy,
+          pulledBytesPerSecond,
+          schedule,
+          members,
+          snapshotWriter,
+          nanoTime,
+          () -> 1);
+    }
+  }
 
   /** An empty shard in memory, without blocks. It stores nothing before {@link #configure}. */
   public Shard() {

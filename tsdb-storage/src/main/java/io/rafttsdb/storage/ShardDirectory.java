@@ -151,14 +151,14 @@ final class ShardDirectory implements Closeable {
     LongSupplier nanoTime = setup.nanoTime();
     Path incoming = setup.path().resolve("incoming");
     long pullRate = setup.pulledBytesPerSecond();
-    FilePull files = new FilePull(new RateLimiter(pullRate, nanoTime), setup.room());
+    FilePull files = new FilePull(limiter(pullRate), setup.room());
     this.puller = new BlockPuller(incoming, store, files, reading(pullRate), machine.disk);
     this.sweeper = new BlockSweeper(state, store, puller, nanoTime);
     this.pull = new SnapshotPull(state, snapshots, chunks, puller, sweeper);
     this.taker = new SnapshotTaker(state, store, snapshots, setup);
     this.served = new ServedFiles(snapshots, store, nanoTime);
     long rate = setup.policy().bytesPerSecond();
-    Compactor compactor = compactor(machine, new RateLimiter(rate, nanoTime));
+    Compactor compactor = compactor(machine, limiter(rate));
     this.builder = new PartBuilder(store, compactor, reading(rate), this::blockRangeMs);
     this.keeper = new BlockKeeper(state, store, builder, this::fetch, setup.room(), nanoTime);
     PartBuilder slow =
@@ -175,7 +175,11 @@ final class ShardDirectory implements Closeable {
 
   /** Bounds background reading, so that the log and the queries get the disk first. */
   private LongConsumer reading(long bytesPerSecond) {
-    return new RateLimiter(bytesPerSecond, setup.nanoTime())::beforeRead;
+    return limiter(bytesPerSecond)::beforeRead;
+  }
+
+  private RateLimiter limiter(long bytesPerSecond) {
+    return new RateLimiter(() -> bytesPerSecond * setup.share().getAsDouble(), setup.nanoTime());
   }
 
   private Compactor compactor(Machine machine, RateLimiter writing) {

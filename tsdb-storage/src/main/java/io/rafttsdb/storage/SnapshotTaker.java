@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -43,6 +44,7 @@ public final class SnapshotTaker {
   private final PartStore store;
   private final DiskRoom room;
   private final Schedule schedule;
+  private final DoubleSupplier share;
   private final Executor executor;
   private final LongSupplier nanoTime;
 
@@ -84,6 +86,7 @@ public final class SnapshotTaker {
     this.room = setup.room();
     this.executor = setup.snapshotWriter();
     this.schedule = setup.schedule();
+    this.share = setup.share();
     this.nanoTime = setup.nanoTime();
     this.members = List.copyOf(setup.members());
     this.lastNanos = nanoTime.getAsLong();
@@ -142,7 +145,8 @@ public final class SnapshotTaker {
       return false;
     }
     long bytes = logBytes.get();
-    double bytesDue = Math.max(schedule.logBytes, writtenBytes) * schedule.stretch;
+    double bytesDue =
+        Math.max(schedule.logBytes * share.getAsDouble(), writtenBytes) * schedule.stretch;
     double nanosDue = schedule.interval.toNanos() * schedule.stretch;
     if (bytes > 0 && (bytes >= bytesDue || nowNanos - lastNanos >= nanosDue)) {
       wanted = true;

@@ -308,6 +308,8 @@ final class RouteRows {
         "GET /api/v1/cluster/bootstrap/identity",
         "GET /api/v1/cluster/check",
         "GET /api/v1/cluster/digest",
+        "GET /api/v1/cluster/report",
+        "POST /api/v1/cluster/copy",
         "GET /api/v1/cluster/members",
         "GET /api/v1/cluster/members/{name}/status",
         "GET /api/v1/cluster/scrub",

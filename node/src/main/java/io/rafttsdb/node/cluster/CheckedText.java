@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  *   crc32c = 1c291ca3
  * </pre>
  */
-final class CheckedText {
+public final class CheckedText {
 
   /** A longer text is neither written nor read. */
   static final int BYTES_MAX = 64 << 10;
@@ -32,7 +32,7 @@ final class CheckedText {
 
   private record Field(String name, String value) {}
 
-  static final class Malformed extends Exception {
+  public static final class Malformed extends Exception {
     private static final long serialVersionUID = 1L;
 
     Malformed(String message) {
@@ -49,12 +49,12 @@ final class CheckedText {
     T read(S source) throws Malformed;
   }
 
-  CheckedText(String kind) {
+  public CheckedText(String kind) {
     this.kind = kind;
   }
 
   /** Adds a field; a name may occur more than once. */
-  CheckedText with(String name, Object value) {
+  public CheckedText with(String name, Object value) {
     String text = value.toString();
     if (text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0) {
       throw new IllegalArgumentException("field " + name + " contains a line break");
@@ -63,7 +63,7 @@ final class CheckedText {
     return this;
   }
 
-  byte[] toBytes() {
+  public byte[] toBytes() {
     StringBuilder text = new StringBuilder(header(kind)).append('\n');
     for (Field field : fields) {
       text.append(field.name).append(" = ").append(field.value).append('\n');
@@ -78,7 +78,7 @@ final class CheckedText {
   }
 
   /** Parses a text of the given kind. Another version is rejected like a corrupt text. */
-  static CheckedText parse(String kind, byte[] bytes) throws Malformed {
+  public static CheckedText parse(String kind, byte[] bytes) throws Malformed {
     String text = new String(bytes, UTF_8);
     String[] lines = text.split("\n", -1);
     if (!lines[0].equals(header(kind))) {
@@ -105,7 +105,7 @@ final class CheckedText {
     return parsed;
   }
 
-  String one(String name) throws Malformed {
+  public String one(String name) throws Malformed {
     List<String> values = all(name);
     if (values.size() != 1) {
       throw new Malformed("has " + values.size() + " fields " + name + ", expected one");
@@ -113,7 +113,7 @@ final class CheckedText {
     return values.getFirst();
   }
 
-  List<String> all(String name) {
+  public List<String> all(String name) {
     return fields.stream().filter(field -> field.name.equals(name)).map(Field::value).toList();
   }
 

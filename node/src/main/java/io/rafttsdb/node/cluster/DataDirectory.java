@@ -4,15 +4,18 @@ import io.rafttsdb.node.admission.Ballast;
 import io.rafttsdb.node.cluster.Bootstrap.IdentityStore;
 import io.rafttsdb.node.cluster.CheckedText.Malformed;
 import io.rafttsdb.node.cluster.Identity.IdentityText;
+import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A node's data directory with its {@code identity} file, locked by this process while open. */
@@ -67,6 +70,14 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
 
   public static Path shard(Path dataDirectory, int shard) {
     return dataDirectory.resolve(SHARD_PREFIX + shard);
+  }
+
+  /** The shards that have a directory, in ascending order. */
+  public static List<Integer> shardNumbers(Path dataDirectory) {
+    return IntStream.range(0, ReplicaConfig.SHARD_NUMBERS)
+        .filter(shard -> Files.isDirectory(shard(dataDirectory, shard)))
+        .boxed()
+        .toList();
   }
 
   static int shardsIn(Path dataDirectory) {

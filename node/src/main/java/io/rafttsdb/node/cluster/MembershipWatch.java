@@ -1,7 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
-import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
@@ -15,7 +15,7 @@ import java.util.Set;
  * the node asks the other members, and believes one that has a later, settled membership without
  * it. Such an entry is written only after a majority has the change.
  */
-public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardMap shards) {
+public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardTable table) {
 
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
@@ -26,46 +26,35 @@ public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardM
   public enum End {
     /** This node was removed from the cluster. */
     REMOVED,
-    /** Raft must be restarted for the node to take up its role. */
-    RESTART,
-    /** The state had diverged from the majority's and was replaced; a restart loads the new one. */
-    REPLACED,
     /** Raft has stopped, but no member reports that this node was removed. */
     STOPPED
   }
 
   /** Blocks while the node is a member, or on its way to become one. */
-  public End awaitEnd() throws InterruptedException {
-    ShardReplica replica = shards.home();
+  public End awaitEnd(Runnable everySecond) throws InterruptedException {
     boolean wasMember = identity.origin() == Identity.Origin.FOUNDED;
     int stoppedRounds = 0;
     while (true) {
       Pause.of(PERIOD);
-      if (shards.localReplicas().stream().anyMatch(ShardReplica::isReplaced)) {
-        return End.REPLACED;
+      everySecond.run();
+      ShardReplica replica = table.home().orElse(null);
+      if (replica == null) {
+        continue; // it is restarting
       }
       Membership own = replica.membership().present();
       boolean dismissed = replica.isDismissed();
       boolean waits = replica.isWaitingToBegin();
       wasMember |=
           dismissed || (own.index() != Membership.NO_ENTRY && own.contains(identity.memberId()));
-      if (shards.localReplicas().stream().anyMatch(this::needsRestart)) {
-        return End.RESTART;
-      }
       boolean silent = replica.membership().leaderSilenceMs() > SILENCE_MAX.toMillis();
       if ((dismissed || waits || silent) && wasMember && isRemoved(own)) {
         return End.REMOVED;
       }
-      boolean isStopped = shards.localReplicas().stream().anyMatch(ShardReplica::isDismissed);
-      stoppedRounds = isStopped ? stoppedRounds + 1 : 0;
-      if (stoppedRounds > (shards.shardCount() == 1 ? SILENCE_MAX : FOLLOW_MAX).toSeconds()) {
+      stoppedRounds = dismissed ? stoppedRounds + 1 : 0;
+      if (stoppedRounds > (table.shardCount() == 1 ? SILENCE_MAX : FOLLOW_MAX).toSeconds()) {
         return End.STOPPED;
       }
     }
-  }
-
-  private boolean needsRestart(ShardReplica shard) {
-    return shard.isWaitingToBegin() && shard.membership().present().contains(identity.memberId());
   }
 
   private boolean isRemoved(Membership own) throws InterruptedException {

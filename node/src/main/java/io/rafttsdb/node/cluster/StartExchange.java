@@ -128,6 +128,16 @@ public final class StartExchange implements AutoCloseable {
     return detector.refusal();
   }
 
+  /** Whether this node's log has ever named another voter. */
+  public boolean hasSeenOthers() {
+    return !detector.others().isEmpty();
+  }
+
+  /** Makes the copies of this disk that exist now detectable, without waiting for the next beat. */
+  public void beat() {
+    detector.beat();
+  }
+
   /** The other voters as last seen in the log, or else those from the bootstrap. */
   private List<StartsFile.Voter> others(Identity.Joined self) {
     if (!detector.others().isEmpty()) {

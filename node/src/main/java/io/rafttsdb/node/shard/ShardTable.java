@@ -3,6 +3,7 @@ package io.rafttsdb.node.shard;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ReplicaFailure;
@@ -178,16 +179,26 @@ public final class ShardTable {
    * the other nodes too; {@link #LEADERLESS_MAX} without any leader is.
    */
   public String notReadyReason() {
-    ShardMap present = shards;
+    ShardMap present = current();
     if (present.isEmpty()) {
       return waitingFor;
     }
     for (ShardReplica each : present.localReplicas()) {
       ReplicaStatus status = each.status();
-      if (!status.ready()) {
+      if (!status.ready() && isNeeded(present, each)) {
         return present.shardCount() == 1
             ? status.reason()
             : "shard " + each.shard() + ": " + status.reason();
+      }
+    }
+    if (!present.hasStoredPlacement()) {
+      for (int shard : present.routes().shards()) {
+        if (present.replica(shard).isEmpty()) {
+          return "shard "
+              + shard
+              + ": the replica is not running. If its directory is missing, put it back or have this"
+              + " node replaced (raft-tsdb replace-node)";
+        }
       }
     }
     return checkLeader()
@@ -195,6 +206,25 @@ public final class ShardTable {
         : "it has known no leader for "
             + LEADERLESS_MAX.toSeconds()
             + " s: it is cut off from the other members, or a majority of them is down";
+  }
+
+  /**
+   * Whether the node's readiness depends on a replica. The children of a split arrive on all nodes
+   * at once, and its parent leaves them at once: waiting for those would leave no node ready.
+   */
+  private static boolean isNeeded(ShardMap shards, ShardReplica replica) {
+    if (replica.shard() == Placement.HOME_SHARD || !shards.hasStoredPlacement()) {
+      return true;
+    }
+    Member self = replica.self();
+    return !replica.isArriving()
+        && !replica.isDismissed()
+        && replica.membership().present().isVoter(self)
+        && shards
+            .placement()
+            .row(replica.shard())
+            .filter(row -> row.wanted().contains(self.id()))
+            .isPresent();
   }
 
   /**
@@ -222,7 +252,10 @@ public final class ShardTable {
 
   private boolean hasLeader() {
     for (ShardReplica shard : localReplicas()) {
-      if (shard.leader() != null) {
+      // A listener stands for no election, and so never forgets its leader.
+      if (shard.leader() != null
+          && (shard.membership().present().isVoter(shard.self())
+              || shard.membership().leaderSilenceMs() < LEADERLESS_MAX.toMillis())) {
         return true;
       }
     }

@@ -17,7 +17,7 @@ public record CommitMark(long term, long index) {
   /** Of a log in which nothing is known to be committed. */
   public static final CommitMark NONE = new CommitMark(0, -1);
 
-  private static final String FILE_NAME = "commit-mark";
+  public static final String FILE_NAME = "commit-mark";
   private static final int MAGIC = 0x5254434d; // RTCM
   private static final int VERSION = 1;
   private static final int TERM_OFFSET = 8;

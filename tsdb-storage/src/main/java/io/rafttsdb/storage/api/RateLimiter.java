@@ -2,6 +2,7 @@ package io.rafttsdb.storage.api;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -11,13 +12,18 @@ import java.util.function.LongSupplier;
 public final class RateLimiter {
   private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final double nanosPerByte;
+  private final DoubleSupplier bytesPerSecond;
   private final LongSupplier nanoTime;
   private long nextNanos; // when the bytes so far are paid for
 
   /** The clock must be monotonic, like {@link System#nanoTime}. */
   public RateLimiter(long bytesPerSecond, LongSupplier nanoTime) {
-    this.nanosPerByte = 1e9 / bytesPerSecond;
+    this(() -> bytesPerSecond, nanoTime);
+  }
+
+  /** With a rate that may change at any time. */
+  public RateLimiter(DoubleSupplier bytesPerSecond, LongSupplier nanoTime) {
+    this.bytesPerSecond = bytesPerSecond;
     this.nanoTime = nanoTime;
     this.nextNanos = nanoTime.getAsLong() - SAVED_NANOS;
   }
@@ -45,6 +51,7 @@ public final class RateLimiter {
   /** Reserves bytes; returns the nanoseconds to wait before using them. */
   public synchronized long reserve(long bytes, long nowNanos) {
     long waitNanos = Math.max(nextNanos - nowNanos, -SAVED_NANOS);
+    double nanosPerByte = 1e9 / bytesPerSecond.getAsDouble();
     nextNanos = nowNanos + waitNanos + (long) (bytes * nanosPerByte);
     return waitNanos;
   }
