@@ -57,6 +57,8 @@ import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.query.AdminEndpoints;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.query.ServerStatusEndpoints;
+import io.rafttsdb.node.read.ShardLocator;
+import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.replica.ReplicaReports;
 import io.rafttsdb.node.rules.Rules;
 import io.rafttsdb.node.scale.PlacementEndpoint;
@@ -122,7 +124,9 @@ public final class Node implements AutoCloseable {
   private final HeadGauge head;
   private final PeerMonitor monitor;
   private final Instruments instruments = new Instruments();
+  private final ShardLocator locator;
   private final ReadEndpoints queries;
+  private final ShardReadServer shardReads;
   private final ClusterStore store;
   private final Rules rules;
   private final NodeMetrics metrics;
@@ -191,15 +195,18 @@ public final class Node implements AutoCloseable {
     this.settings =
         new SettingsEndpoint(table, new LeaderProxy(transport), store, config.settings());
     this.replicas = new HaEndpoint(table, activity, peers, settings, clock);
+    this.locator = new ShardLocator(table, transport, config.queries().isRemoteShardsOnly());
     this.queries =
         new ReadEndpoints(
             table,
+            locator,
             clock,
             config.features(),
             config.queries(),
             config.slowQueryThreshold(),
             config.queryCacheBytesMax(),
             HeapPlan.ofThisProcess(config.headBytesMax()));
+    this.shardReads = queries.shardServer(locator.served(), random);
     this.rules =
         new Rules(
             table,
@@ -275,6 +282,7 @@ public final class Node implements AutoCloseable {
             instruments,
             replicas,
             queries,
+            locator,
             rules,
             backupSchedule,
             splits,
@@ -384,6 +392,7 @@ public final class Node implements AutoCloseable {
     new InfluxEndpoint(write.writer(), queries, clock, table::notReadyReason).register(router);
 
     queries.register(router);
+    shardReads.register(router);
     new ServerStatusEndpoints(config, table::settings, this::damagedBlocks, clock).register(router);
     new AdminEndpoints(table, queries, transport, config.adminApi()).register(router);
     backups.register(router);

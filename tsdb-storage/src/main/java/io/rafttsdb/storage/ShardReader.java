@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.block.merge.EncodedSeries;
 import io.rafttsdb.storage.block.merge.JoinedSeries;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -42,6 +43,16 @@ public interface ShardReader {
   /** Reads selected series as one, under the given labels. On equal timestamps the first wins. */
   static SeriesView joined(Labels labels, List<SeriesView> series) {
     return new JoinedSeries(labels, series);
+  }
+
+  /**
+   * Rebuilds a selected series from its {@link SeriesView#chunks}.
+   *
+   * @throws IllegalArgumentException if a chunk's encoding, time range or length is invalid
+   */
+  static SeriesView ofChunks(
+      Labels labels, List<SeriesView.EncodedChunk> chunks, Selection selection) {
+    return EncodedSeries.of(labels, chunks, selection);
   }
 
   long publishedIndex();

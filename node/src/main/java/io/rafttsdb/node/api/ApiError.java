@@ -73,6 +73,7 @@ public final class ApiError extends Exception {
   public static ApiError of(RuntimeException e) {
     String message = e.getMessage();
     return switch (e) {
+      case Unchecked unchecked -> unchecked.error;
       case QueryException query -> ofQuery(query);
       case MemoryRefused refused when refused.kind() == MemoryRefused.Kind.TAKEN ->
           unavailable(message);
@@ -111,5 +112,21 @@ public final class ApiError extends Exception {
 
   public Type type() {
     return type;
+  }
+
+  public Unchecked unchecked() {
+    return new Unchecked(this);
+  }
+
+  /** Carries an error through code that can't declare it, such as the PromQL engine. */
+  public static final class Unchecked extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final ApiError error;
+
+    private Unchecked(ApiError error) {
+      super(error.getMessage(), null, false, false);
+      this.error = error;
+    }
   }
 }

@@ -21,7 +21,7 @@ public record ReadToken(UUID clusterId, SortedMap<Integer, Long> indexes) {
   public static final String HEADER = "X-Raft-Tsdb-Token";
 
   private static final Pattern FORM =
-      Pattern.compile("([0-9a-fA-F-]{36});(\\d{1,2}:\\d{1,18}(?:,\\d{1,2}:\\d{1,18}){0,99})");
+      Pattern.compile("([0-9a-fA-F-]{36});(\\d{1,3}:\\d{1,18}(?:,\\d{1,3}:\\d{1,18}){0,255})");
 
   public ReadToken {
     indexes = new TreeMap<>(indexes);

@@ -182,7 +182,8 @@ public final class ConfigReader {
         value("query.timeout", PrometheusDuration::parse),
         value("query.max-samples", ConfigReader::wholeNumber),
         value("query.max-concurrency", ConfigReader::wholeNumber),
-        value("query.lookback-delta", PrometheusDuration::parse));
+        value("query.lookback-delta", PrometheusDuration::parse),
+        bool("query.remote-shards-only"));
   }
 
   private static long wholeNumber(String text) {

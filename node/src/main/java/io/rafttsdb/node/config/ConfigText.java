@@ -63,6 +63,7 @@ public final class ConfigText {
     values.put("storage.free-bytes-margin", config.freeBytesMargin());
     values.put("query.slow-log-threshold", config.slowQueryThreshold());
     values.put("query.cache-bytes-max", config.queryCacheBytesMax());
+    values.put("query.remote-shards-only", config.queries().isRemoteShardsOnly());
     values.put("query.timeout", config.queries().timeout());
     values.put("query.max-samples", config.queries().samplesMax());
     values.put("query.max-concurrency", config.queries().concurrencyMax());

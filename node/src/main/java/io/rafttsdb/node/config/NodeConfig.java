@@ -178,7 +178,11 @@ public record NodeConfig(
 
   /** This node's limits on the queries of its clients. They do not apply to rules. */
   public record QueryPolicy(
-      Duration timeout, long samplesMax, long concurrencyMax, Duration lookback) {
+      Duration timeout,
+      long samplesMax,
+      long concurrencyMax,
+      Duration lookback,
+      boolean isRemoteShardsOnly) {
 
     /** Prometheus's defaults. */
     public static final QueryPolicy DEFAULT =
@@ -190,6 +194,10 @@ public record NodeConfig(
 
     /** Each query has a thread, and the HTTP server admits hardly more requests. */
     private static final int CONCURRENCY_MAX = 1000;
+
+    public QueryPolicy(Duration timeout, long samplesMax, long concurrencyMax, Duration lookback) {
+      this(timeout, samplesMax, concurrencyMax, lookback, false);
+    }
 
     public QueryPolicy {
       checkDuration("query.timeout", timeout);

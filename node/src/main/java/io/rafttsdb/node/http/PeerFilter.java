@@ -43,12 +43,13 @@ public final class PeerFilter {
   private static final String SHARD = "X-Raft-Tsdb-Shard";
 
   /**
-   * These paths identify them too. They change state and are used only by nodes. Not among them:
-   * {@code freeze}, which {@code raft-tsdb verify} asks for too, and {@code transaction}, which is
-   * newer than {@link #TO}.
+   * These paths identify them too. They are used only by nodes. Not among them: {@code freeze},
+   * which {@code raft-tsdb verify} asks for too, and {@code transaction}, which is newer than
+   * {@link #TO}.
    */
   private static final Set<String> COMMANDS =
       Set.of(
+          "/api/v1/cluster/read",
           "/api/v1/cluster/restore",
           "/api/v1/cluster/blocks/drop",
           "/api/v1/cluster/blocks/enter",

@@ -190,6 +190,28 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
+  /**
+   * Sends a POST and returns once the reply's headers have arrived. The reply may take any time, as
+   * long as the peer is never silent for longer than {@code silenceMax}.
+   */
+  public PeerStream post(PeerAddress to, String path, byte[] body, Duration silenceMax)
+      throws IOException, InterruptedException {
+    HttpRequest request =
+        request(to, path)
+            .timeout(silenceMax)
+            .POST(HttpRequest.BodyPublishers.ofByteArray(body))
+            .build();
+    PeerStream stream = new PeerStream(silenceMax);
+    try {
+      HttpResponse<PeerStream> response = client.send(request, stream::subscriber);
+      requireFrom(to, response.headers().firstValue(PeerFilter.FROM).orElse(null), stream.status());
+      return stream;
+    } catch (IOException | InterruptedException e) {
+      stream.close();
+      throw e;
+    }
+  }
+
   private void requireFrom(PeerAddress asked, @Nullable String from, int status) throws WrongNode {
     String found = found(asked, from, status);
     if (!found.isEmpty()) {

@@ -239,6 +239,14 @@ final class ReplySender {
       }
     }
 
+    /** Text is left in the buffer, since writers that wrap this stream flush it unasked. */
+    @Override
+    public void flush() throws IOException {
+      if (reply.contentType().equals(HttpReply.BINARY)) {
+        drain().flush();
+      }
+    }
+
     /** Sends what is buffered, and returns where it went. */
     private OutputStream drain() throws IOException {
       OutputStream out = chunks == null ? commit() : chunks;

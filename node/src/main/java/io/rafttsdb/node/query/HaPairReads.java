@@ -51,6 +51,13 @@ record HaPairReads(String replicaLabel) {
     return found;
   }
 
+  /** Whether series may have to be joined, for which all of them must be at hand. */
+  boolean widensAny(List<Selection> selections) {
+    return selections.stream()
+        .flatMap(each -> each.matchers().stream())
+        .anyMatch(this::isOfReplica);
+  }
+
   private Selection widened(Selection all, BudgetScope budget) {
     List<Matcher> matchers =
         all.matchers().stream()

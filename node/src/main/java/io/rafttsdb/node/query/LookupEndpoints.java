@@ -8,6 +8,8 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Reads.Read;
+import io.rafttsdb.node.read.FindExemplars;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
@@ -75,7 +77,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
   /** Makes each label set only when it is written. The selection stays charged until then. */
   private static List<Labels> seriesOfOne(Read read, List<Selection> one, int limit) {
     KeptCharges charges = new KeptCharges(read.budget());
-    try (ShardedStorage.Querier querier = read.storage().querier(charges, Integer.MAX_VALUE)) {
+    try (ShardedStorage.Querier querier = read.storage().labelsQuerier(charges)) {
       List<SeriesView> found = querier.select(one).getFirst();
       if (limit < found.size() / 2) { // a short answer must not hold a large selection
         return labelsOf(found.subList(0, limit + 1), new BudgetScope(read.budget()));
@@ -124,7 +126,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
 
   private static List<Labels> seriesOfSeveral(Read read, List<Selection> selections) {
     BudgetScope result = new BudgetScope(read.budget());
-    try (ShardedStorage.Querier querier = read.storage().querier(read.budget(), Integer.MAX_VALUE);
+    try (ShardedStorage.Querier querier = read.storage().labelsQuerier(read.budget());
         BudgetScope tree = result.nested()) {
       List<List<SeriesView>> found = querier.select(selections);
       Collection<Labels> all = new TreeSet<>();
@@ -195,13 +197,11 @@ record LookupEndpoints(PromQl engine, Reads reads) {
         budget -> {
           List<List<Matcher>> matcherSets = parameters.matcherSets(engine, budget);
           return read -> {
-            // The lookup sees these indexes or later ones.
-            List<Long> indexes = read.storage().publishedIndexes();
             List<T> found = List.of();
             if (startMs <= endMs) {
               found = lookup.in(read, ReadParameters.selections(matcherSets, startMs, endMs));
             }
-            return read.mark(reply(found, limit, writer), indexes);
+            return read.mark(reply(found, limit, writer), read.storage().indexes());
           };
         });
   }
@@ -232,20 +232,19 @@ record LookupEndpoints(PromQl engine, Reads reads) {
 
   private static HttpReply metadata(Read read, String metric, long limit)
       throws ApiError, InterruptedException {
-    List<SelectedMetadata> shards = read.lookUp(read.storage()::metadata);
+    SelectedMetadata found = read.lookUp(read.storage()::metadata);
     BudgetScope budget = new BudgetScope(read.budget());
     Map<String, MetricMetadata> byName = new LinkedHashMap<>();
-    shards.stream()
-        .flatMap(shard -> shard.families().stream())
+    found.families().stream()
         .filter(each -> metric.isEmpty() || metric.equals(each.family()))
         .limit(limit)
         .forEach(family -> {
           budget.charge(BudgetScope.ENTRY_BYTES);
           byName.put(family.family(), family);
         });
-    return read.mark(
-        PrometheusApi.success(json -> writeMetadata(json, byName)),
-        shards.stream().map(SelectedMetadata::index).toList());
+    List<Long> indexes = new ArrayList<>(read.storage().indexes());
+    indexes.set(Placement.HOME_SHARD, found.index());
+    return read.mark(PrometheusApi.success(json -> writeMetadata(json, byName)), indexes);
   }
 
   private static void writeMetadata(JsonOutput json, Map<String, MetricMetadata> byName)
@@ -284,8 +283,9 @@ record LookupEndpoints(PromQl engine, Reads reads) {
   private static HttpReply exemplars(
       Read read, List<List<Matcher>> selectors, long startMs, long endMs) {
     BudgetScope budget = new BudgetScope(read.budget());
-    List<SelectedExemplars> shards = read.storage().exemplars(selectors, startMs, endMs, budget);
-    List<Long> indexes = shards.stream().map(SelectedExemplars::index).toList();
+    List<SelectedExemplars> shards =
+        read.storage().collect(new FindExemplars(selectors, startMs, endMs), budget);
+    List<Long> indexes = read.storage().indexes();
     if (selectors.isEmpty()) { // Prometheus returns no result here either
       return read.mark(HttpReply.noContent(), indexes);
     }

@@ -99,6 +99,21 @@ public final class Permits {
     }
   }
 
+  /** Refuses the work unless a permit is free. */
+  void runNow(Runnable work) throws ApiError, InterruptedException {
+    if (!free.tryAcquire()) {
+      refused.increment();
+      throw ApiError.unavailable(count + " " + what + " are already running");
+    }
+    try (Permit permit = new Permit()) {
+      boolean _ =
+          permit.call(() -> {
+            work.run();
+            return true;
+          });
+    }
+  }
+
   /** Released by closing it. */
   final class Permit implements AutoCloseable {
     private boolean over;

@@ -13,6 +13,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.query.Reads.Read;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
+import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr;
@@ -129,7 +130,7 @@ record QueryEndpoint(
       ReadParameters parameters, int limit, long startMs, long endMs, long stepMs)
       throws ApiError, InterruptedException {
     QueryLimits within = within(parameters);
-    Reads.Demand demand = parameters.demand();
+    Demand demand = parameters.demand();
     String text = parameters.text("query");
     String client = parameters.request().client().address();
     long beginNanos = System.nanoTime();

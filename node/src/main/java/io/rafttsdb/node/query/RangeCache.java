@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
@@ -48,6 +49,9 @@ final class RangeCache implements MetricSource {
 
   /** Memory of a result, excluding its series, query text and annotations. */
   private static final long RESULT_BYTES = 1 << 10;
+
+  /** Memory for each shard beyond the first. */
+  private static final long MARK_BYTES = 80;
 
   private final PromQl engine;
   private final long bytesMax;
@@ -93,14 +97,14 @@ final class RangeCache implements MetricSource {
     private final Matrix matrix;
     private final List<Annotation> warnings;
     private final List<Annotation> infos;
-    private final List<Mark> marks;
+    private final Map<Integer, Mark> marks;
     private final long bytes;
 
     // Guarded by lock: when it was last used, and its value in JSON once the query was repeated.
     private long usedNanos = System.nanoTime();
     private byte @Nullable [] printed;
 
-    Cached(Query query, QueryResult result, List<Mark> marks) {
+    Cached(Query query, QueryResult result, Map<Integer, Mark> marks) {
       this.startMs = query.startMs();
       this.lastMs = query.timeMs(query.steps() - 1);
       this.matrix = (Matrix) result.value();
@@ -109,6 +113,7 @@ final class RangeCache implements MetricSource {
       this.marks = marks;
       this.bytes =
           RESULT_BYTES
+              + MARK_BYTES * Math.max(0, marks.size() - 1)
               + (long) Character.BYTES * query.text().length()
               + matrix.memoryBytes()
               + bytes(warnings)
@@ -142,22 +147,23 @@ final class RangeCache implements MetricSource {
     Key key =
         new Key(query.text(), query.stepMs(), query.within().lookback().toMillis(), query.label());
     Cached cached = find(key);
-    List<Long> indexes = storage.publishedIndexes(); // before checking for changes
+    if (cached != null) {
+      storage.watchChanges(cached.marks, memory);
+    }
     if (cached != null && isUnchanged(cached, query, storage)) {
       hits.increment();
       memory.charge(cached.bytes);
       byte[] printed = printed(key, cached, memory);
       long bytes = cached.bytes + (printed == null ? 0 : printed.length);
-      return new Answer(cached.result(bytes), printed, indexes);
+      return new Answer(cached.result(bytes), printed, storage.indexes());
     }
-    List<Mark> marks = storage.marks(); // before the evaluation selects anything
     QueryResult result =
         cached == null ? null : continued(cached, query, storage, memory, evaluation);
     if (result == null) {
       misses.increment();
       result = evaluation.apply(query.startMs());
     }
-    keep(key, query, result, marks);
+    keep(key, query, result, storage.marks()); // of the replicas that the evaluation read
     return Answer.of(result);
   }
 
@@ -166,7 +172,7 @@ final class RangeCache implements MetricSource {
     long last = query.steps() - 1;
     return cached.startMs == query.startMs()
         && cached.lastMs == query.timeMs(last)
-        && newestSampleMs(query, last) < storage.changedFromMs(cached.marks);
+        && newestSampleMs(query, last) < storage.changedFromMs();
   }
 
   /** The result's value in JSON, serialized once; null if the cache has no room for it. */
@@ -223,7 +229,7 @@ final class RangeCache implements MetricSource {
       ShardedStorage storage,
       RequestBudget memory,
       LongFunction<QueryResult> evaluation) {
-    long steps = validSteps(cached, query, storage.changedFromMs(cached.marks));
+    long steps = validSteps(cached, query, storage.changedFromMs());
     if (steps == 0) {
       return null;
     }
@@ -234,7 +240,7 @@ final class RangeCache implements MetricSource {
     List<Annotation> infos =
         Annotations.join(cached.infos, query.startMs(), later.infos(), laterMs);
     // Late samples may have arrived before the evaluation selected its series.
-    if (newestSampleMs(query, steps - 1) >= storage.changedFromMs(cached.marks)
+    if (newestSampleMs(query, steps - 1) >= storage.changedFromMs()
         || warnings == null
         || infos == null
         || hasHistograms(later)) {
@@ -302,7 +308,7 @@ final class RangeCache implements MetricSource {
     }
   }
 
-  private void keep(Key key, Query query, QueryResult result, List<Mark> marks) {
+  private void keep(Key key, Query query, QueryResult result, Map<Integer, Mark> marks) {
     Cached made = new Cached(query, result, marks);
     boolean isCacheable =
         query.steps() > NEW_STEPS_MIN

@@ -11,6 +11,9 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
+import io.rafttsdb.node.read.ShardLocator;
+import io.rafttsdb.node.read.ShardOperation;
+import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -20,8 +23,10 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 
 /** Wires up a node's read endpoints, and reports their metrics. */
 public final class ReadEndpoints implements MetricSource {
@@ -42,6 +47,7 @@ public final class ReadEndpoints implements MetricSource {
    */
   public ReadEndpoints(
       ShardTable table,
+      ShardLocator locator,
       InstantSource clock,
       Set<Feature> features,
       QueryPolicy policy,
@@ -50,7 +56,9 @@ public final class ReadEndpoints implements MetricSource {
       HeapPlan heap) {
     this(
         new Reads(
-            table, clock, new MemoryPool(() -> readBytesMax(heap, table, cacheBytesMax)), policy),
+            Reads.Gate.of(table, locator, clock),
+            new MemoryPool(() -> readBytesMax(heap, table, cacheBytesMax)),
+            policy),
         clock,
         features,
         slowThreshold,
@@ -95,6 +103,18 @@ public final class ReadEndpoints implements MetricSource {
     new FederationEndpoint(engine, reads, clock).register(router);
     new TsdbStatusEndpoint(reads).register(router);
     ServerStatusEndpoints.registerConstant(router, engine, reads);
+  }
+
+  /** Serves this node's shards to other nodes, from the same memory as its own reads. */
+  public ShardReadServer shardServer(ShardReadServer.Replicas replicas, RandomGenerator random) {
+    // The time tells apart the runs of a node whose generator is seeded.
+    long firstEngineId = random.nextLong() + System.nanoTime();
+    return new ShardReadServer(replicas, reads.memory(), reads::serve, operations(), firstEngineId);
+  }
+
+  private Map<String, ShardOperation.Decoder> operations() {
+    return Map.of(
+        ListBlocks.NAME, _ -> new ListBlocks(), SummarizeHead.NAME, SummarizeHead::readRequest);
   }
 
   /** Answers with all values of a label that the request's user may see, in another API's JSON. */

@@ -3,7 +3,8 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.query.Reads.Consistency;
+import io.rafttsdb.node.read.Consistency;
+import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
@@ -66,7 +67,7 @@ public record ReadParameters(HttpRequest request) {
             && control.toLowerCase(Locale.ROOT).matches(".*\\bno-(cache|store)\\b.*"));
   }
 
-  Reads.Demand demand() throws ApiError {
+  Demand demand() throws ApiError {
     Consistency consistency = Consistency.of(text("consistency"));
     Duration stalenessMax = optionalDuration("max_staleness");
     if (stalenessMax != null && consistency != Consistency.STALE) {
@@ -76,7 +77,7 @@ public record ReadParameters(HttpRequest request) {
       throw ApiError.badParameter("max_staleness", "expected 0 or more");
     }
     String token = request.header(ReadToken.HEADER);
-    return new Reads.Demand(
+    return new Demand(
         consistency, stalenessMax, token == null ? "" : token.trim(), request.userLabel());
   }
 

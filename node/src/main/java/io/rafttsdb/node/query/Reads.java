@@ -13,17 +13,15 @@ import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.read.Consistency;
+import io.rafttsdb.node.read.Demand;
+import io.rafttsdb.node.read.ShardLocator;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
-import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.ReplicaConfig;
-import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
-import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
@@ -31,14 +29,11 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * share, waits for 1.5 times what it needed, and starts again. The third attempt waits for the most
  * that one read may have. So one of several large reads always completes.
  */
-public class Reads {
+public final class Reads {
 
   /** Memory of any reply until it is sent: buffers and the compressor. */
   private static final long REPLY_BYTES = 512 << 10;
@@ -63,9 +58,6 @@ public class Reads {
   /** Longest wait for memory, per attempt. */
   private static final Duration MEMORY_WAIT_MAX = Duration.ofSeconds(10);
 
-  /** Longer than an election, yet short enough to report a lost majority soon. */
-  private static final Duration INDEX_WAIT_MAX = Duration.ofSeconds(10);
-
   private static final int RUNS_MAX = 3;
 
   /** As in Prometheus. */
@@ -74,25 +66,22 @@ public class Reads {
   private static final int LOOKUPS_MAX = 10;
   private static final int RULE_GROUPS_MAX = 4;
 
+  /** Four reads of each replica on a node that has the most. */
+  private static final int SHARD_READS_MAX = 64;
+
   /** A larger request takes long enough to parse that it needs a permit for that too. */
   private static final int QUICKLY_PARSED_BYTES = 16 << 10;
 
   /** Attempts of a read whose storage is replaced by a received snapshot each time. */
   private static final int ENGINES_MAX = 3;
 
-  private final ShardTable table;
-  private final InstantSource clock;
+  private final Gate gate;
   private final MemoryPool pool;
   private final QueryLimits limits;
   private final Map<Kind, Permits> permits = new EnumMap<>(Kind.class);
 
-  /** The newest read barrier that passed, by shard. */
-  private final AtomicReferenceArray<@Nullable Barrier> lastBarriers =
-      new AtomicReferenceArray<>(ReplicaConfig.SHARDS_MAX);
-
-  Reads(ShardTable table, InstantSource clock, MemoryPool pool, QueryPolicy policy) {
-    this.table = table;
-    this.clock = clock;
+  Reads(Gate gate, MemoryPool pool, QueryPolicy policy) {
+    this.gate = gate;
     this.pool = pool;
     this.limits = policy.limits();
     int queries = (int) policy.concurrencyMax();
@@ -100,6 +89,22 @@ public class Reads {
     permits.put(Kind.LOOKUP, new Permits("lookups", LOOKUPS_MAX));
     permits.put(Kind.REMOTE_READ, new Permits("remote reads", REMOTE_READS_MAX));
     permits.put(Kind.RULE_GROUP, new Permits("rule groups", RULE_GROUPS_MAX));
+    permits.put(Kind.SHARD_READ, new Permits("shard reads", SHARD_READS_MAX));
+    permits.put(Kind.SHARD_STREAM, new Permits("shard streams", SHARD_READS_MAX));
+  }
+
+  /** Waits until the storage satisfies a demand. Tests replace it to read without Raft. */
+  @FunctionalInterface
+  interface Gate {
+    View await(Demand demand, Duration timeout) throws ApiError, InterruptedException;
+
+    static Gate of(ShardTable table, ShardLocator locator, InstantSource clock) {
+      return (demand, timeout) -> {
+        ShardMap map = ReadyShards.of(table);
+        ShardedStorage storage = new ShardedStorage(locator.open(map, demand, timeout));
+        return new View(storage, demand.consistency(), clock.millis(), map.clusterId());
+      };
+    }
   }
 
   /** Each kind has its own permits. */
@@ -108,27 +113,11 @@ public class Reads {
     /** Of series, label names and label values. */
     LOOKUP,
     REMOTE_READ,
-    RULE_GROUP
-  }
-
-  /**
-   * What a read requires of the state that it sees.
-   *
-   * @param stalenessMax maximum age of the state for a stale read; null for no bound
-   * @param token the {@link ReadToken} as sent, or empty
-   * @param label the user sees only series with this label; null means all series
-   */
-  record Demand(
-      Consistency consistency,
-      @Nullable Duration stalenessMax,
-      String token,
-      @Nullable UserLabel label) {
-
-    public Demand {
-      if (stalenessMax != null && stalenessMax.isNegative()) {
-        throw new IllegalArgumentException("invalid maximum staleness: " + stalenessMax);
-      }
-    }
+    RULE_GROUP,
+    /** Of one shard, for another node. */
+    SHARD_READ,
+    /** The same for a streamed remote read, whose slow client must not hold up queries. */
+    SHARD_STREAM
   }
 
   /** The storage that a read may see, and the time by this node's clock. */
@@ -169,32 +158,6 @@ public class Reads {
         return marked;
       }
       return marked.withHeader(ReadToken.HEADER, ReadToken.ofAll(clusterId, indexes).toString());
-    }
-  }
-
-  /** What a read promises; the parameter {@code consistency}. */
-  enum Consistency {
-    /** Everything acknowledged before the read began is seen. Needs a majority of the nodes. */
-    LINEARIZABLE,
-    /** Sees what the leader, or a node that believes it leads, has applied. */
-    LEADER,
-    /** Sees what this node has applied, however old unless a bound is given. */
-    STALE;
-
-    static Consistency of(String parameter) throws ApiError {
-      return switch (parameter) {
-        case "", "linearizable" -> LINEARIZABLE;
-        case "leader" -> LEADER;
-        case "stale" -> STALE;
-        default ->
-            throw ApiError.badParameter(
-                "consistency", "expected linearizable, leader or stale, got \"" + parameter + "\"");
-      };
-    }
-
-    @Override
-    public String toString() {
-      return name().toLowerCase(Locale.ROOT);
     }
   }
 
@@ -262,14 +225,9 @@ public class Reads {
     return limits;
   }
 
-  /** Only waits for the read index: for reads that are cheap, or take memory and permit later. */
-  View view(Demand demand) throws ApiError, InterruptedException {
-    return view(demand, INDEX_WAIT_MAX);
-  }
-
   /** The only way to the storage, so that a user's label always restricts what is seen. */
-  private View view(Demand demand, Duration timeout) throws ApiError, InterruptedException {
-    return await(demand, timeout).restrictedTo(demand.label());
+  View view(Demand demand, Duration timeout) throws ApiError, InterruptedException {
+    return gate.await(demand, timeout).restrictedTo(demand.label());
   }
 
   HttpReply answer(Kind kind, HttpRequest request, Demand demand, Parsing<Answer> parsing)
@@ -333,6 +291,8 @@ public class Reads {
           throw e;
         }
         bytes = runs + 1 < RUNS_MAX ? e.neededBytes() + e.neededBytes() / 2 : Long.MAX_VALUE;
+      } catch (ApiError.Unchecked e) {
+        throw ApiError.of(e);
       } catch (RequestTimedOut | QueryTimedOut e) {
         throw timedOut(deadline.timeout());
       } finally {
@@ -372,29 +332,9 @@ public class Reads {
     return Math.max(parameters, request.body().length);
   }
 
-  /** Waits until every shard satisfies the demand. Tests override it to read without Raft. */
-  View await(Demand demand, Duration timeout) throws ApiError, InterruptedException {
-    ShardMap shards = ReadyShards.of(table);
-
-    ReadToken token =
-        demand.token().isEmpty() ? null : ReadToken.parse(demand.token(), shards.clusterId());
-    Duration wait = timeout.compareTo(INDEX_WAIT_MAX) < 0 ? timeout : INDEX_WAIT_MAX;
-    Demand ofEach = shards.shardCount() == 1 ? demand : forSeveralShards(demand);
-    List<ShardReader> storages =
-        onEachShard(
-            shards.requireAllReplicas(),
-            "read-shard-",
-            "a read index",
-            shard -> await(shard, ofEach, token, wait));
-    return new View(
-        new ShardedStorage(storages), demand.consistency(), clock.millis(), shards.clusterId());
-  }
-
-  /** Shards may have different leaders, so a leader read becomes a linearizable one. */
-  private static Demand forSeveralShards(Demand demand) {
-    return demand.consistency() == Consistency.LEADER
-        ? new Demand(Consistency.LINEARIZABLE, null, demand.token(), demand.label())
-        : demand;
+  /** Runs another node's read under a permit, without waiting for one. */
+  void serve(boolean isStreamed, Runnable work) throws ApiError, InterruptedException {
+    permits(isStreamed ? Kind.SHARD_STREAM : Kind.SHARD_READ).runNow(work);
   }
 
   @FunctionalInterface
@@ -430,82 +370,6 @@ public class Reads {
       throw new IllegalStateException(what + " failed unexpectedly", e);
     } finally {
       others.forEach(task -> task.cancel(true));
-    }
-  }
-
-  /** A barrier that passed, and its start time: the replica has all that was committed by then. */
-  private record Barrier(ShardReplica replica, long nanos) {}
-
-  /** Returns the replica's storage once it has what a read has to see. */
-  private ShardReader await(
-      ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
-      throws ApiError, InterruptedException {
-    switch (demand.consistency()) {
-      case LINEARIZABLE ->
-          catchUp(
-              replica,
-              wait,
-              "no linearizable read was possible",
-              "; consistency=stale reads what this node has");
-      case LEADER -> requireLeader(replica);
-      case STALE -> {
-        Duration max = demand.stalenessMax();
-        if (max != null && !isWithin(replica, max)) {
-          catchUp(
-              replica,
-              wait,
-              "this node may be more than " + max.toMillis() + " ms behind, and did not catch up",
-              "");
-        }
-      }
-    }
-    // A barrier covers all that was committed before it, and so any valid token.
-    long seen = token == null ? -1 : token.indexOf(replica.shard());
-    if (replica.storage().publishedIndex() < seen) {
-      catchUp(
-          replica, wait, "entry " + seen + " of the read token was not applied on this node", "");
-      if (replica.storage().publishedIndex() < seen) {
-        throw ApiError.unavailable(
-            "the cluster has no entry "
-                + seen
-                + ", which the read token refers to; it may have been recovered from older"
-                + " data, so query without the token");
-      }
-    }
-    Optional<Refusal> distrust = replica.whyNotAnswering(); // even for a stale read
-    if (distrust.isPresent()) {
-      throw ApiError.unavailable(distrust.get().reason());
-    }
-    return replica.storage();
-  }
-
-  private boolean isWithin(ShardReplica replica, Duration max) {
-    Barrier last = lastBarriers.get(replica.shard());
-    return last != null
-        && last.replica == replica
-        && System.nanoTime() - last.nanos <= max.toNanos();
-  }
-
-  private static void requireLeader(ShardReplica replica) throws ApiError {
-    if (!replica.isReadyLeader()) {
-      Member leader = replica.leader();
-      throw ApiError.unavailable(
-          "consistency=leader needs the leader, which this node is not; "
-              + (leader == null
-                  ? "retry after the election"
-                  : "ask " + leader.name() + " at " + leader.httpAddress()));
-    }
-  }
-
-  private void catchUp(ShardReplica replica, Duration timeout, String what, String hint)
-      throws ApiError, InterruptedException {
-    long begunNanos = System.nanoTime();
-    try {
-      long _ = replica.awaitReadable(timeout);
-      lastBarriers.set(replica.shard(), new Barrier(replica, begunNanos));
-    } catch (ReplicaFailure.Unavailable e) {
-      throw ApiError.unavailable(
-          what + " within " + timeout.toMillis() + " ms: " + e.getMessage() + hint);
     }
   }
 }

@@ -8,6 +8,8 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
+import io.rafttsdb.node.read.Demand;
+import io.rafttsdb.node.read.SeriesMerge;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -35,7 +37,7 @@ record RemoteReadEndpoint(Reads reads) {
   }
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
-    Reads.Demand demand = new ReadParameters(request).demand();
+    Demand demand = new ReadParameters(request).demand();
     return reads.answer(
         Reads.Kind.REMOTE_READ,
         request,
@@ -66,9 +68,16 @@ record RemoteReadEndpoint(Reads reads) {
       Permits.Permit permit,
       ShardedStorage.Querier captured)
       throws ApiError {
-    List<List<SeriesView>> series =
-        HaPairReads.of(request, read.storage().replicaLabel())
-            .select(captured, asked.selections(), read.budget());
+    HaPairReads pair = HaPairReads.of(request, read.storage().replicaLabel());
+    if (asked.responseType() == RemoteReadRequest.ResponseType.STREAMED_XOR_CHUNKS
+        && read.storage().hasRemoteShards()
+        && !pair.widensAny(asked.selections())) {
+      boolean withChunks = !asked.queries().stream().allMatch(RemoteReadRequest.Query::labelsOnly);
+      SeriesMerge merge = read.storage().stream(asked.selections(), withChunks, read.budget());
+      return read.mark(
+          streamed(asked, read, permit, merge::forEach, merge::close), read.storage().indexes());
+    }
+    List<List<SeriesView>> series = pair.select(captured, asked.selections(), read.budget());
     HttpReply reply =
         switch (asked.responseType()) {
           case SAMPLES -> {
@@ -78,18 +87,7 @@ record RemoteReadEndpoint(Reads reads) {
             }
           }
           case STREAMED_XOR_CHUNKS ->
-              HttpReply.streamed(
-                  200,
-                  ChunkedReadStream.CONTENT_TYPE,
-                  out -> {
-                    // The stream holds the permit and the querier until it has been written.
-                    try (permit;
-                        captured) {
-                      write(asked, series, new ChunkedReadStream(out, read.budget()));
-                    } catch (MissingBlock | UnreadableChunks | MemoryRefused e) {
-                      throw new HttpReply.BodyFailure(PrometheusApi.plainText(ApiError.of(e)), e);
-                    }
-                  });
+              streamed(asked, read, permit, visitor -> visit(series, visitor), captured::close);
         };
     return read.mark(reply, captured.indexes());
   }
@@ -111,23 +109,55 @@ record RemoteReadEndpoint(Reads reads) {
         .withHeader("Content-Encoding", "snappy");
   }
 
-  private static void write(
-      RemoteReadRequest read, List<List<SeriesView>> captured, ChunkedReadStream stream)
+  /** One pass over the selected series. */
+  @FunctionalInterface
+  private interface Pass {
+    void forEach(SeriesMerge.Visitor visitor) throws IOException;
+  }
+
+  private static void visit(List<List<SeriesView>> captured, SeriesMerge.Visitor visitor)
       throws IOException {
-    long beginNanos = System.nanoTime();
-    for (int i = 0; i < read.queries().size(); i++) {
-      boolean labelsOnly = read.queries().get(i).labelsOnly();
+    for (int i = 0; i < captured.size(); i++) {
       for (SeriesView series : captured.get(i)) {
-        if (System.nanoTime() - beginNanos > STREAM_TIME_MAX.toNanos()) {
-          throw new IOException("the client did not read the response within " + STREAM_TIME_MAX);
-        }
-        if (labelsOnly) {
-          stream.labels(i, series.labels());
-        } else {
-          stream.series(i, series);
-        }
+        visitor.visit(i, series);
       }
     }
+  }
+
+  /** The stream holds the permit and the series until it has been written. */
+  private static HttpReply streamed(
+      RemoteReadRequest asked,
+      Reads.Read read,
+      Permits.Permit permit,
+      Pass series,
+      Runnable release) {
+    return HttpReply.streamed(
+        200,
+        ChunkedReadStream.CONTENT_TYPE,
+        out -> {
+          try (permit) {
+            write(asked, series, new ChunkedReadStream(out, read.budget()));
+          } catch (MissingBlock | UnreadableChunks | MemoryRefused | ApiError.Unchecked e) {
+            throw new HttpReply.BodyFailure(PrometheusApi.plainText(ApiError.of(e)), e);
+          } finally {
+            release.run();
+          }
+        });
+  }
+
+  private static void write(RemoteReadRequest read, Pass selected, ChunkedReadStream stream)
+      throws IOException {
+    long beginNanos = System.nanoTime();
+    selected.forEach((query, series) -> {
+      if (System.nanoTime() - beginNanos > STREAM_TIME_MAX.toNanos()) {
+        throw new IOException("the client did not read the response within " + STREAM_TIME_MAX);
+      }
+      if (read.queries().get(query).labelsOnly()) {
+        stream.labels(query, series.labels());
+      } else {
+        stream.series(query, series);
+      }
+    });
   }
 
   private static RemoteReadRequest decoded(byte[] body, RequestBudget budget) throws ApiError {

@@ -5,6 +5,8 @@ import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.read.Consistency;
+import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.SeriesSource;
@@ -51,8 +53,7 @@ public final class RuleQueries {
   /** An entry in a set, and the object of its labels. */
   private static final long FOUND_BYTES = 96;
 
-  private static final Reads.Demand LINEARIZABLE =
-      new Reads.Demand(Reads.Consistency.LINEARIZABLE, null, "", null);
+  private static final Demand LINEARIZABLE = new Demand(Consistency.LINEARIZABLE, null, "", null);
 
   private final Reads reads;
   private final PromQl engine;
@@ -79,9 +80,9 @@ public final class RuleQueries {
    */
   public <T> T evaluate(Duration interval, LongSupplier stateBytes, Work<T> work)
       throws ApiError, InterruptedException {
-    ShardedStorage storage = reads.view(LINEARIZABLE).storage();
     Duration timeouts = limits.timeout().multipliedBy(TIMEOUTS_PER_GROUP);
     Duration timeout = interval.compareTo(timeouts) > 0 ? interval : timeouts;
+    ShardedStorage storage = storage(timeout);
     return reads
         .permits(Reads.Kind.RULE_GROUP)
         .call(
@@ -95,6 +96,13 @@ public final class RuleQueries {
                 return work.with(new View(storage, budget));
               }
             });
+  }
+
+  /** The group's own time begins only when it has its permit and its memory. */
+  private ShardedStorage storage(Duration groupTimeout) throws ApiError, InterruptedException {
+    return reads
+        .view(LINEARIZABLE, groupTimeout.plus(Permits.WAIT_MAX).plus(MEMORY_WAIT))
+        .storage();
   }
 
   @FunctionalInterface
@@ -172,7 +180,7 @@ public final class RuleQueries {
 
     /** A view with the same budget that includes all writes acknowledged until now. */
     public View renewed() throws ApiError, InterruptedException {
-      return new View(reads.view(LINEARIZABLE).storage(), group);
+      return new View(storage(group.deadline().left()), group);
     }
 
     private final class RuleBudget implements RequestBudget {

@@ -12,7 +12,6 @@ import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
-import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
@@ -98,7 +97,6 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
           List<Selection> selections = selections(parameters, parsing);
           return read -> {
             ShardedStorage storage = read.storage();
-            List<Long> indexes = storage.publishedIndexes();
             Best best =
                 read.lookUp(budget -> {
                   try (BudgetScope all = budget.nested()) {
@@ -111,7 +109,7 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
             Results results =
                 new Results(key, best.found, batch, withScore, families, best.hasMore);
             return read.mark(
-                HttpReply.streamed(200, "application/x-ndjson", results::write), indexes);
+                HttpReply.streamed(200, "application/x-ndjson", results::write), storage.indexes());
           };
         });
   }
@@ -219,10 +217,9 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
 
   private static Map<String, MetricMetadata> families(ShardedStorage storage, BudgetScope budget) {
     Map<String, MetricMetadata> families = new HashMap<>();
-    for (SelectedMetadata shard : storage.metadata(budget)) {
-      budget.charge((long) BudgetScope.ENTRY_BYTES * shard.families().size());
-      shard.families().forEach(each -> families.put(each.family(), each));
-    }
+    List<MetricMetadata> all = storage.metadata(budget).families();
+    budget.charge((long) BudgetScope.ENTRY_BYTES * all.size());
+    all.forEach(each -> families.put(each.family(), each));
     return families;
   }
 

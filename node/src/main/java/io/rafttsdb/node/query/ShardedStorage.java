@@ -1,6 +1,13 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.read.FindLabels;
+import io.rafttsdb.node.read.SelectSeries;
+import io.rafttsdb.node.read.SeriesMerge;
+import io.rafttsdb.node.read.ShardAnswer;
+import io.rafttsdb.node.read.ShardOperation;
+import io.rafttsdb.node.read.ShardSet;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
@@ -12,7 +19,6 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
@@ -23,77 +29,90 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
-import java.util.stream.Stream;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A single view of all shards. Each series is in exactly one shard, and each shard is read at its
- * own log index. Thread-safe.
- *
- * @param only a matcher added to every selection; null for no restriction
+ * own log index. It belongs to one read, and is used by one thread at a time.
  */
-record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
+final class ShardedStorage {
 
   /** Suffixes that the series of a metric family may add to its name. */
   private static final List<String> SUFFIXES =
       List.of("_total", "_bucket", "_sum", "_count", "_gsum", "_gcount", "_created", "_info");
 
-  ShardedStorage {
-    shards = List.copyOf(shards);
+  private final ShardSet shards;
+
+  /** Only series with this label are visible; null for no restriction. */
+  private final @Nullable UserLabel only;
+
+  ShardedStorage(ShardSet shards) {
+    this(shards, null);
   }
 
   ShardedStorage(List<ShardReader> shards) {
-    this(shards, null);
+    this(ShardSet.of(shards));
+  }
+
+  private ShardedStorage(ShardSet shards, @Nullable UserLabel only) {
+    this.shards = shards;
+    this.only = only;
   }
 
   /** Restricts the view to the series with a label, and to their metadata. */
   ShardedStorage restrictedTo(UserLabel label) {
+    requireUnrestricted();
+    return new ShardedStorage(shards, label);
+  }
+
+  private void requireUnrestricted() {
     if (only != null) {
-      throw new IllegalStateException("restricted to " + only + " already");
+      throw new IllegalStateException("expected to read series with " + only + ", not all");
     }
-    return new ShardedStorage(shards, matcher(label));
   }
 
   static Matcher matcher(UserLabel label) {
     return new Matcher(Matcher.Type.EQUAL, label.name(), label.value());
   }
 
-  /** The unrestricted shards; throws on a restricted view. */
-  @Override
-  public List<ShardReader> shards() {
-    if (only != null) {
-      throw new IllegalStateException("expected to read series with " + only + ", not all");
-    }
-    return shards;
+  /** See {@link ShardSet#allLocal}; throws on a restricted view. */
+  Optional<List<ShardReader>> allLocal() {
+    requireUnrestricted();
+    return shards.allLocal();
+  }
+
+  boolean hasRemoteShards() {
+    return shards.allLocal().isEmpty();
+  }
+
+  /** Empty unless the cluster has stored a placement table. */
+  Optional<Placement> placement() {
+    return shards.placement();
   }
 
   /** The label that is removed from the series of HA pairs; empty if there is none. */
   String replicaLabel() {
-    Settings settings = shards.isEmpty() ? null : shards.getFirst().settings();
+    Settings settings = shards.settings();
     return settings == null ? "" : settings.ingest().replicaLabel();
-  }
-
-  private List<Selection> visible(List<Selection> selections) {
-    return only == null
-        ? selections
-        : selections.stream()
-            .map(each -> new Selection(visibleBy(each.matchers()), each.minMs(), each.maxMs()))
-            .toList();
-  }
-
-  private List<Matcher> visibleBy(List<Matcher> matchers) {
-    return only == null ? matchers : Stream.concat(matchers.stream(), Stream.of(only)).toList();
   }
 
   /** A querier for one read, charged to its budget. */
   Querier querier(RequestBudget budget) {
-    return querier(budget, Querier.SERIES_MAX);
+    return new Querier(budget, Querier.SERIES_MAX, true);
   }
 
-  Querier querier(RequestBudget budget, int seriesMax) {
-    return new Querier(budget, seriesMax);
+  /** A querier for any number of series, of which only the labels may be read. */
+  Querier labelsQuerier(RequestBudget budget) {
+    return new Querier(budget, Integer.MAX_VALUE, false);
+  }
+
+  /** Selects series for a single pass, without keeping those of remote shards in memory. */
+  SeriesMerge stream(List<Selection> selections, boolean withChunks, RequestBudget budget) {
+    return SeriesMerge.open(
+        shards, new SelectSeries(selections, Querier.SERIES_MAX, withChunks), only, budget);
   }
 
   private static int count(SelectedSeries selected) {
@@ -108,43 +127,36 @@ record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
 
   /** Label names of the series that any of the selections has, sorted bytewise. */
   List<String> labelNames(List<Selection> selections, BudgetScope budget) {
-    List<Selection> visible = visible(selections);
-    return union(budget, (shard, scope) -> shard.labelNames(visible, scope));
+    return union(new FindLabels(null, selections), budget);
   }
 
   /** Values of a label in the series that any of the selections has, sorted bytewise. */
   List<String> labelValues(String name, List<Selection> selections, BudgetScope budget) {
-    List<Selection> visible = visible(selections);
-    return union(budget, (shard, scope) -> shard.labelValues(name, visible, scope));
+    return union(new FindLabels(name, selections), budget);
   }
 
-  List<SelectedExemplars> exemplars(
-      List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
-    List<List<Matcher>> visible = selectors.stream().map(this::visibleBy).toList();
-    return shards.stream().map(shard -> shard.exemplars(visible, minMs, maxMs, budget)).toList();
+  /** Each shard's result of an operation that holds only memory. They stay charged. */
+  <T> List<T> collect(ShardOperation<T> operation, BudgetScope budget) {
+    List<T> results = new ArrayList<>();
+    shards.ask(operation, only, budget.request(), answer -> results.add(answer.moveTo(budget)));
+    return results;
   }
 
-  /**
-   * The metadata of each shard; a family is in at most one. A restricted view has the metadata of
-   * its visible metrics, whoever wrote it.
-   */
-  List<SelectedMetadata> metadata(BudgetScope budget) {
-    List<SelectedMetadata> all = shards.stream().map(ShardReader::metadata).toList();
+  /** From shard 0. A restricted view has the metadata of its visible metrics, whoever wrote it. */
+  SelectedMetadata metadata(BudgetScope budget) {
+    SelectedMetadata all = shards.metadata();
     if (only == null) {
       return all;
     }
-    all.forEach(shard -> budget.charge((long) BudgetScope.SLOT_BYTES * shard.families().size()));
+    budget.charge((long) BudgetScope.SLOT_BYTES * all.families().size());
     try (BudgetScope names = budget.nested()) {
       Selection ever = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
       List<String> visible = labelValues(Labels.METRIC_NAME, List.of(ever), names);
       names.charge((long) BudgetScope.ENTRY_BYTES * visible.size());
       Set<String> metrics = new HashSet<>(visible);
-      return all.stream()
-          .map(shard ->
-              new SelectedMetadata(
-                  shard.index(),
-                  shard.families().stream().filter(each -> isOf(each.family(), metrics)).toList()))
-          .toList();
+      return new SelectedMetadata(
+          all.index(),
+          all.families().stream().filter(each -> isOf(each.family(), metrics)).toList());
     }
   }
 
@@ -153,37 +165,43 @@ record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
         || SUFFIXES.stream().anyMatch(suffix -> metrics.contains(family + suffix));
   }
 
-  private List<String> union(
-      BudgetScope budget, BiFunction<ShardReader, BudgetScope, List<String>> lookup) {
-    if (shards.size() == 1) {
-      return lookup.apply(shards.getFirst(), budget);
-    }
+  private List<String> union(FindLabels lookup, BudgetScope budget) {
+    List<List<String>> ofOnlyShard = new ArrayList<>(1);
     ChargedStrings found = new ChargedStrings(budget);
-    for (ShardReader shard : shards) {
-      try (BudgetScope ofShard = budget.nested()) {
-        lookup.apply(shard, ofShard).forEach(found::add);
-      }
-    }
-    return found.toSorted();
+    shards.ask(
+        lookup,
+        only,
+        budget.request(),
+        answer -> {
+          try (answer) {
+            if (shards.numbers().size() == 1) { // known only now, as the shard may have split
+              ofOnlyShard.add(answer.moveTo(budget));
+            } else {
+              answer.result().forEach(found::add);
+            }
+          }
+        });
+    return ofOnlyShard.isEmpty() ? found.toSorted() : ofOnlyShard.getFirst();
   }
 
-  /** Each shard's current log index; a later read sees this one or a higher one. */
-  List<Long> publishedIndexes() {
-    return shards.stream().map(ShardReader::publishedIndex).toList();
+  /** See {@link ShardSet#indexes}. */
+  List<Long> indexes() {
+    return shards.indexes();
   }
 
-  /** The states of all shards, for {@link #changedFromMs}. */
-  List<Mark> marks() {
-    return shards.stream().map(ShardReader::mark).toList();
+  /** See {@link ShardSet#marks}. */
+  Map<Integer, Mark> marks() {
+    return shards.marks();
   }
 
-  /** Samples before this time are unchanged since the marks; Long.MIN_VALUE if any may differ. */
-  long changedFromMs(List<Mark> since) {
-    long changedMs = since.size() == shards.size() ? Long.MAX_VALUE : Long.MIN_VALUE;
-    for (int i = 0; i < shards.size() && changedMs > Long.MIN_VALUE; i++) {
-      changedMs = Math.min(changedMs, shards.get(i).changedFromMs(since.get(i)));
-    }
-    return changedMs;
+  /** See {@link ShardSet#watchChanges}. */
+  void watchChanges(Map<Integer, Mark> since, RequestBudget budget) {
+    shards.watchChanges(since, budget);
+  }
+
+  /** See {@link ShardSet#changedFromMs}. */
+  long changedFromMs() {
+    return shards.changedFromMs();
   }
 
   /** Selects the series of one query within its budget, and records each shard's log index. */
@@ -197,12 +215,14 @@ record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
     private final RequestBudget request;
     private final BudgetScope budget;
     private final int seriesMax;
-    private final List<SelectedSeries> selected = new ArrayList<>(1);
+    private final boolean withChunks;
+    private final List<ShardAnswer<?>> selected = new ArrayList<>(1);
     private List<Long> indexes = List.of();
     private long count;
     private boolean hasFailed;
 
-    private Querier(RequestBudget request, int seriesMax) {
+    private Querier(RequestBudget request, int seriesMax, boolean withChunks) {
+      this.withChunks = withChunks;
       this.request = request;
       this.budget = new BudgetScope(request);
       this.seriesMax = seriesMax;
@@ -223,8 +243,8 @@ record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
           distinct.add(selections.get(k));
         }
       }
-      List<SelectedSeries> ofShards = selectInShards(visible(distinct));
-      indexes = ofShards.stream().map(SelectedSeries::index).toList();
+      List<SelectedSeries> ofShards =
+          ask(new SelectSeries(distinct, seriesMax, withChunks), ShardedStorage::count);
       // A shard makes views on each access but charges them once, so repeats must share them.
       boolean hasRepeats = distinct.size() < selections.size();
       List<List<SeriesView>> found =
@@ -233,24 +253,30 @@ record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
       return Arrays.stream(placeOf).mapToObj(found::get).toList();
     }
 
-    /** Throws {@link LimitExceeded} above the limit on all shards' series together. */
-    private List<SelectedSeries> selectInShards(List<Selection> selections) {
-      List<SelectedSeries> ofShards = new ArrayList<>(shards.size());
-      int left = seriesMax;
-      for (ShardReader shard : shards) {
-        try {
-          ofShards.add(shard.select(selections, left, request));
-        } catch (LimitExceeded e) {
-          throw new LimitExceeded(seriesMax); // the other names only what was left of it
-        }
-        selected.add(ofShards.getLast());
-        left -= ShardedStorage.count(ofShards.getLast());
-      }
-      count += seriesMax - left;
-      return ofShards;
+    /**
+     * Each shard's result in the order of the pieces, valid until this querier is closed. Throws
+     * {@link LimitExceeded} above the limit on all shards' series together.
+     */
+    <T> List<T> ask(ShardOperation<T> operation, ToLongFunction<T> seriesCount) {
+      List<T> results = new ArrayList<>();
+      long before = count;
+      shards.ask(
+          operation,
+          only,
+          request,
+          answer -> {
+            selected.add(answer);
+            results.add(answer.result());
+            count += seriesCount.applyAsLong(answer.result());
+            if (count - before > seriesMax) {
+              throw new LimitExceeded(seriesMax);
+            }
+          });
+      indexes = shards.indexes();
+      return results;
     }
 
-    private List<List<SeriesView>> merged(List<SelectedSeries> shards) {
+    List<List<SeriesView>> merged(List<SelectedSeries> shards) {
       shards.forEach(
           shard -> budget.charge((long) BudgetScope.SLOT_BYTES * ShardedStorage.count(shard)));
       List<List<SeriesView>> merged = new ArrayList<>();
@@ -283,7 +309,7 @@ record ShardedStorage(List<ShardReader> shards, @Nullable Matcher only) {
     /** Releases what was selected; the querier may then select again. */
     @Override
     public void close() {
-      selected.forEach(SelectedSeries::close);
+      selected.forEach(ShardAnswer::close);
       selected.clear();
       budget.close();
       count = 0;

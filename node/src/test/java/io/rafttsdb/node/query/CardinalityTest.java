@@ -2,8 +2,7 @@ package io.rafttsdb.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.query.TsdbStatusEndpoint.Cardinality;
-import io.rafttsdb.node.query.TsdbStatusEndpoint.Cardinality.Count;
+import io.rafttsdb.node.query.Cardinality.Count;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.BudgetScope;

@@ -8,7 +8,8 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.query.Reads.Consistency;
+import io.rafttsdb.node.read.Consistency;
+import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;
 import io.rafttsdb.storage.Shard;
 import java.net.URI;
@@ -52,7 +53,7 @@ final class LongReadsTest {
                     new ShardedStorage(List.of(new Shard())), demand.consistency(), 0, null),
             1 << 30,
             QueryPolicy.DEFAULT);
-    Reads.Demand demand = new Reads.Demand(Consistency.STALE, null, "", null);
+    Demand demand = new Demand(Consistency.STALE, null, "", null);
     Router router =
         Router.builder()
             .get(

@@ -3,13 +3,12 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.admission.MemoryPool;
-import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.NodeMetrics;
-import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.query.Reads.Gate;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -81,23 +80,8 @@ final class ReadServer implements AutoCloseable {
     this.server = start(endpoints);
   }
 
-  /** Stands in for the wait for a read index. */
-  @FunctionalInterface
-  interface Gate {
-    Reads.View await(Reads.Demand demand, Duration timeout) throws ApiError, InterruptedException;
-  }
-
   static Reads reads(Gate gate, long memoryBytes, QueryPolicy policy) {
-    return new Reads(
-        new ShardTable(),
-        () -> Instant.ofEpochMilli(NOW_MS),
-        new MemoryPool(() -> memoryBytes),
-        policy) {
-      @Override
-      View await(Demand demand, Duration timeout) throws ApiError, InterruptedException {
-        return gate.await(demand, timeout);
-      }
-    };
+    return new Reads(gate, new MemoryPool(() -> memoryBytes), policy);
   }
 
   private static ReadEndpoints endpoints(Gate gate, long memoryBytes, QueryPolicy policy) {

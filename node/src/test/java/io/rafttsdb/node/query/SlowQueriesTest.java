@@ -68,7 +68,7 @@ class SlowQueriesTest {
   void aQueryEndsWhenItsClientGoes() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch ended = new CountDownLatch(1);
-    ReadServer.Gate neverReadable =
+    Reads.Gate neverReadable =
         (demand, timeout) -> {
           begun.countDown();
           try {

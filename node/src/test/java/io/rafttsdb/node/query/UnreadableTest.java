@@ -42,7 +42,7 @@ class UnreadableTest {
     return state;
   }
 
-  private static ReadServer.Gate gate(Shard shard, Runnable opening) {
+  private static Reads.Gate gate(Shard shard, Runnable opening) {
     return (demand, timeout) -> {
       opening.run();
       return new Reads.View(new ShardedStorage(List.of(shard)), demand.consistency(), 1_000, null);

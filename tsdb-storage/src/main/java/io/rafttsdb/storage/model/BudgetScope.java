@@ -37,6 +37,11 @@ public final class BudgetScope implements AutoCloseable {
     return new BudgetScope(RequestBudget.UNLIMITED);
   }
 
+  /** For work on other threads, which can't share a scope. */
+  public RequestBudget request() {
+    return request;
+  }
+
   /** Another scope of the same request, for memory that is freed sooner. */
   public BudgetScope nested() {
     request.checkDeadline(); // many short scopes would otherwise never check

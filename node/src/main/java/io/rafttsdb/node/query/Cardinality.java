@@ -1,0 +1,227 @@
+package io.rafttsdb.node.query;
+
+import io.rafttsdb.node.query.SummarizeHead.LabelSummary;
+import io.rafttsdb.storage.api.HeadStats.LabelCounts;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Labels.Bytewise;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Prometheus's top-N cardinality statistics over the Heads of all shards. Computed in one pass over
+ * all labels, keeping only the top N.
+ */
+final class Cardinality {
+
+  record Count(String name, long value) {
+
+    /** With its name, and its slots in the queue and in the sorted copy. */
+    long memoryBytes() {
+      return 24 + 2 * BudgetScope.SLOT_BYTES + BudgetScope.bytesOf(name);
+    }
+  }
+
+  /** Larger ones first, equal ones by name. */
+  private static final Comparator<Count> LARGEST_FIRST =
+      Comparator.comparingLong(Count::value).reversed().thenComparing(Count::name, Bytewise.ORDER);
+
+  private static final class Largest {
+    private final int limit;
+    private final BudgetScope budget;
+    private final PriorityQueue<Count> smallestFirst =
+        new PriorityQueue<>(LARGEST_FIRST.reversed());
+
+    Largest(int limit, BudgetScope budget) {
+      this.budget = budget;
+      this.limit = limit;
+    }
+
+    /** Whether a count can enter the top N; avoids building a name for the many that can't. */
+    boolean mayTake(long value) {
+      Count smallest = smallestFirst.peek();
+      return smallestFirst.size() < limit || smallest == null || value >= smallest.value;
+    }
+
+    void add(Count count) {
+      budget.charge(count.memoryBytes());
+      smallestFirst.add(count);
+      if (smallestFirst.size() > limit) {
+        budget.release(smallestFirst.remove().memoryBytes());
+      }
+    }
+
+    List<Count> sorted() {
+      return smallestFirst.stream().sorted(LARGEST_FIRST).toList();
+    }
+  }
+
+  /** The length prefixes of a name and a value, which Prometheus stores in each series. */
+  private static final int LENGTHS_BYTES = 2;
+
+  private final List<LabelCounts> shards;
+  private final BudgetScope budget;
+  private final Largest metrics;
+  private final Largest values;
+  private final Largest bytes;
+  private final Largest pairs;
+  private long pairCount;
+
+  private Cardinality(List<LabelCounts> shards, int limit, BudgetScope budget) {
+    this.shards = shards;
+    this.budget = budget;
+    this.metrics = new Largest(limit, budget);
+    this.values = new Largest(limit, budget);
+    this.bytes = new Largest(limit, budget);
+    this.pairs = new Largest(limit, budget);
+  }
+
+  /** Computes the top {@code limit} entries of each statistic. */
+  static Cardinality of(List<LabelCounts> shards, int limit, BudgetScope budget) {
+    Cardinality cardinality = new Cardinality(shards, limit, budget);
+    try (BudgetScope tree = budget.nested()) {
+      TreeSet<String> names = new TreeSet<>();
+      for (LabelCounts shard : shards) {
+        for (String name : shard.names()) {
+          tree.work(1);
+          if (names.add(name)) {
+            tree.charge(BudgetScope.ENTRY_BYTES + BudgetScope.SLOT_BYTES);
+          }
+        }
+      }
+      names.forEach(cardinality::count);
+    }
+    return cardinality;
+  }
+
+  /** The same from the shards' summaries, which makes it approximate for large Heads. */
+  static Cardinality merged(List<SummarizeHead.Summary> shards, int limit, BudgetScope budget) {
+    Cardinality merged = new Cardinality(List.of(), limit, budget);
+    try (BudgetScope tables = budget.nested()) {
+      forEachName(
+          shards.stream().flatMap(each -> each.metrics().stream()),
+          Count::name,
+          tables,
+          (name, counts) -> merged.metrics.add(sum(name, counts)));
+      forEachName(
+          shards.stream().flatMap(each -> each.pairs().stream()),
+          Count::name,
+          tables,
+          (name, counts) -> merged.pairs.add(sum(name, counts)));
+      forEachName(
+          shards.stream().flatMap(each -> each.labels().stream()),
+          LabelSummary::name,
+          tables,
+          (name, parts) ->
+              merged.label(
+                  name,
+                  LabelSummary.distinctValues(parts),
+                  parts.stream().mapToLong(LabelSummary::bytes).sum()));
+    }
+    return merged;
+  }
+
+  private static Count sum(String name, List<Count> counts) {
+    return new Count(name, counts.stream().mapToLong(Count::value).sum());
+  }
+
+  private static <T> void forEachName(
+      Stream<T> items,
+      Function<T, String> name,
+      BudgetScope budget,
+      BiConsumer<String, List<T>> action) {
+    Map<String, List<T>> groups = new HashMap<>();
+    items.forEach(item -> {
+      budget.work(1);
+      budget.charge(2 * BudgetScope.ENTRY_BYTES);
+      groups.computeIfAbsent(name.apply(item), _ -> new ArrayList<>(1)).add(item);
+    });
+    groups.forEach(action);
+  }
+
+  /** Counts a label over all shards; each value is handled at the first shard that has it. */
+  private void count(String name) {
+    long[] valuesAndBytes = new long[2];
+    for (int i = 0; i < shards.size(); i++) {
+      List<LabelCounts> earlier = shards.subList(0, i);
+      List<LabelCounts> later = shards.subList(i + 1, shards.size());
+      LabelCounts shard = shards.get(i);
+      shard.forEachValue(
+          name,
+          (value, here) -> {
+            budget.work(1);
+            if (seriesOf(earlier, name, value) == 0) {
+              long series = here + seriesOf(later, name, value);
+              pair(name, value, series);
+              valuesAndBytes[0]++;
+              valuesAndBytes[1] += series * pairBytes(name, value);
+            }
+          });
+    }
+    label(name, valuesAndBytes[0], valuesAndBytes[1]);
+  }
+
+  private void label(String name, long valueCount, long byteCount) {
+    pairCount += valueCount;
+    if (valueCount > 0) {
+      values.add(new Count(name, valueCount));
+      bytes.add(new Count(name, byteCount));
+    }
+  }
+
+  /** What a label takes in one series. */
+  static int pairBytes(String name, String value) {
+    return bytes(name) + bytes(value) + LENGTHS_BYTES;
+  }
+
+  private static int bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8).length;
+  }
+
+  private static long seriesOf(List<LabelCounts> shards, String name, String value) {
+    long series = 0;
+    for (LabelCounts shard : shards) {
+      series += shard.seriesOf(name, value);
+    }
+    return series;
+  }
+
+  private void pair(String name, String value, long series) {
+    if (name.equals(Labels.METRIC_NAME)) {
+      metrics.add(new Count(value, series));
+    }
+    if (pairs.mayTake(series)) {
+      pairs.add(new Count(name + "=" + value, series));
+    }
+  }
+
+  long pairCount() {
+    return pairCount;
+  }
+
+  List<Count> seriesByMetric() {
+    return metrics.sorted();
+  }
+
+  List<Count> valuesByLabel() {
+    return values.sorted();
+  }
+
+  /** Bytes of each label, its name and values counted for each series. */
+  List<Count> bytesByLabel() {
+    return bytes.sorted();
+  }
+
+  List<Count> seriesByPair() {
+    return pairs.sorted();
+  }
+}

@@ -1,0 +1,140 @@
+package io.rafttsdb.node.read;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.ReadToken;
+import io.rafttsdb.node.api.ReadyShards;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Settings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** What the shards of one read share: its demand, its deadline and the placement table. */
+final class ClusterRead implements ShardSet.Home {
+
+  /** Longer than an election, yet short enough to report a lost majority soon. */
+  static final Duration INDEX_WAIT_MAX = Duration.ofSeconds(10);
+
+  final ShardLocator node;
+  final Deadline deadline;
+  private final ShardMap atStart;
+  private final Consistency consistency;
+  private final @Nullable Duration stalenessMax;
+  private final @Nullable ReadToken token;
+
+  /** A linearizable read of the table since this read began. */
+  private volatile @Nullable ShardMap confirmed;
+
+  ClusterRead(ShardLocator node, ShardMap map, Demand demand, Deadline deadline) throws ApiError {
+    this.node = node;
+    this.deadline = deadline;
+    this.atStart = map;
+    this.token = demand.token().isEmpty() ? null : ReadToken.parse(demand.token(), map.clusterId());
+    this.stalenessMax = demand.stalenessMax();
+    this.consistency = demand.consistency();
+  }
+
+  ShardSet shards() throws ApiError, InterruptedException {
+    boolean isBehind = token != null && token.indexes().keySet().stream().anyMatch(this::isUnknown);
+    ShardMap map =
+        isBehind ? confirm("the read token names a shard that this node does not know") : atStart;
+    return new ShardSet(this, sources(map, Piece.WHOLE));
+  }
+
+  /** A retired shard is known, and needs no wait: its children began with all that it had. */
+  private boolean isUnknown(int shard) {
+    if (!atStart.hasStoredPlacement()) {
+      return shard >= atStart.shardCount();
+    }
+    ShardSplit split = atStart.placement().split();
+    return shard >= atStart.placement().nextShard()
+        || (split != null && !split.isSwitched() && split.children().contains(shard));
+  }
+
+  /** The shards that own the series of a piece. */
+  List<ShardSource> sources(ShardMap map, Piece whole) throws ApiError {
+    List<ShardSource> sources = new ArrayList<>();
+    for (int shard : map.routes().shards()) {
+      Piece piece = map.routes().pieceOf(shard).orElseThrow();
+      if (whole.covers(piece)) {
+        sources.add(new RoutedShard(this, map, shard, piece));
+      }
+    }
+    // Pieces nest, so a table has either all parts of a piece or an ancestor of it.
+    if (sources.isEmpty()) {
+      throw ApiError.unavailable("this node is restarting its replicas; try again");
+    }
+    return sources;
+  }
+
+  /** Whether other nodes may be asked. Without a stored table they may be too old for that. */
+  boolean mayAskOthers(ShardMap map) {
+    return node.isRemoteOnly || map.hasStoredPlacement();
+  }
+
+  Freshness freshness(ShardMap map, int shard) {
+    // Shards may have different leaders, so a leader read becomes a linearizable one.
+    boolean isRaised =
+        consistency == Consistency.LEADER && (map.shardCount() > 1 || mayAskOthers(map));
+    return new Freshness(
+        isRaised ? Consistency.LINEARIZABLE : consistency,
+        stalenessMax,
+        token == null ? -1 : token.indexOf(shard));
+  }
+
+  Duration indexWait() {
+    return deadline.timeout().compareTo(INDEX_WAIT_MAX) < 0 ? deadline.timeout() : INDEX_WAIT_MAX;
+  }
+
+  /**
+   * A table that is as fresh as the read must be. If it lists a sealed shard, then no child has
+   * taken a write that the read has to see.
+   */
+  ShardMap tableForSealed(int shard) throws ApiError, InterruptedException {
+    ShardReplica home = ReadyShards.of(node.table).home();
+    if (consistency == Consistency.STALE
+        && (stalenessMax == null || node.replicas.isWithin(home, stalenessMax))) {
+      return ReadyShards.of(node.table);
+    }
+    ShardMap known = confirmed;
+    return known != null && known.routes().pieceOf(shard).isPresent()
+        ? known
+        : confirm("shard " + shard + " is being split");
+  }
+
+  private ShardMap confirm(String why) throws ApiError, InterruptedException {
+    try {
+      ShardMap map = node.table.confirmed(deadline.leftUpTo(INDEX_WAIT_MAX));
+      confirmed = map;
+      return map;
+    } catch (StoreUnavailable e) {
+      throw ApiError.unavailable(
+          why + ", and reading the placement table from shard 0 failed: " + e.getMessage());
+    }
+  }
+
+  @Override
+  public @Nullable Settings settings() {
+    return atStart.settings();
+  }
+
+  @Override
+  public Optional<Placement> placement() {
+    return atStart.hasStoredPlacement() ? Optional.of(atStart.placement()) : Optional.empty();
+  }
+
+  @Override
+  public ShardReader await() throws ApiError, InterruptedException {
+    ShardMap map = ReadyShards.of(node.table);
+    return node.replicas.await(map.home(), freshness(map, Placement.HOME_SHARD), indexWait());
+  }
+}

@@ -1,0 +1,110 @@
+package io.rafttsdb.node.read;
+
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.Refusal;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Decides whether this node's replicas may be read, and waits until they may. Thread-safe. */
+final class LocalReplicas {
+
+  /** The newest read barrier that passed, by shard. It must not keep a deleted Head in memory. */
+  private final Map<Integer, Barrier> lastBarriers = new ConcurrentHashMap<>();
+
+  /** A replica that is still joining may lack blocks, and one that has left gets no entries. */
+  static Optional<ShardReplica> readable(ShardMap map, int shard) {
+    return map.replica(shard)
+        .filter(replica ->
+            !map.hasStoredPlacement()
+                || (map.placement().isHolder(replica.self().id(), shard)
+                    && !replica.isDismissed()
+                    && replica.membership().present().isVoter(replica.self())));
+  }
+
+  /** A barrier that passed, and its start time: the replica has all that was committed by then. */
+  private record Barrier(WeakReference<ShardReplica> replica, long nanos) {}
+
+  /**
+   * Returns the replica's storage once it has what a read has to see. An error that no other
+   * replica would cure is thrown as {@link ApiError.Unchecked}.
+   */
+  ShardReader await(ShardReplica replica, Freshness demand, Duration wait)
+      throws ApiError, InterruptedException {
+    switch (demand.consistency()) {
+      case LINEARIZABLE ->
+          catchUp(
+              replica,
+              wait,
+              "no linearizable read was possible",
+              "; consistency=stale reads what this node has");
+      case LEADER -> requireLeader(replica);
+      case STALE -> {
+        Duration max = demand.stalenessMax();
+        if (max != null && !isWithin(replica, max)) {
+          catchUp(
+              replica,
+              wait,
+              "this node may be more than " + max.toMillis() + " ms behind, and did not catch up",
+              "");
+        }
+      }
+    }
+    // A barrier covers all that was committed before it, and so any valid token.
+    long seen = demand.seenIndex();
+    if (replica.storage().publishedIndex() < seen) {
+      catchUp(
+          replica, wait, "entry " + seen + " of the read token was not applied on this node", "");
+      if (replica.storage().publishedIndex() < seen) {
+        throw ApiError.unavailable(
+                "the cluster has no entry "
+                    + seen
+                    + ", which the read token refers to; it may have been recovered from older"
+                    + " data, so query without the token")
+            .unchecked();
+      }
+    }
+    Optional<Refusal> distrust = replica.whyNotAnswering(); // even for a stale read
+    if (distrust.isPresent()) {
+      throw ApiError.unavailable(distrust.get().reason());
+    }
+    return replica.storage();
+  }
+
+  boolean isWithin(ShardReplica replica, Duration max) {
+    Barrier last = lastBarriers.get(replica.shard());
+    return last != null
+        && last.replica.refersTo(replica)
+        && System.nanoTime() - last.nanos <= max.toNanos();
+  }
+
+  private static void requireLeader(ShardReplica replica) throws ApiError {
+    if (!replica.isReadyLeader()) {
+      Member leader = replica.leader();
+      throw ApiError.unavailable(
+          "consistency=leader needs the leader, which this node is not; "
+              + (leader == null
+                  ? "retry after the election"
+                  : "ask " + leader.name() + " at " + leader.httpAddress()));
+    }
+  }
+
+  private void catchUp(ShardReplica replica, Duration timeout, String what, String hint)
+      throws ApiError, InterruptedException {
+    long begunNanos = System.nanoTime();
+    try {
+      long _ = replica.awaitReadable(timeout);
+      lastBarriers.put(replica.shard(), new Barrier(new WeakReference<>(replica), begunNanos));
+    } catch (ReplicaFailure.Unavailable e) {
+      throw ApiError.unavailable(
+          what + " within " + timeout.toMillis() + " ms: " + e.getMessage() + hint);
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package io.rafttsdb.node.read;
+
+import io.rafttsdb.storage.api.QueryFailure;
+import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** One replica gave no answer; another one may. The message says why. */
+public final class ReplicaMiss extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  /** The names are part of the protocol. */
+  public enum Kind {
+    /** The node has no replica that may be read. */
+    ABSENT,
+    /** Worth asking again soon, as during an election. */
+    TEMPORARY,
+    /** Not worth waiting for: the node is down, or short of memory, or its data is damaged. */
+    FAILED
+  }
+
+  private final Kind kind;
+
+  public ReplicaMiss(Kind kind, @Nullable String message) {
+    super(message);
+    this.kind = kind;
+  }
+
+  /** Throws the failure if another replica would fail likewise. */
+  static ReplicaMiss of(QueryFailure failure) {
+    return switch (failure) {
+      case EngineClosed _, QueryOvertaken _ ->
+          new ReplicaMiss(Kind.TEMPORARY, failure.getMessage());
+      case MissingBlock _, UnreadableChunks _ -> new ReplicaMiss(Kind.FAILED, failure.getMessage());
+      default -> throw failure;
+    };
+  }
+
+  Kind kind() {
+    return kind;
+  }
+}

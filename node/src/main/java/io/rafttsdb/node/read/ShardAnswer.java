@@ -1,0 +1,46 @@
+package io.rafttsdb.node.read;
+
+import io.rafttsdb.storage.model.BudgetScope;
+
+/** One shard's result, with the memory, files or connection that it holds until it is closed. */
+public final class ShardAnswer<T> implements AutoCloseable {
+
+  private final T result;
+  private final ShardMoment moment;
+  private final Charges charges;
+  private final Runnable release;
+  private boolean isClosed;
+
+  ShardAnswer(T result, ShardMoment moment, Charges charges, Runnable release) {
+    this.result = result;
+    this.moment = moment;
+    this.charges = charges;
+    this.release = release;
+  }
+
+  public T result() {
+    return result;
+  }
+
+  ShardMoment moment() {
+    return moment;
+  }
+
+  /** Closes an answer whose result holds only memory, and charges that to a scope instead. */
+  public T moveTo(BudgetScope scope) {
+    long bytes = charges.bytes();
+    close();
+    scope.charge(bytes);
+    return result;
+  }
+
+  /** Idempotent. */
+  @Override
+  public void close() {
+    if (!isClosed) {
+      isClosed = true;
+      release.run();
+      charges.releaseAll();
+    }
+  }
+}

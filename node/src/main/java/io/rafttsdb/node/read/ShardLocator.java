@@ -1,0 +1,98 @@
+package io.rafttsdb.node.read;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ShardReader;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Gives each read of a node its {@link ShardSet}. Thread-safe. */
+public final class ShardLocator implements MetricSource {
+
+  final ShardTable table;
+  final LocalReplicas replicas = new LocalReplicas();
+  final ShardReadClient client;
+  final boolean isRemoteOnly;
+  final LongAdder retries = new LongAdder();
+
+  /** The member that last answered for each shard. Keeping to it keeps cached results valid. */
+  private final Map<Integer, String> preferred = new ConcurrentHashMap<>();
+
+  /**
+   * With {@code isRemoteOnly} even local shards are read over HTTP, preferably from other nodes.
+   */
+  public ShardLocator(ShardTable table, PeerTransport transport, boolean isRemoteOnly) {
+    this.table = table;
+    this.client = new ShardReadClient(transport);
+    this.isRemoteOnly = isRemoteOnly;
+  }
+
+  /** Waits until the local replicas satisfy the demand. Remote ones do so when they are asked. */
+  public ShardSet open(ShardMap map, Demand demand, Duration timeout)
+      throws ApiError, InterruptedException {
+    try {
+      ShardSet shards = new ClusterRead(this, map, demand, Deadline.after(timeout)).shards();
+      shards.prepare();
+      return shards;
+    } catch (ApiError.Unchecked e) {
+      throw ApiError.of(e);
+    }
+  }
+
+  /** The local replicas, as other nodes read them. */
+  public ShardReadServer.Replicas served() {
+    return new ShardReadServer.Replicas() {
+      @Override
+      public boolean has(int shard) {
+        return LocalReplicas.readable(table.current(), shard).isPresent();
+      }
+
+      @Override
+      public ShardReader await(int shard, Freshness freshness, Duration wait)
+          throws ApiError, InterruptedException {
+        ShardReplica replica =
+            LocalReplicas.readable(table.current(), shard)
+                .orElseThrow(() -> ApiError.unavailable("the replica has just stopped"));
+        return replicas.await(replica, freshness, wait);
+      }
+    };
+  }
+
+  /** The holders of a shard, in the order in which to ask them. */
+  List<Member> candidates(ShardMap map, int shard) {
+    String self = map.self().id();
+    String last = preferred.get(shard);
+    List<Member> holders = new ArrayList<>(map.holders(shard));
+    Collections.rotate(holders, self.hashCode() + shard); // spreads the nodes over the replicas
+    holders.sort(
+        Comparator.comparing((Member each) -> each.id().equals(self) == isRemoteOnly)
+            .thenComparing(each -> !each.id().equals(last)));
+    return holders;
+  }
+
+  void prefer(int shard, Member member) {
+    preferred.put(shard, member.id());
+  }
+
+  @Override
+  public void collect(MetricSink sink) {
+    client.collect(sink);
+    sink.counter(
+        "raft_tsdb_shard_read_retries_total",
+        "Times that a read waited and tried again because no replica of a shard could answer.",
+        retries.sum());
+  }
+}

@@ -1,0 +1,63 @@
+package io.rafttsdb.node.read;
+
+import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.SelectedExemplars;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What a user may read of a local shard. The methods are those of {@link ShardReader}. */
+public final class ShardView {
+
+  private final ShardReader shard;
+  private final @Nullable Matcher only;
+
+  /** Shows only the series with the label; all series if it is null. */
+  public ShardView(ShardReader shard, @Nullable UserLabel label) {
+    this.shard = shard;
+    this.only = label == null ? null : new Matcher(Matcher.Type.EQUAL, label.name(), label.value());
+  }
+
+  public SelectedSeries select(List<Selection> selections, int seriesMax, RequestBudget budget) {
+    return shard.select(visible(selections), seriesMax, budget);
+  }
+
+  List<String> labelNames(List<Selection> selections, BudgetScope budget) {
+    return shard.labelNames(visible(selections), budget);
+  }
+
+  List<String> labelValues(String name, List<Selection> selections, BudgetScope budget) {
+    return shard.labelValues(name, visible(selections), budget);
+  }
+
+  SelectedExemplars exemplars(
+      List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
+    return shard.exemplars(selectors.stream().map(this::visibleBy).toList(), minMs, maxMs, budget);
+  }
+
+  /** For statistics over all series; throws on a restricted view. */
+  public ShardReader unrestricted() {
+    if (only != null) {
+      throw new IllegalStateException("expected to read series with " + only + ", not all");
+    }
+    return shard;
+  }
+
+  private List<Selection> visible(List<Selection> selections) {
+    return only == null
+        ? selections
+        : selections.stream()
+            .map(each -> new Selection(visibleBy(each.matchers()), each.minMs(), each.maxMs()))
+            .toList();
+  }
+
+  private List<Matcher> visibleBy(List<Matcher> matchers) {
+    return only == null ? matchers : Stream.concat(matchers.stream(), Stream.of(only)).toList();
+  }
+}
