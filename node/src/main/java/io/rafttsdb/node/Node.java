@@ -22,6 +22,7 @@ import io.rafttsdb.node.cluster.HealthEndpoints;
 import io.rafttsdb.node.cluster.MembersEndpoints;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerMonitor;
+import io.rafttsdb.node.cluster.PlannerLoop;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.cluster.ShardMembershipReconciler;
 import io.rafttsdb.node.cluster.SnapshotEndpoints;
@@ -140,6 +141,7 @@ public final class Node implements AutoCloseable {
   private final BackupSchedule backupSchedule;
   private final MembersEndpoints members;
   private final ShardMembershipReconciler shardMembers;
+  private final PlannerLoop planner;
   private final SplitCoordinator splits;
   private final Router router;
   private final HttpServer server;
@@ -233,8 +235,10 @@ public final class Node implements AutoCloseable {
             config.backups().isApiEnabled() || security != null);
     this.backupSchedule =
         new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock);
-    this.members = new MembersEndpoints(bootstrap, table, peers, new LeaderProxy(transport));
-    this.shardMembers = new ShardMembershipReconciler(table, peers);
+    this.members =
+        new MembersEndpoints(bootstrap, store, peers, monitor, new LeaderProxy(transport));
+    this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
+    this.planner = new PlannerLoop(store, monitor);
     this.splits = new SplitCoordinator(table, store, peers);
     this.replicaReports = new ReplicaReports(table, disk, head);
     this.metrics = metrics();
@@ -338,6 +342,7 @@ public final class Node implements AutoCloseable {
       node.monitor.start();
       node.starts.start();
       node.shardMembers.start();
+      node.planner.start();
       node.raft.start();
       node.backupSchedule.start();
       node.rules.start();
@@ -518,6 +523,7 @@ public final class Node implements AutoCloseable {
     starts.close();
     cpu.close();
     shardMembers.close();
+    planner.close();
     SelfMonitor self = selfMonitor;
     if (self != null) {
       self.close();

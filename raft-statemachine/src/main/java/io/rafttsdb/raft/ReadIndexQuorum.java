@@ -104,7 +104,9 @@ final class ReadIndexQuorum {
 
   /** Must not be called under this object's lock, which the answer takes. */
   private static void ask(LogAppender follower, TermCheck check, Round present) {
-    if (!check.ask(present.number)) {
+    // A listener's answer does not count. If it is promoted meanwhile, its next heartbeat does.
+    boolean votes = present.division.getRaftConf().getPeer(follower.getFollowerId()) != null;
+    if (votes && !check.ask(present.number)) {
       follower.triggerHeartbeat();
     }
   }

@@ -9,6 +9,7 @@ import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
@@ -41,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each step checks the current state first, so a job interrupted by a leader change resumes when
  * the same request is sent to the new leader. The majority never shrinks on the way: a lost voter
  * stays a voter until its replacement is one.
+ *
+ * <p>With a stored placement table the job covers only shard 0, where the node may remain a
+ * listener; {@link ReplicaMoves} waits for the other shards.
  */
 final class JoinJob {
 
@@ -70,6 +74,7 @@ final class JoinJob {
   private final JoinGoal goal;
   private final Identity.Joined cluster;
   private final ShardMap shards;
+  private final ShardTable table;
   private final ShardReplica replica;
   private final PeerClient peers;
   private volatile String step = "contacting the node";
@@ -78,7 +83,9 @@ final class JoinJob {
   /** When the present wait began or last saw progress. Owned by the job's thread. */
   private long progressNanos;
 
-  JoinJob(JoinGoal goal, Identity.Joined cluster, ShardMap shards, PeerClient peers) {
+  JoinJob(
+      JoinGoal goal, Identity.Joined cluster, ShardMap shards, ShardTable table, PeerClient peers) {
+    this.table = table;
     this.goal = goal;
     this.cluster = cluster;
     this.shards = shards;
@@ -176,12 +183,15 @@ final class JoinJob {
       throws NotLeader, Unavailable, Ended, InterruptedException {
     Membership now = replica.membership().present();
     if (goal.kind() == JoinGoal.Kind.ADD) {
-      Optional<Refusal> refusal = MembershipRules.addRefusal(now, goal.node(), node.incarnation());
+      Optional<Refusal> refusal =
+          MembershipRules.addRefusal(
+              now, goal.node(), node.incarnation(), shards.placement().isOnAllNodes());
       if (refusal.isPresent()) {
         return new ChangeResult.Refused(refusal.get().reason());
       }
     }
-    if (ShardMembershipReconciler.areSettled(shards) && now.isVoter(node)) {
+    if (now.isVoter(node)
+        && (isPlaced() ? now.settled() : ShardMembershipReconciler.areSettled(shards))) {
       return new ChangeResult.Done(node.name() + " is a voter");
     }
     step = "the node is starting";
@@ -193,16 +203,48 @@ final class JoinJob {
               + node.raftAddress()
               + "; retry with the correct Raft address (raft)");
     }
+    awaitNoSplit();
     step = "the node receives the log";
     give(node, RoleChange.Role.LISTENER);
     for (ShardReplica shard : shards.localReplicas()) {
       awaitListed(node, shard);
       awaitCaughtUp(node, shard);
     }
+    awaitNoSplit();
+    if (!present().placement().isOnAllNodes()
+        && !MembershipRules.getsVote(replica.membership().present(), node)) {
+      return new ChangeResult.Done(node.name() + " is a member now");
+    }
     step = "promoting the node to voter";
     give(node, RoleChange.Role.VOTER);
     awaitFollowed();
     return new ChangeResult.Done(node.name() + " is a voter now");
+  }
+
+  private ShardMap present() {
+    ShardMap now = table.current();
+    return now.hasStoredPlacement() ? now : shards;
+  }
+
+  /** A scale-out may store the first table while the job runs. */
+  private boolean isPlaced() {
+    return present().hasStoredPlacement();
+  }
+
+  private boolean covers(ShardReplica shard) {
+    return shard.equals(replica) || !isPlaced();
+  }
+
+  private void awaitNoSplit() throws Ended, InterruptedException {
+    while (true) {
+      Optional<String> split = ReplicaMoves.splitIn(present());
+      if (split.isEmpty()) {
+        return;
+      }
+      step = split.get();
+      requireLeading();
+      Pause.of(PAUSE);
+    }
   }
 
   private void awaitRunning(Member node) throws Ended, InterruptedException {
@@ -232,7 +274,7 @@ final class JoinJob {
    */
   private void awaitListed(Member node, ShardReplica shard) throws Ended, InterruptedException {
     progress();
-    while (!shard.membership().present().contains(node.id())) {
+    while (covers(shard) && !shard.membership().present().contains(node.id())) {
       step = "the node receives the log of shard " + shard.shard();
       requireLeading();
       if (shard.leader() != null && stateOf(node, replica).isPresent()) {
@@ -250,7 +292,7 @@ final class JoinJob {
     long committed = shard.status().commitIndex();
     long applied = -1;
     progress();
-    while (applied < committed) {
+    while (covers(shard) && applied < committed) {
       requireLeading();
       long before = applied;
       applied = stateOf(node, shard).map(NodeState::appliedIndex).orElse(applied);
@@ -269,11 +311,11 @@ final class JoinJob {
   private void awaitFollowed() throws Ended, InterruptedException {
     progress();
     while (true) {
-      Optional<ShardReplica> lagging = ShardMembershipReconciler.lagging(shards);
-      if (lagging.isEmpty()) {
+      Optional<Integer> lagging = ShardMembershipReconciler.lagging(shards);
+      if (lagging.isEmpty() || isPlaced()) {
         return;
       }
-      String shard = "shard " + lagging.get().shard();
+      String shard = "shard " + lagging.get();
       step = shard + " is applying the membership change";
       requireLeading();
       pause(

@@ -10,6 +10,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderProxy;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -50,10 +51,14 @@ public final class MembersEndpoints implements AutoCloseable {
   private final LeaderProxy proxy;
 
   public MembersEndpoints(
-      Bootstrap bootstrap, ShardTable table, PeerClient peers, LeaderProxy proxy) {
+      Bootstrap bootstrap,
+      ClusterStore store,
+      PeerClient peers,
+      PeerMonitor monitor,
+      LeaderProxy proxy) {
     this.bootstrap = bootstrap;
-    this.table = table;
-    this.changes = new MembershipChanges(peers);
+    this.table = store.table();
+    this.changes = new MembershipChanges(table, peers, new ReplicaMoves(store, monitor));
     this.peers = peers;
     this.proxy = proxy;
   }

@@ -75,8 +75,8 @@ public record MembersReport(
 
   private static String following(ShardMap shards) {
     return ShardMembershipReconciler.lagging(shards)
-        .filter(shard -> shard.shard() > 0)
-        .map(shard -> "shard " + shard.shard() + " is applying the membership change")
+        .filter(shard -> shard > 0)
+        .map(shard -> "shard " + shard + " is applying the membership change")
         .orElse("");
   }
 

@@ -1,7 +1,9 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;
@@ -11,6 +13,8 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -69,11 +73,15 @@ final class MembershipChanges implements AutoCloseable {
       " is no longer being replaced; the lost voter is still a member";
 
   private final PeerClient peers;
+  private final ShardTable table;
+  private final ReplicaMoves moves;
   private @Nullable Running running;
 
   private record Running(JoinJob job, Thread thread, CompletableFuture<ChangeResult> result) {}
 
-  MembershipChanges(PeerClient peers) {
+  MembershipChanges(ShardTable table, PeerClient peers, ReplicaMoves moves) {
+    this.table = table;
+    this.moves = moves;
     this.peers = peers;
   }
 
@@ -88,11 +96,12 @@ final class MembershipChanges implements AutoCloseable {
   /** Starts making a node a voter, or waits for the job that is already doing so. */
   ChangeResult join(JoinGoal goal, Identity.Joined cluster, ShardMap shards, Duration wait)
       throws InterruptedException {
+    long deadline = System.nanoTime() + wait.toNanos();
     Running mine;
     synchronized (this) {
       Running present = running;
       if (present == null || present.result.isDone()) {
-        present = start(new JoinJob(goal, cluster, shards, peers));
+        present = start(new JoinJob(goal, cluster, shards, table, peers));
         running = present;
       } else if (!present.job.goal().equals(goal)) {
         return new ChangeResult.Refused(
@@ -101,7 +110,13 @@ final class MembershipChanges implements AutoCloseable {
       mine = present;
     }
     try {
-      return mine.result.get(wait.toMillis(), TimeUnit.MILLISECONDS);
+      ChangeResult result = mine.result.get(wait.toMillis(), TimeUnit.MILLISECONDS);
+      Member node = mine.job.newcomer();
+      return result instanceof ChangeResult.Done
+              && node != null
+              && table.current().hasStoredPlacement()
+          ? moves.fill(node, result.text(), deadline)
+          : result;
     } catch (TimeoutException e) {
       return new ChangeResult.Underway(mine.job.text());
     } catch (ExecutionException e) {
@@ -141,7 +156,7 @@ final class MembershipChanges implements AutoCloseable {
       }
       JoinJob job = underway.get().job;
       return job.goal().node().name().equals(name)
-          ? cancel(underway.get(), shards)
+          ? cancel(underway.get(), forced, shards)
           : new ChangeResult.Refused("another membership change is in progress: " + job.text());
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
@@ -155,38 +170,104 @@ final class MembershipChanges implements AutoCloseable {
     ShardReplica replica = shards.home();
     Membership now = replica.membership().present();
     List<Member> named = now.named(name);
-    if (named.isEmpty() && !ShardMembershipReconciler.areSettled(shards)) { // a retry
-      return awaitShards(shards, deadline(), name + " is no longer a member");
+    boolean isPlaced = shards.hasStoredPlacement();
+    boolean isFollowing =
+        isPlaced
+            ? ReplicaMoves.heldByFormer(name, shards).isPresent()
+            : !ShardMembershipReconciler.areSettled(shards);
+    if (named.isEmpty() && isFollowing) { // a retry
+      return awaitShards(name, forced, shards, deadline(), name + " is no longer a member");
     }
     if (named.isEmpty()) {
       return new ChangeResult.NoMember("the cluster has no member " + name);
     }
     long deadline = deadline();
     Member leaving = named.getLast(); // a listener before the voter that it was to replace
-    if (now.isVoter(leaving)) {
-      Optional<Refusal> refusal =
-          MembershipRules.removeRefusal(now, leaving, answering(replica), forced);
-      if (refusal.isPresent()) {
-        return new ChangeResult.Refused(refusal.get().reason());
-      }
-      if (leaving.id().equals(replica.self().id())) {
-        LeadershipTransfer choice = new LeadershipTransfer(replica, peers);
-        return choice.handOver(choice.others(null), CHANGE_LIMIT).isPresent()
-            ? new ChangeResult.LeaderElsewhere()
-            : new ChangeResult.NotNow(
-                name + " is the leader, and no other voter is ready to take over");
+    Optional<Refusal> refusal = majorityRefusal(replica, leaving, forced);
+    if (refusal.isEmpty() && isPlaced) {
+      refusal = moves.drainRefusal(shards, leaving, forced);
+    }
+    if (refusal.isPresent()) {
+      return new ChangeResult.Refused(refusal.get().reason());
+    }
+    if (leaving.id().equals(replica.self().id())) {
+      LeadershipTransfer choice = new LeadershipTransfer(replica, peers);
+      return choice.handOver(choice.others(null), CHANGE_LIMIT).isPresent()
+          ? new ChangeResult.LeaderElsewhere()
+          : new ChangeResult.NotNow(
+              name + " is the leader, and no other voter is ready to take over");
+    }
+    if (isPlaced) {
+      ChangeResult vacated = vacate(leaving, forced, shards, deadline);
+      if (!(vacated instanceof ChangeResult.Done)) {
+        return vacated;
       }
     }
-    drop(leaving, replica, deadline);
+    drop(leaving, replica, deadline());
     log.info("removed {}", leaving);
     return awaitShards(
+        name,
+        forced,
         shards,
         deadline,
         named.size() == 1 ? name + " is no longer a member" : name + REPLACED_NO_MORE);
   }
 
+  private static Optional<Refusal> majorityRefusal(
+      ShardReplica replica, Member leaving, boolean forced) {
+    Membership now = replica.membership().present();
+    return now.isVoter(leaving)
+        ? MembershipRules.removeRefusal(now, leaving, answering(replica), forced)
+        : Optional.empty();
+  }
+
+  /** Done when the member has only shard 0 left, and a listener has taken over its vote there. */
+  private ChangeResult vacate(Member leaving, boolean forced, ShardMap shards, long deadline)
+      throws NotLeader, Unavailable, InterruptedException {
+    ChangeResult drained = moves.drain(leaving, forced, deadline);
+    if (!(drained instanceof ChangeResult.Done)) {
+      return drained;
+    }
+    ShardReplica replica = shards.home();
+    if (!replica.isLeader()) {
+      return new ChangeResult.LeaderElsewhere();
+    }
+    // Other voters may have failed or left meanwhile.
+    Optional<Refusal> refusal = majorityRefusal(replica, leaving, forced);
+    if (refusal.isPresent()) {
+      return new ChangeResult.Refused(refusal.get().reason());
+    }
+    Optional<Member> successor = successor(leaving, shards);
+    if (successor.isPresent()) {
+      long limit = deadline();
+      new RoleChange(successor.get(), RoleChange.Role.VOTER)
+          .make(replica, () -> System.nanoTime() - limit < 0);
+      log.info("{} votes in shard 0 in place of {}", successor.get().name(), leaving.name());
+    }
+    return drained;
+  }
+
+  /** The listener that is furthest in the log, if shard 0 would be short of voters. */
+  private static Optional<Member> successor(Member leaving, ShardMap shards) {
+    Membership now = shards.members();
+    if (!now.isVoter(leaving) || now.voters().size() > MembershipRules.HOME_VOTERS) {
+      return Optional.empty();
+    }
+    List<String> eligible = new Survey(shards.placement(), now, Map.of(), Map.of()).eligible();
+    Set<String> answering = answering(shards.home());
+    Map<String, Long> commits = new HashMap<>();
+    shards
+        .home()
+        .membership()
+        .contacts()
+        .forEach((id, contact) -> commits.put(id, contact.commitIndex()));
+    return now.listeners().stream()
+        .filter(each -> eligible.contains(each.id()) && answering.contains(each.id()))
+        .max(Comparator.comparingLong(each -> commits.getOrDefault(each.id(), -1L)));
+  }
+
   /** Cancels a job and removes its node if that is already a listener. */
-  private static ChangeResult cancel(Running running, ShardMap shards)
+  private ChangeResult cancel(Running running, boolean forced, ShardMap shards)
       throws NotLeader, Unavailable, InterruptedException {
     running.thread.interrupt();
     running.thread.join();
@@ -199,10 +280,16 @@ final class MembershipChanges implements AutoCloseable {
         return new ChangeResult.Refused(
             newcomer.name() + " has already become a voter; repeat the request to remove it");
       }
+      if (!shards.placement().isOnAllNodes()
+          && shards.members().named(newcomer.name()).equals(List.of(newcomer))) {
+        return removeMember(newcomer.name(), forced, shards); // it may have replicas already
+      }
       drop(newcomer, replica, deadline);
     }
     log.info("{} was cancelled", goal.text());
     return awaitShards(
+        goal.node().name(),
+        forced,
         shards,
         deadline,
         goal.node().name()
@@ -213,17 +300,21 @@ final class MembershipChanges implements AutoCloseable {
     return System.nanoTime() + CHANGE_LIMIT.toNanos();
   }
 
-  /** Waits until the other shards have the same members as the first. */
-  private static ChangeResult awaitShards(ShardMap shards, long deadline, String done)
+  /** Waits until the other shards have followed the removal of this name. */
+  private ChangeResult awaitShards(
+      String name, boolean forced, ShardMap shards, long deadline, String done)
       throws InterruptedException {
+    if (table.current().hasStoredPlacement()) {
+      return moves.awaitDropped(name, forced, done, deadline);
+    }
     while (true) {
-      Optional<ShardReplica> lagging = ShardMembershipReconciler.lagging(shards);
+      Optional<Integer> lagging = ShardMembershipReconciler.lagging(shards);
       if (lagging.isEmpty()) {
         return new ChangeResult.Done(done);
       }
       if (System.nanoTime() - deadline > 0) {
         return new ChangeResult.Underway(
-            done + "; shard " + lagging.get().shard() + " is still applying the membership change");
+            done + "; shard " + lagging.get() + " is still applying the membership change");
       }
       Pause.of(FOLLOW_PAUSE);
     }

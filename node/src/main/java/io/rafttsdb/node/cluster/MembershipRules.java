@@ -13,12 +13,31 @@ import java.util.Set;
 /** The safety checks for adding and removing members. */
 final class MembershipRules {
 
+  /** The limit of members once shards have a fixed number of copies. */
+  static final int PLACED_MEMBERS_MAX = 48;
+
+  /** From then on, new members vote in shard 0 only until it has this many voters. */
+  static final int HOME_VOTERS = 5;
+
   private MembershipRules() {}
 
-  /** Why the node can't be added; empty if it can. */
-  static Optional<Refusal> addRefusal(Membership now, MemberAddress node, String incarnation) {
+  /**
+   * Whether a node that joins becomes a voter of shard 0, if shards have a fixed number of copies.
+   */
+  static boolean getsVote(Membership now, Member node) {
+    return now.voters().size() < HOME_VOTERS
+        || now.named(node.name()).stream().anyMatch(now::isVoter);
+  }
+
+  /**
+   * Why the node can't be added; empty if it can. Listeners count unless shards are on all nodes.
+   */
+  static Optional<Refusal> addRefusal(
+      Membership now, MemberAddress node, String incarnation, boolean isOnAllNodes) {
+    List<Member> members = isOnAllNodes ? now.voters() : now.all();
+    int limit = isOnAllNodes ? NodeConfig.MEMBERS_MAX : PLACED_MEMBERS_MAX;
     for (Member member : now.named(node.name())) {
-      if (now.isVoter(member) && !member.incarnation().equals(incarnation)) {
+      if (members.contains(member) && !member.incarnation().equals(incarnation)) {
         return Refusal.because(
             "the cluster has a member "
                 + node.name()
@@ -27,10 +46,9 @@ final class MembershipRules {
                 + " is a different node; if that member is lost, use raft-tsdb replace-node");
       }
     }
-    long others = now.voters().stream().filter(v -> !v.name().equals(node.name())).count();
-    if (others >= NodeConfig.MEMBERS_MAX) {
-      return Refusal.because(
-          "the cluster has " + others + " members, and the limit is " + NodeConfig.MEMBERS_MAX);
+    long others = members.stream().filter(v -> !v.name().equals(node.name())).count();
+    if (others >= limit) {
+      return Refusal.because("the cluster has " + others + " members, and the limit is " + limit);
     }
     return addressRefusal(now, node);
   }

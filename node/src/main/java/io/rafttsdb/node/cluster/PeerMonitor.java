@@ -7,6 +7,7 @@ import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
+import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -29,6 +30,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -66,6 +68,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
           Thread.ofPlatform().name("peers").daemon().factory());
 
   private volatile Map<Member, PeerState> peerStates = Map.of();
+
+  private volatile Map<String, NodeState> lastAnswers = Map.of();
 
   /** Member ids by shard, from the last poll. */
   private volatile Map<Integer, String> heardLeaders = Map.of();
@@ -252,8 +256,29 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     up.remove(shards.self().name());
     up.removeIf(name -> shards.members().named(name).isEmpty());
     heardUp = up;
+    lastAnswers = answers;
     heardLeaders = leaders;
     leaders.forEach(table.leaderHints()::heard);
+  }
+
+  /** Whether a voter answered the last poll, but does not run the shard. Any thread. */
+  boolean lacks(Member voter, int shard) {
+    NodeState state = lastAnswers.get(voter.name());
+    return state != null && !state.runs(shard);
+  }
+
+  /**
+   * Asks the members with these ids, except those known to be down, which would time out. Any
+   * thread.
+   */
+  Map<String, NodeReport> reports(ShardMap shards, Predicate<String> ids)
+      throws InterruptedException {
+    Map<Member, PeerState> states = peerStates;
+    return peers.reports(
+        shards.clusterId(),
+        shards.members().all().stream()
+            .filter(member -> ids.test(member.id()) && states.get(member) != PeerState.SILENT)
+            .toList());
   }
 
   /** For this node's brief status; empty without a placement table. Any thread. */

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -33,13 +34,16 @@ import org.slf4j.LoggerFactory;
  * <p>The home shard promotes a node only after it has caught up in every shard, and a membership
  * change is answered once all shards have followed. A removed node keeps running until then, since
  * a shard may need its vote; it hands over the shards it leads.
+ *
+ * <p>Once a placement table is stored, the shards follow their rows instead: see {@link
+ * RowReconciler}.
  */
 public final class ShardMembershipReconciler implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ShardMembershipReconciler.class);
   private static final Duration PERIOD = Duration.ofMillis(500);
 
-  /** There is nothing to do, unless the node joins another cluster. */
+  /** There is nothing to do, unless the cluster scales out. */
   private static final Duration ONE_SHARD_PERIOD = Duration.ofSeconds(10);
 
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
@@ -49,10 +53,12 @@ public final class ShardMembershipReconciler implements AutoCloseable {
 
   private final ShardTable table;
   private final PeerClient peers;
+  private final RowReconciler rows;
   private final Rounds thread = new Rounds("shard-members", this::round);
 
-  public ShardMembershipReconciler(ShardTable table, PeerClient peers) {
-    this.table = table;
+  public ShardMembershipReconciler(ClusterStore store, PeerClient peers, PeerMonitor monitor) {
+    this.table = store.table();
+    this.rows = new RowReconciler(store, peers, monitor);
     this.peers = peers;
   }
 
@@ -66,15 +72,18 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   }
 
   /** The first shard whose membership is unsettled or differs from the home shard's. */
-  static Optional<ShardReplica> lagging(ShardMap shards) {
+  static Optional<Integer> lagging(ShardMap shards) {
+    if (shards.hasStoredPlacement()) {
+      return ReplicaMoves.lagging(shards);
+    }
     Membership home = shards.members();
-    return (shards.hasStoredPlacement() ? List.of(shards.home()) : shards.localReplicas())
-        .stream()
-            .filter(shard -> {
-              Membership present = shard.membership().present();
-              return !present.settled() || !ReconcileStep.isSame(home, present);
-            })
-            .findFirst();
+    return shards.localReplicas().stream()
+        .filter(shard -> {
+          Membership present = shard.membership().present();
+          return !present.settled() || !ReconcileStep.isSame(home, present);
+        })
+        .map(ShardReplica::shard)
+        .findFirst();
   }
 
   /** Catches exceptions, since an uncaught one would cancel the schedule. */
@@ -86,19 +95,26 @@ public final class ShardMembershipReconciler implements AutoCloseable {
               .filter(replica -> replica.shard() > 0)
               .filter(ShardReplica::isReadyLeader)
               .toList();
-      if (!led.isEmpty() && !shards.hasStoredPlacement()) {
-        reconcile(shards.home(), led);
+      if (!led.isEmpty()) {
+        reconcile(shards, led);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
       log.error("reconciling the membership of the shards failed; retrying", e);
     }
-    return table.shardCount() == 1 ? ONE_SHARD_PERIOD : PERIOD;
+    return table.shardCount() == 1 && !table.current().hasStoredPlacement()
+        ? ONE_SHARD_PERIOD
+        : PERIOD;
   }
 
-  private void reconcile(ShardReplica home, List<ShardReplica> led) throws InterruptedException {
+  private void reconcile(ShardMap shards, List<ShardReplica> led) throws InterruptedException {
+    ShardReplica home = shards.home();
     boolean isRemoved = isRemoved(home);
+    if (!isRemoved && shards.hasStoredPlacement()) {
+      rows.round(shards, led);
+      return;
+    }
     for (ShardReplica shard : led) {
       if (isRemoved) {
         handOver(shard, shard.membership().present().voters());
@@ -135,6 +151,9 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   private void advance(ShardReplica home, ShardReplica shard) throws InterruptedException {
     try {
       home.awaitMembers(BARRIER_LIMIT);
+      if (table.current().hasStoredPlacement()) {
+        return; // this node had not applied the table yet
+      }
       Membership wanted = home.membership().present();
       Membership now = shard.membership().present();
       boolean isCommitted = wanted.settled() && wanted.index() <= home.status().commitIndex();

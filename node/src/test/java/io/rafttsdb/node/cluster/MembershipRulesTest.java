@@ -47,7 +47,8 @@ final class MembershipRulesTest {
   })
   void additionsToAThreeNodeClusterAreValidated(
       String name, String http, String raft, String refusal) {
-    Optional<Refusal> found = MembershipRules.addRefusal(voters(3), node(name, http, raft), "b4");
+    Optional<Refusal> found =
+        MembershipRules.addRefusal(voters(3), node(name, http, raft), "b4", true);
     if (refusal.isEmpty()) {
       assertThat(found).isEmpty();
     } else {
@@ -57,15 +58,16 @@ final class MembershipRulesTest {
 
   @Test
   void addingAnExistingMemberAgainIsAllowed() {
-    assertThat(MembershipRules.addRefusal(voters(3), node("node2", "h2:9090", "h2:10090"), "a2"))
+    assertThat(
+            MembershipRules.addRefusal(voters(3), node("node2", "h2:9090", "h2:10090"), "a2", true))
         .isEmpty();
   }
 
   @Test
   void aClusterIsLimitedToNineMembers() {
     MemberAddress node = node("node10", "h10:9090", "h10:10090");
-    assertThat(MembershipRules.addRefusal(voters(8), node, "b")).isEmpty();
-    assertThat(MembershipRules.addRefusal(voters(9), node, "b").orElseThrow().reason())
+    assertThat(MembershipRules.addRefusal(voters(8), node, "b", true)).isEmpty();
+    assertThat(MembershipRules.addRefusal(voters(9), node, "b", true).orElseThrow().reason())
         .contains("9 members, and the limit is 9");
   }
 

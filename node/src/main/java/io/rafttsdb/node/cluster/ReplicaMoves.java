@@ -1,0 +1,237 @@
+package io.rafttsdb.node.cluster;
+
+import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
+import io.rafttsdb.node.placement.Planner;
+import io.rafttsdb.node.placement.Survey;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.Refusal;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The part of a membership change that concerns the stored placement table: filling a node after it
+ * has joined shard 0, and draining it before it leaves. The planner and the shards' leaders do the
+ * work, so a long copy holds up no other change of members. For shard 0's leader; thread-safe.
+ */
+record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
+  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(5);
+  private static final Duration PAUSE = Duration.ofMillis(500);
+
+  @FunctionalInterface
+  private interface Obstacle {
+    /** What is left to wait for; empty if nothing. */
+    Optional<String> in(ShardMap shards) throws StoreUnavailable, InterruptedException;
+  }
+
+  /** A split needs the members that it was planned with. It ends by itself, even if one is dead. */
+  static Optional<String> splitIn(ShardMap shards) {
+    return Optional.ofNullable(shards.hasStoredPlacement() ? shards.placement().split() : null)
+        .map(split -> "waiting for the split of shard " + split.parent().shard() + " to end");
+  }
+
+  /** The first shard that has yet to follow the members, as far as this node can tell by itself. */
+  static Optional<Integer> lagging(ShardMap shards) {
+    Membership members = shards.members();
+    Placement table = shards.placement();
+    if (!members.settled()) {
+      return Optional.of(Placement.HOME_SHARD);
+    }
+    List<String> eligible = new Survey(table, members, Map.of(), Map.of()).eligible();
+    return table.rows().stream()
+        .filter(row -> row.shard() != Placement.HOME_SHARD)
+        .filter(row ->
+            !eligible.containsAll(row.holders())
+                || !row.wanted().equals(table.isOnAllNodes() ? eligible : row.holders())
+                || shards
+                    .replica(row.shard())
+                    .filter(replica -> !RowReconciler.matches(row, replica.membership().present()))
+                    .isPresent())
+        .map(ShardRow::shard)
+        .findFirst();
+  }
+
+  /**
+   * Waits until a member votes in all shards that it is to get. Cancels its drain, if there is one.
+   */
+  ChangeResult fill(Member node, String done, long deadline) throws InterruptedException {
+    ChangeResult unmarked = setDraining(node, false, deadline);
+    if (!(unmarked instanceof ChangeResult.Done)) {
+      return unmarked;
+    }
+    return waitFor(
+        node.name() + " has joined",
+        done,
+        deadline,
+        shards -> {
+          Placement table = shards.placement();
+          if (table.draining().contains(node.id())) {
+            return Optional.of("it is being removed");
+          }
+          return unfilled(survey(shards), node).or(() -> heldByFormer(node.name(), shards));
+        });
+  }
+
+  private static Optional<String> unfilled(Survey survey, Member node) {
+    if (!survey.reports().containsKey(node.id())) {
+      return Optional.of("it does not answer");
+    }
+    Placement next = Planner.next(survey);
+    for (ShardRow row : next.rows()) {
+      if ((next.isOnAllNodes() || row.wanted().contains(node.id()))
+          && !survey.votes(node.id(), row.shard())) {
+        String problem = survey.problem(node.id(), row.shard());
+        return Optional.of(
+            "it is receiving shard " + row.shard() + (problem.isEmpty() ? "" : ": " + problem));
+      }
+    }
+    // The end of one move may free the next shard for this node.
+    return next.rows().stream()
+        .filter(row -> !next.isOnAllNodes() && survey.isMoving(row))
+        .findFirst()
+        .map(row -> "shard " + row.shard() + " is still moving");
+  }
+
+  /** Why a member can't be drained; empty if it can, or is draining already. */
+  Optional<Refusal> drainRefusal(ShardMap shards, Member leaving, boolean forced)
+      throws InterruptedException {
+    Survey survey = survey(shards);
+    if (survey.eligible().equals(List.of(leaving.id()))) {
+      return Refusal.because(
+          "all other nodes are being removed, so " + leaving.name() + " must stay");
+    }
+    return forced || survey.table().draining().contains(leaving.id())
+        ? Optional.empty()
+        : Planner.drainRefusal(survey, leaving);
+  }
+
+  /** The mark also keeps new splits away from the member's shards. */
+  private ChangeResult setDraining(Member node, boolean drains, long deadline)
+      throws InterruptedException {
+    return waitFor(
+        node.name(),
+        "",
+        deadline,
+        shards -> {
+          Set<String> draining = new HashSet<>(shards.placement().draining());
+          boolean changes = drains ? draining.add(node.id()) : draining.remove(node.id());
+          return !changes || store.update(shards.placement().withDraining(List.copyOf(draining)))
+              ? Optional.empty()
+              : Optional.of("updating the placement table");
+        });
+  }
+
+  /**
+   * Done when the member may leave shard 0. If forced, it does not wait for a member that is down
+   * or whose replicas have nowhere to go; the shards drop it afterwards.
+   */
+  ChangeResult drain(Member leaving, boolean forced, long deadline) throws InterruptedException {
+    ChangeResult marked = setDraining(leaving, true, deadline);
+    if (!(marked instanceof ChangeResult.Done)) {
+      return marked;
+    }
+    return waitFor(
+        "removing " + leaving.name(),
+        "",
+        deadline,
+        shards -> {
+          if (!shards.placement().draining().contains(leaving.id())
+              && shards.members().contains(leaving.id())) {
+            return Optional.of("another request has cancelled its drain");
+          }
+          List<Integer> held = shardsOf(leaving.id()::equals, shards);
+          return held.isEmpty()
+                  || splitIn(shards).isPresent()
+                  || (forced && isHopeless(survey(shards), leaving))
+              ? splitIn(shards)
+              : Optional.of("moving its replicas of shards " + held + " away");
+        });
+  }
+
+  private static boolean isHopeless(Survey survey, Member leaving) {
+    // With fewer nodes than copies, the planner drops the replicas without successors.
+    return !survey.reports().containsKey(leaving.id())
+        || (survey.eligible().size() >= survey.table().replicas()
+            && Planner.drainRefusal(survey, leaving).isPresent());
+  }
+
+  /**
+   * Waits until no shard counts on a removed member. If forced, not for shards that have no leader.
+   */
+  ChangeResult awaitDropped(String name, boolean forced, String done, long deadline)
+      throws InterruptedException {
+    ChangeResult result = waitFor(done, done, deadline, shards -> heldByFormer(name, shards));
+    ShardMap shards = store.table().current();
+    if (forced && result instanceof ChangeResult.Underway && shards.hasStoredPlacement()) {
+      Survey survey = survey(shards);
+      List<Integer> held = shardsOf(id -> isFormer(id, name, shards), shards);
+      if (!held.isEmpty()
+          && survey.table().rows().stream()
+              .filter(row -> held.contains(row.shard()))
+              .noneMatch(survey::hasLeader)) {
+        return new ChangeResult.Done(
+            done
+                + "; shards "
+                + held
+                + " have no leader, and count it as a voter until they have one");
+      }
+    }
+    return result;
+  }
+
+  /**
+   * Names the shards that still count on an incarnation of this name that is no longer a member.
+   */
+  static Optional<String> heldByFormer(String name, ShardMap shards) {
+    List<Integer> held = shardsOf(id -> isFormer(id, name, shards), shards);
+    return held.isEmpty()
+        ? Optional.empty()
+        : Optional.of("shards " + held + " are still applying the membership change");
+  }
+
+  private static boolean isFormer(String id, String name, ShardMap shards) {
+    return id.substring(0, id.lastIndexOf('-')).equals(name) && !shards.members().contains(id);
+  }
+
+  private static List<Integer> shardsOf(Predicate<String> holder, ShardMap shards) {
+    return shards.placement().rows().stream()
+        .filter(
+            row -> row.shard() != Placement.HOME_SHARD && row.holders().stream().anyMatch(holder))
+        .map(ShardRow::shard)
+        .sorted()
+        .toList();
+  }
+
+  private Survey survey(ShardMap shards) throws InterruptedException {
+    return new Survey(
+        shards.placement(), shards.members(), monitor.reports(shards, _ -> true), Map.of());
+  }
+
+  private ChangeResult waitFor(String doing, String done, long deadline, Obstacle obstacle)
+      throws InterruptedException {
+    try {
+      while (true) {
+        Optional<String> left = obstacle.in(store.table().confirmed(BARRIER_LIMIT));
+        if (left.isEmpty()) {
+          return new ChangeResult.Done(done);
+        }
+        if (System.nanoTime() - deadline > 0) {
+          return new ChangeResult.Underway(doing + ": " + left.get());
+        }
+        Pause.of(PAUSE);
+      }
+    } catch (StoreUnavailable e) {
+      return new ChangeResult.NotNow(doing + ": " + e.getMessage());
+    }
+  }
+}

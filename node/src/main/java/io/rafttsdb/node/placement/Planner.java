@@ -1,0 +1,283 @@
+package io.rafttsdb.node.placement;
+
+import io.rafttsdb.node.shard.NodeReport;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ReplicaReport;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.Refusal;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides where replicas should be: a pure function from a {@link Survey} to the next table. It
+ * changes {@code wanted} and adds to {@code holders}; each shard's leader does the rest, see {@link
+ * GroupStep}.
+ *
+ * <p>With a fixed number of copies, the rules run in order of urgency, each over all shards, so
+ * that repair gets a free receiver before balancing does. A shard has one move at a time, and a
+ * node receives one shard at a time. The shards of a split in progress are left alone.
+ */
+public final class Planner {
+  /** Each replica costs threads, memory and fsyncs of its own. */
+  public static final int SHARDS_PER_NODE_MAX = 16;
+
+  /** A move is cancelled when its receiver has been silent this long; a restart takes less. */
+  static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+
+  private static final Comparator<NodeLoad> EMPTIEST_FIRST =
+      Comparator.comparingInt(NodeLoad::shards)
+          .thenComparing(NodeLoad::isReceiving)
+          .thenComparing(NodeLoad::id);
+
+  private final Survey survey;
+
+  /** The eligible nodes. */
+  private final Map<String, NodeLoad> nodes = new TreeMap<>();
+
+  private final Map<Integer, ShardRow> changed = new HashMap<>();
+
+  private Planner(Survey survey) {
+    this.survey = survey;
+    survey.eligible().forEach(id -> nodes.put(id, new NodeLoad(id, survey)));
+  }
+
+  /** The next table; equal to the present one if there is nothing to do now. */
+  public static Placement next(Survey survey) {
+    return survey.members().settled() ? new Planner(survey).plan() : survey.table();
+  }
+
+  private Placement plan() {
+    Placement table = survey.table();
+    if (nodes.isEmpty()) {
+      return table;
+    }
+    if (table.isOnAllNodes()) {
+      openRows().forEach(this::followMembers);
+    } else {
+      openRows().stream().filter(survey::isMoving).forEach(this::cancelIfStuck);
+      restingRows().forEach(row -> vacate(row, node -> !survey.members().contains(node)));
+      restingRows().forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
+      restingRows().forEach(this::correctCopies);
+      if (table.split() == null) {
+        restingRows().stream()
+            .filter(this::mayBalance)
+            .sorted(Comparator.comparingInt(row -> -fullest(row).shards()))
+            .toList()
+            .forEach(this::balance);
+      }
+    }
+    return table
+        .withRows(table.rows().stream().map(row -> changed.getOrDefault(row.shard(), row)).toList())
+        .withDraining(table.draining().stream().filter(survey.members()::contains).toList());
+  }
+
+  private List<ShardRow> openRows() {
+    ShardSplit split = survey.table().split();
+    return survey.table().rows().stream()
+        .filter(row -> !changed.containsKey(row.shard()))
+        .filter(row -> split == null || !split.involves(row.shard()))
+        .toList();
+  }
+
+  private List<ShardRow> restingRows() {
+    return openRows().stream()
+        .filter(row -> survey.hasLeader(row) && !survey.isMoving(row))
+        .toList();
+  }
+
+  private void followMembers(ShardRow row) {
+    if (row.shard() == Placement.HOME_SHARD) {
+      // Its group is the list of members, so the row only describes it.
+      Membership members = survey.members();
+      changed.put(
+          row.shard(),
+          row.withNodes(
+              members.voters().stream().map(Member::id).toList(),
+              members.all().stream().map(Member::id).toList()));
+      return;
+    }
+    List<String> voters = voters(row);
+    List<String> wanted =
+        nodes.keySet().stream()
+            .filter(
+                node -> row.wanted().contains(node) || voters.contains(node) || isRidOf(node, row))
+            .toList();
+    // Nobody leaves while a node that could succeed it is still deleting its earlier replica.
+    if (wanted.size() == nodes.size()) {
+      want(row, wanted);
+    }
+  }
+
+  /** A node gets a shard back only after it has deleted the replica that left the group. */
+  private boolean isRidOf(String node, ShardRow row) {
+    return !row.holders().contains(node) && survey.replica(node, row.shard()).isEmpty();
+  }
+
+  /** Takes a leaving voter back in place of a node that the move would wait for in vain. */
+  private void cancelIfStuck(ShardRow row) {
+    List<String> voters = voters(row);
+    List<String> leaving = voters.stream().filter(node -> !row.wanted().contains(node)).toList();
+    for (String node : row.wanted()) {
+      if (!voters.contains(node) && (!isUsable(node) || isOutOfDisk(node))) {
+        replace(row, node, leaving.isEmpty() ? null : leaving.getFirst());
+        return;
+      }
+    }
+    Optional<String> unusable = row.wanted().stream().filter(node -> !isUsable(node)).findFirst();
+    Optional<String> spare =
+        leaving.stream()
+            .filter(node -> isUsable(node) && survey.votes(node, row.shard()))
+            .findFirst();
+    if (voters.containsAll(row.wanted()) && unusable.isPresent() && spare.isPresent()) {
+      replace(row, unusable.get(), spare.get());
+    }
+  }
+
+  private boolean isUsable(String node) {
+    return nodes.containsKey(node)
+        && survey.silence().getOrDefault(node, Duration.ZERO).compareTo(SILENCE_MAX) < 0;
+  }
+
+  private boolean isOutOfDisk(String node) {
+    NodeReport report = survey.reports().get(node);
+    return report != null && report.spareDiskBytes() <= 0;
+  }
+
+  /** A removed node goes even without a successor, as it no longer provides a copy. */
+  private void vacate(ShardRow row, Predicate<String> mustGo) {
+    String leaving = row.wanted().stream().filter(mustGo).findFirst().orElse(null);
+    if (leaving == null) {
+      return;
+    }
+    boolean isGoneForGood =
+        !survey.members().contains(leaving) && receivers(row).findAny().isEmpty();
+    if (row.wanted().size() > (isGoneForGood ? 1 : copies())) {
+      replace(row, leaving, null);
+    } else {
+      freeReceiver(row).ifPresent(receiver -> move(row, leaving, receiver));
+    }
+  }
+
+  private int copies() {
+    return Math.min(survey.table().replicas(), nodes.size());
+  }
+
+  private void correctCopies(ShardRow row) {
+    if (row.wanted().size() < copies()) {
+      freeReceiver(row).ifPresent(receiver -> move(row, null, receiver));
+    } else if (row.wanted().size() > copies()) {
+      String leaving =
+          row.wanted().stream()
+              .filter(node -> !survey.votes(node, row.shard()))
+              .findFirst()
+              .orElseGet(() -> fullest(row).id());
+      replace(row, leaving, null);
+    }
+  }
+
+  /** Inherited blocks would be copied with the series of all siblings. */
+  private boolean mayBalance(ShardRow row) {
+    return size(row).inheritedBlocks() == 0
+        && row.wanted().stream()
+            .allMatch(node -> nodes.containsKey(node) && survey.votes(node, row.shard()));
+  }
+
+  /** Waits for the emptiest node, since a copy to any other might have to move again. */
+  private void balance(ShardRow row) {
+    NodeLoad giver = fullest(row);
+    receivers(row)
+        .min(EMPTIEST_FIRST)
+        .filter(receiver -> !receiver.isReceiving() && giver.shards() - receiver.shards() >= 2)
+        .ifPresent(receiver -> move(row, giver.id(), receiver));
+  }
+
+  private NodeLoad fullest(ShardRow row) {
+    return nodes.values().stream()
+        .filter(node -> row.wanted().contains(node.id()))
+        .max(EMPTIEST_FIRST)
+        .orElseThrow();
+  }
+
+  private Stream<NodeLoad> receivers(ShardRow row) {
+    ReplicaReport.Size size = size(row);
+    return nodes.values().stream().filter(node -> isRidOf(node.id(), row) && node.hasRoomFor(size));
+  }
+
+  private Optional<NodeLoad> freeReceiver(ShardRow row) {
+    return receivers(row).filter(node -> !node.isReceiving()).min(EMPTIEST_FIRST);
+  }
+
+  private List<String> voters(ShardRow row) {
+    return survey.leader(row).map(leader -> leader.group().voters()).orElse(List.of());
+  }
+
+  private ReplicaReport.Size size(ShardRow row) {
+    return survey.leader(row).map(ReplicaReport::size).orElse(ReplicaReport.Size.NONE);
+  }
+
+  private void move(ShardRow row, @Nullable String from, NodeLoad to) {
+    to.receive(size(row));
+    replace(row, from, to.id());
+  }
+
+  private void replace(ShardRow row, @Nullable String from, @Nullable String to) {
+    Optional.ofNullable(from).map(nodes::get).ifPresent(NodeLoad::giveUp);
+    want(
+        row,
+        Stream.concat(
+                row.wanted().stream().filter(node -> !node.equals(from)), Stream.ofNullable(to))
+            .toList());
+  }
+
+  private void want(ShardRow row, List<String> wanted) {
+    changed.put(
+        row.shard(),
+        row.withNodes(wanted, Stream.concat(row.holders().stream(), wanted.stream()).toList()));
+  }
+
+  /** Why a member's replicas have nowhere to go; empty if the other nodes can take them all. */
+  public static Optional<Refusal> drainRefusal(Survey survey, Member leaving) {
+    Placement table = survey.table();
+    if (table.isOnAllNodes()) {
+      return Optional.empty();
+    }
+    Planner planner = new Planner(survey);
+    planner.nodes.remove(leaving.id());
+    for (ShardRow row : table.rows()) {
+      if (!row.wanted().contains(leaving.id()) || row.wanted().size() > table.replicas()) {
+        continue;
+      }
+      ReplicaReport.Size size = planner.size(row);
+      Optional<NodeLoad> receiver =
+          planner.nodes.values().stream()
+              .filter(node -> !row.wanted().contains(node.id()) && node.hasRoomFor(size))
+              .min(EMPTIEST_FIRST);
+      if (receiver.isEmpty()) {
+        return Refusal.because(
+            "the replica of shard "
+                + row.shard()
+                + " on "
+                + leaving.name()
+                + " has nowhere to go: each shard needs "
+                + table.replicas()
+                + " copies, and every other node has one already, is down or draining,"
+                + " or lacks room (disk, Head, or "
+                + SHARDS_PER_NODE_MAX
+                + " shards). Add a node first, or accept fewer copies with --force");
+      }
+      receiver.get().receive(size);
+    }
+    return Optional.empty();
+  }
+}
