@@ -1,0 +1,135 @@
+package io.rafttsdb.node.placement;
+
+import static io.rafttsdb.node.placement.SimulatedCluster.id;
+import static io.rafttsdb.node.placement.SimulatedCluster.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ReplicaReport;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+final class PlannerTest {
+  private final SimulatedCluster cluster = new SimulatedCluster(1, 3, 12, 3);
+
+  private List<Long> counts() {
+    cluster.settle();
+    return cluster.members.stream().map(cluster::shardsOn).toList();
+  }
+
+  @Test
+  void newNodesGetTheirShareWithoutNeedlessCopies() {
+    cluster.members.addAll(List.of(id(3), id(4), id(5)));
+    assertThat(counts()).containsOnly(6L);
+    assertThat(cluster.copiesMade).isEqualTo(18);
+  }
+
+  @Test
+  void theNumberOfCopiesRisesAndFalls() {
+    cluster.members.addAll(List.of(id(3), id(4), id(5)));
+    cluster.table = cluster.table.withReplicas(5);
+    assertThat(counts()).containsOnly(10L);
+    cluster.table = cluster.table.withReplicas(3);
+    assertThat(counts()).containsOnly(6L);
+  }
+
+  @Test
+  void aMoveToASilentNodeIsCancelled() {
+    cluster.members.add(id(3));
+    assertThat(cluster.plan()).isTrue();
+    cluster.down.add(id(3));
+    assertThat(counts()).containsExactly(12L, 12L, 12L, 0L);
+  }
+
+  @Test
+  void aReceiverKeepsItsDiskReserveAndRoomInItsHead() {
+    cluster.members.addAll(List.of(id(3), id(4)));
+    cluster.spareDisk.put(id(3), cluster.size.blockBytes());
+    cluster.headLimit.put(id(4), 4 * cluster.size.headBytes());
+    assertThat(counts()).endsWith(0L, 2L);
+  }
+
+  @Test
+  void repairStopsAtTheLimitOfShardsOnANode() {
+    SimulatedCluster large = new SimulatedCluster(1, 2, 20, 3);
+    large.members.add(id(2));
+    large.settle();
+    assertThat(large.shardsOn(id(2))).isEqualTo(Planner.SHARDS_PER_NODE_MAX);
+  }
+
+  @Test
+  void inheritedBlocksMoveForADrainButNotForBalance() {
+    cluster.size = new ReplicaReport.Size(1, 10, 100, 100, 1, 0);
+    cluster.members.add(id(3));
+    assertThat(counts()).endsWith(0L);
+    cluster.table = cluster.table.withDraining(List.of(id(0)));
+    assertThat(counts()).containsExactly(0L, 12L, 12L, 12L);
+  }
+
+  @Test
+  void aShardThatIsBeingSplitStaysWhereItIs() {
+    ShardRow parent = cluster.table.rows().getFirst();
+    cluster.table =
+        cluster
+            .table
+            .withReplicas(Placement.ALL_NODES)
+            .withSplit(new ShardSplit(parent, List.of(13, 14), false));
+    cluster.members.add(id(3));
+    assertThat(counts()).endsWith(11L);
+    assertThat(cluster.table.rows()).contains(parent);
+  }
+
+  @Test
+  void aDrainIsRefusedUnlessAllItsReplicasFitElsewhere() {
+    assertThat(Planner.drainRefusal(cluster.survey(), member(id(0)))).isPresent();
+    cluster.members.add(id(3));
+    assertThat(Planner.drainRefusal(cluster.survey(), member(id(0))).orElseThrow().reason())
+        .startsWith("the replica of shard 9 on n0 has nowhere to go");
+    cluster.spareDisk.put(id(3), 2 * SimulatedCluster.ROOM);
+    assertThat(Planner.drainRefusal(cluster.survey(), member(id(0)))).isEmpty();
+  }
+
+  @Test
+  void overlappingChangesEndEvenAndWithAllCopies() {
+    for (int seed = 0; seed < 15; seed++) {
+      int replicas = List.of(Placement.ALL_NODES, 3, 5).get(seed % 3);
+      SimulatedCluster nodes = new SimulatedCluster(seed, 6, 8, replicas);
+      Random random = new Random(seed);
+      for (int event = 0; event < 12; event++) {
+        String node = nodes.members.get(random.nextInt(nodes.members.size()));
+        nodes.down.clear();
+        switch (random.nextInt(5)) {
+          case 0 -> nodes.members.add(id(10 + event));
+          case 1 -> nodes.table = nodes.table.withDraining(List.of(node));
+          case 2 -> nodes.down.add(node);
+          case 3 -> {
+            nodes.settle();
+            nodes.lose(node, 1 + random.nextInt(8));
+            nodes.settle();
+          }
+          default -> {
+            nodes.settle();
+            nodes.members.set(nodes.members.indexOf(node), id(10 + event));
+          }
+        }
+        for (int rounds = random.nextInt(12); rounds > 0; rounds--) {
+          nodes.round(0.5);
+        }
+      }
+      nodes.down.clear();
+      nodes.settle();
+      List<String> eligible = nodes.survey().eligible();
+      for (ShardRow row : nodes.table.rows()) {
+        assertThat(row.wanted())
+            .as("seed %d", seed)
+            .isSubsetOf(eligible)
+            .hasSize(replicas == Placement.ALL_NODES ? eligible.size() : replicas);
+      }
+      List<Long> counts = eligible.stream().map(nodes::shardsOn).sorted().toList();
+      assertThat(counts.getLast() - counts.getFirst()).as("seed %d", seed).isLessThan(2);
+    }
+  }
+}

@@ -1,0 +1,212 @@
+package io.rafttsdb.node.placement;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.shard.NodeReport;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ReplicaReport;
+import io.rafttsdb.node.shard.ReplicaReport.Size;
+import io.rafttsdb.node.shard.ReplicaReport.State;
+import io.rafttsdb.node.shard.ScaleGoal;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.Piece;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Drives the real planner and group steps in a random order, and checks the rules of a move at
+ * each.
+ */
+final class SimulatedCluster {
+  static final long ROOM = 1000;
+
+  final List<String> members = new ArrayList<>();
+  final Set<String> down = new HashSet<>();
+  final Map<String, Long> spareDisk = new HashMap<>();
+  final Map<String, Long> headLimit = new HashMap<>();
+  Size size = new Size(1, 10, 100, 100, 0, 0);
+  Placement table;
+  int copiesMade;
+
+  private final Random random;
+  private final Map<Integer, Group> groups = new TreeMap<>();
+
+  private static final class Group {
+    List<String> voters;
+    List<String> listeners = List.of();
+    String leader;
+    final Map<String, State> replicas = new TreeMap<>();
+
+    Group(List<String> voters) {
+      this.voters = voters;
+      this.leader = voters.getFirst();
+      voters.forEach(node -> replicas.put(node, State.RUNNING));
+    }
+
+    boolean has(String node) {
+      return voters.contains(node) || listeners.contains(node);
+    }
+  }
+
+  SimulatedCluster(long seed, int nodes, int shards, int replicas) {
+    random = new Random(seed);
+    IntStream.range(0, nodes).forEach(node -> members.add(id(node)));
+    List<ShardRow> rows =
+        IntStream.range(0, shards)
+            .mapToObj(i -> new ShardRow(i + 1, new Piece(i, shards), members, members, ""))
+            .toList();
+    rows.forEach(row -> groups.put(row.shard(), new Group(row.wanted())));
+    table = new Placement(new UUID(1, 2), 1, replicas, shards + 1, rows, null, ScaleGoal.NONE);
+  }
+
+  static String id(int node) {
+    return "n" + node + "-a";
+  }
+
+  static Member member(String id) {
+    return new Member(id.substring(0, id.indexOf('-')), "a", "host:1", "host:2");
+  }
+
+  long shardsOn(String node) {
+    return groups.values().stream().filter(group -> group.voters.contains(node)).count();
+  }
+
+  void lose(String node, int shard) {
+    requireNonNull(groups.get(shard)).replicas.computeIfPresent(node, (_, _) -> State.LOST);
+  }
+
+  Survey survey() {
+    Map<String, NodeReport> reports = new TreeMap<>();
+    members.stream()
+        .filter(node -> !down.contains(node))
+        .forEach(node -> reports.put(node, report(node)));
+    return new Survey(
+        table,
+        new Membership(1, true, members.stream().map(SimulatedCluster::member).toList(), List.of()),
+        reports,
+        down.stream().collect(Collectors.toMap(node -> node, _ -> Planner.SILENCE_MAX)));
+  }
+
+  private NodeReport report(String node) {
+    List<ReplicaReport> replicas = new ArrayList<>();
+    groups.forEach((shard, group) -> {
+      State state = group.replicas.get(node);
+      if (state != null) {
+        ReplicaReport.Group view =
+            state == State.RUNNING && group.has(node)
+                ? new ReplicaReport.Group(
+                    node.equals(group.leader),
+                    true,
+                    false,
+                    1,
+                    group.voters,
+                    group.listeners.isEmpty())
+                : ReplicaReport.Group.NONE;
+        replicas.add(new ReplicaReport(shard, state, "", "", view, size));
+      }
+    });
+    return new NodeReport(
+        node, 1, spareDisk.getOrDefault(node, ROOM), headLimit.getOrDefault(node, ROOM), replicas);
+  }
+
+  /** Runs until nothing changes, and checks that every group then matches its row. */
+  void settle() {
+    for (int rounds = 0; round(0.5) || round(1); rounds++) {
+      assertThat(rounds).as("rounds without coming to rest").isLessThan(2000);
+    }
+    groups.forEach((shard, group) -> {
+      ShardRow row = table.row(shard).orElseThrow();
+      assertThat(group.voters).isEqualTo(row.wanted()).isEqualTo(row.holders());
+    });
+  }
+
+  /** Each actor takes a step with this probability; true if one changed anything. */
+  boolean round(double probability) {
+    boolean isChanged = random.nextDouble() < probability && plan();
+    Map<String, NodeReport> reports = survey().reports();
+    for (ShardRow row : table.rows()) {
+      Group group = requireNonNull(groups.get(row.shard()));
+      isChanged |= random.nextDouble() < probability && lead(row, group, reports);
+      for (String node : reports.keySet()) {
+        isChanged |= random.nextDouble() < probability && keep(row, group, node);
+      }
+    }
+    return isChanged;
+  }
+
+  boolean plan() {
+    Placement before = table;
+    table = Planner.next(survey());
+    for (ShardRow row : before.rows()) {
+      List<String> added = new ArrayList<>(table.row(row.shard()).orElseThrow().holders());
+      assertThat(added.containsAll(row.holders())).as("the planner keeps all holders").isTrue();
+      added.removeAll(row.holders());
+      if (!added.isEmpty() && !table.isOnAllNodes()) {
+        assertThat(added).hasSize(1);
+        assertThat(row.holders()).as("one move at a time").isEqualTo(row.wanted());
+        assertThat(table.rows()).filteredOn(each -> isArriving(added.getFirst(), each)).hasSize(1);
+      }
+    }
+    return !table.equals(before);
+  }
+
+  private boolean isArriving(String node, ShardRow row) {
+    return row.wanted().contains(node)
+        && !requireNonNull(groups.get(row.shard())).voters.contains(node);
+  }
+
+  private boolean lead(ShardRow row, Group group, Map<String, NodeReport> reports) {
+    List<String> alive =
+        group.voters.stream()
+            .filter(node -> reports.containsKey(node) && group.replicas.get(node) == State.RUNNING)
+            .toList();
+    if (!alive.contains(group.leader)) {
+      group.leader = alive.get(random.nextInt(alive.size()));
+      return true;
+    }
+    switch (new GroupView(row, 1, group.leader, group.voters, group.listeners, 1, reports).next()) {
+      case GroupStep.Rest _, GroupStep.Wait _ -> {
+        return false;
+      }
+      case GroupStep.HandOver(List<String> successors) -> group.leader = successors.getFirst();
+      case GroupStep.Shrink(List<String> holders) ->
+          table = table.withRow(row.withNodes(row.wanted(), holders));
+      case GroupStep.Change(List<String> voters, List<String> listeners) -> {
+        assertThat(voters).contains(group.leader).allMatch(group::has);
+        assertThat(voters)
+            .as("no copy goes before its successor votes")
+            .hasSizeGreaterThanOrEqualTo(Math.min(alive.size(), 3));
+        group.voters = voters;
+        group.listeners = listeners;
+      }
+    }
+    return true;
+  }
+
+  private boolean keep(ShardRow row, Group group, String node) {
+    State state = group.replicas.get(node);
+    if (state != null && !row.holders().contains(node)) {
+      assertThat(group.has(node)).as("a replica in the group is deleted").isFalse();
+      group.replicas.remove(node);
+      return true;
+    }
+    if (state == State.RUNNING || group.has(node) || !row.wanted().contains(node)) {
+      return false;
+    }
+    copiesMade += state == State.COPYING ? 1 : 0;
+    group.replicas.put(node, state == State.COPYING ? State.RUNNING : State.COPYING);
+    return true;
+  }
+}
