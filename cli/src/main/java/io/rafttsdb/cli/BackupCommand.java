@@ -5,6 +5,7 @@ import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.backup.BackupCopies;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
+import io.rafttsdb.node.backup.PiecewiseStream;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.config.BackupEncoding;
@@ -14,10 +15,8 @@ import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -288,7 +287,14 @@ final class BackupCommand implements Callable<Integer> {
         if (size == null) {
           throw new IOException(node + " has no " + file + " in backup " + name);
         }
-        return new PiecewiseStream(file, size);
+        return new PiecewiseStream(
+            file + " on " + node,
+            size,
+            offset -> {
+              byte[] piece = piece(file, offset);
+              progress.add(piece.length);
+              return piece;
+            });
       }
 
       private byte[] piece(String file, long offset) throws IOException, InterruptedException {
@@ -305,64 +311,6 @@ final class BackupCommand implements Callable<Integer> {
             }
             Pause.of(PAUSE);
           }
-        }
-      }
-
-      /** Fetches a remote file piece by piece as it is read. */
-      private final class PiecewiseStream extends InputStream {
-
-        private final String file;
-        private final long size;
-        private long offset;
-        private ByteBuffer piece = ByteBuffer.allocate(0);
-
-        PiecewiseStream(String file, long size) {
-          this.file = file;
-          this.size = size;
-        }
-
-        @Override
-        public int read() throws IOException {
-          byte[] one = new byte[1];
-          return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
-        }
-
-        @Override
-        public int read(byte[] into, int from, int length) throws IOException {
-          if (!piece.hasRemaining()) {
-            if (offset == size) {
-              return -1;
-            }
-            fetch();
-          }
-          int count = Math.min(length, piece.remaining());
-          piece.get(into, from, count);
-          return count;
-        }
-
-        private void fetch() throws IOException {
-          try {
-            piece = ByteBuffer.wrap(piece(file, offset));
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while downloading " + file);
-          }
-          int length = piece.remaining();
-          if (length == 0 || length > size - offset) {
-            throw new IOException(
-                node
-                    + " gave "
-                    + length
-                    + " bytes of "
-                    + file
-                    + " from "
-                    + offset
-                    + " on, "
-                    + "expected 1 to "
-                    + (size - offset));
-          }
-          offset += length;
-          progress.add(length);
         }
       }
     }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,12 +53,13 @@ final class DropBlockCommand implements Callable<Integer> {
   @Mixin private ClusterOptions cluster;
 
   /** A block that no node is known to have. */
-  record LostBlock(String ulid, long shard, long minMs, long endMs, long series, long samples) {
+  record LostBlock(
+      String ulid, List<Long> shards, long minMs, long endMs, long series, long samples) {
 
     static LostBlock of(JsonObject json) throws IOException {
       return new LostBlock(
           json.text("ulid"),
-          json.number("shard"),
+          json.has("shards") ? json.numbers("shards") : List.of(json.number("shard")),
           json.number("minTimeMs"),
           json.number("maxTimeMs"),
           json.number("series"),
@@ -68,8 +70,8 @@ final class DropBlockCommand implements Callable<Integer> {
     public String toString() {
       return "block "
           + ulid
-          + " (shard "
-          + shard
+          + (shards.size() == 1 ? " (shard " : " (shards ")
+          + shards.stream().map(String::valueOf).collect(Collectors.joining(", "))
           + "): "
           + Humanize.samples(samples)
           + " of "

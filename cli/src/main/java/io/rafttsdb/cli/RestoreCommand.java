@@ -121,8 +121,8 @@ final class RestoreCommand implements Callable<Integer> {
     }
     // This refuses a cluster that is not new, so it comes before any other change.
     boolean isOnNode = prepare(chosen.directory(), backup);
-    state.restoreSettings(retention.shards());
-    SizeLimitWatch sizes = new SizeLimitWatch(cluster, retention.settings(), retention.shards());
+    state.restoreSettings();
+    SizeLimitWatch sizes = new SizeLimitWatch(cluster, retention.settings());
     BlockUploader.Totals totals = importBlocks(chosen, blocks, isOnNode, sizes);
     state.restoreMetadata();
     if (!skipsRules) {

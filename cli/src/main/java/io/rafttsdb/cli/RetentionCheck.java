@@ -63,15 +63,19 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
   /** Reads the settings and the blocks of a cluster. */
   static RetentionCheck of(ClusterOptions cluster, Instant now)
       throws IOException, InterruptedException {
-    int shards = cluster.request("GET", ClusterOptions.STATUS).json().texts("shards").size();
-    List<Span> stored = new ArrayList<>();
-    for (int shard = 0; shard < shards; shard++) {
-      stored.addAll(blocksOf(cluster, shard));
-    }
+    Map<ClusterShard, List<Span>> byShard = blocksByShard(cluster);
+    int shards = byShard.keySet().stream().mapToInt(ClusterShard::pieces).max().orElseThrow();
+    List<Span> stored = byShard.values().stream().flatMap(List::stream).toList();
     return new RetentionCheck(settings(cluster.settings().texts()), shards, stored, now);
   }
 
-  static List<Span> blocksOf(ClusterOptions cluster, int shard)
+  /** Shards that share a block after a split each count their part of its size. */
+  static Map<ClusterShard, List<Span>> blocksByShard(ClusterOptions cluster)
+      throws IOException, InterruptedException {
+    return ClusterShard.askAll(cluster, shard -> blocksOf(cluster, shard));
+  }
+
+  private static List<Span> blocksOf(ClusterOptions cluster, int shard)
       throws IOException, InterruptedException {
     JsonObject manifest = cluster.request("GET", BLOCKS).with("shard", shard).json();
     return manifest.list("blocks", RetentionCheck::span);
@@ -79,7 +83,8 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
 
   private static Span span(JsonObject block) throws IOException {
     long sizeBytes = block.has("sizeBytes") ? block.number("sizeBytes") : 0; // not built yet
-    return new Span(block.number("minTimeMs"), block.number("maxTimeMs"), sizeBytes);
+    long sharers = block.has("sharedBy") ? block.number("sharedBy") : 1;
+    return new Span(block.number("minTimeMs"), block.number("maxTimeMs"), sizeBytes / sharers);
   }
 
   private static Settings settings(Map<String, String> texts) throws IOException {

@@ -3,8 +3,9 @@ package io.rafttsdb.cli;
 import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Notices when a shard goes over its share of the retention size while blocks are added. A node
@@ -14,14 +15,12 @@ final class SizeLimitWatch {
 
   private final ClusterOptions cluster;
   private final long limitBytes;
-  private final long[] oldestMs;
+  private final Map<Integer, Long> oldestMs = new HashMap<>();
   private boolean isExceeded;
 
-  SizeLimitWatch(ClusterOptions cluster, Settings settings, int shards) {
+  SizeLimitWatch(ClusterOptions cluster, Settings settings) {
     this.cluster = cluster;
     this.limitBytes = settings.retentionBytes();
-    this.oldestMs = new long[shards];
-    Arrays.fill(oldestMs, Long.MAX_VALUE);
   }
 
   /** Call after each block. A shard is over its share, or was and has lost its oldest block. */
@@ -29,12 +28,16 @@ final class SizeLimitWatch {
     if (limitBytes == Settings.UNLIMITED) {
       return;
     }
-    for (int shard = 0; shard < oldestMs.length; shard++) {
-      List<Span> blocks = RetentionCheck.blocksOf(cluster, shard);
+    for (Map.Entry<ClusterShard, List<Span>> each :
+        RetentionCheck.blocksByShard(cluster).entrySet()) {
+      ClusterShard shard = each.getKey();
+      List<Span> blocks = each.getValue();
       long bytes = blocks.stream().mapToLong(Span::sizeBytes).sum();
       long minMs = blocks.stream().mapToLong(Span::minMs).min().orElse(Long.MAX_VALUE);
-      isExceeded |= bytes > limitBytes / oldestMs.length || minMs > oldestMs[shard];
-      oldestMs[shard] = minMs;
+      isExceeded |=
+          bytes > limitBytes / shard.pieces()
+              || minMs > oldestMs.getOrDefault(shard.number(), Long.MAX_VALUE);
+      oldestMs.put(shard.number(), minMs);
     }
   }
 

@@ -100,7 +100,7 @@ final class StateRestore {
   }
 
   /** Restores all settings but the Alertmanagers, and waits until every shard has them. */
-  void restoreSettings(int shards) throws IOException, InterruptedException {
+  void restoreSettings() throws IOException, InterruptedException {
     Map<String, String> changes = changes();
     set(changes);
     for (String name : wanted.keySet()) {
@@ -116,7 +116,7 @@ final class StateRestore {
         cluster.say("setting " + name + ": rewritten to keep the meaning of an earlier release");
       }
     }
-    awaitShards(shards);
+    awaitShards();
   }
 
   private void sayKept(String name) {
@@ -161,25 +161,31 @@ final class StateRestore {
   }
 
   /** A shard that still had the earlier retention would drop the blocks that it is given. */
-  private void awaitShards(int shards) throws IOException, InterruptedException {
+  private void awaitShards() throws IOException, InterruptedException {
     Settings planned = SettingsText.ofBlocks(plannedSettings());
     long deadline = System.nanoTime() + WAIT_MAX.toNanos();
-    for (int shard = 0; shard < shards; ) {
-      Request request = cluster.request("GET", ClusterOptions.SETTINGS).with("shard", shard);
-      JsonObject answer = JsonObject.parse(send(request).getBytes(UTF_8));
-      if (SettingsText.ofBlocks(answer.object("settings").texts()).equals(planned)) {
-        shard++;
+    while (true) {
+      Map<ClusterShard, Settings> behind = ClusterShard.askAll(cluster, this::settingsOf);
+      behind.values().removeIf(planned::equals);
+      if (behind.isEmpty()) {
+        return;
       } else if (System.nanoTime() - deadline < 0) {
         Pause.of(PAUSE);
       } else {
         throw new IOException(
             "timed out waiting for shard "
-                + shard
+                + behind.keySet().iterator().next().number()
                 + " to adopt the settings. Check `"
                 + RaftTsdb.calledAs()
                 + " status`, then run the restore again");
       }
     }
+  }
+
+  private Settings settingsOf(int shard) throws IOException, InterruptedException {
+    Request request = cluster.request("GET", ClusterOptions.SETTINGS).with("shard", shard);
+    JsonObject answer = JsonObject.parse(send(request).getBytes(UTF_8));
+    return SettingsText.ofBlocks(answer.object("settings").texts());
   }
 
   void restoreMetadata() throws IOException, InterruptedException {

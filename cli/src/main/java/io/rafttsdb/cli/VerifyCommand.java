@@ -1,7 +1,6 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
-import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.raft.Member;
@@ -15,6 +14,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -41,7 +42,7 @@ import picocli.CommandLine.Option;
 final class VerifyCommand implements Callable<Integer> {
 
   private static final Duration PAUSE = Duration.ofMillis(200);
-  private static final Duration STATUS_LIMIT = Duration.ofSeconds(10);
+
   private static final int HASH_SHOWN = 12;
   private static final List<String> HEAD =
       List.of("NODE", "SHARD", "ENTRY", "STATE", "BLOCKS READ", "DAMAGED", "RESULT");
@@ -63,9 +64,15 @@ final class VerifyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = cluster.out();
-    List<ShardCheck> checks = begin();
+    List<ClusterShard> shards = shards();
+    List<ShardCheck> checks = begin(shards);
     await(checks);
     boolean isAllWell = print(checks, out);
+    if (!shards.equals(shards())) {
+      out.println(
+          "shards were split or moved meanwhile, so not all replicas were checked; run the command again");
+      return ExitCode.NOT_DONE;
+    }
     out.println(
         isAllWell
             ? "all nodes have the same state"
@@ -73,33 +80,34 @@ final class VerifyCommand implements Callable<Integer> {
     return isAllWell ? ExitCode.OK : ExitCode.NOT_DONE;
   }
 
-  private List<ShardCheck> begin() throws IOException, InterruptedException {
+  private List<ShardCheck> begin(List<ClusterShard> shards)
+      throws IOException, InterruptedException {
     MembersReport report = cluster.members();
     List<ShardCheck> checks = new ArrayList<>();
-    int shards = shards();
-    for (int shard = 0; shard < shards; shard++) {
+    for (ClusterShard shard : shards) {
       Ulid name = new Ulid(clock.millis() << 16, System.nanoTime());
       boolean isMarked = false;
       for (MembersReport.Line line : report.members()) {
-        ShardCheck check = new ShardCheck(line.member(), shard, name);
-        isMarked |= check.begin();
-        checks.add(check);
+        if (shard.isOn(line.member().name())) {
+          ShardCheck check = new ShardCheck(line.member(), shard.number(), name);
+          isMarked |= check.begin();
+          checks.add(check);
+        }
       }
       if (!isMarked) {
-        throw new IOException("has no leader for shard " + shard + "; run the command again");
+        throw new IOException(
+            "has no leader for shard " + shard.number() + "; run the command again");
       }
     }
     return checks;
   }
 
-  private int shards() throws IOException, InterruptedException {
-    try (RaftTsdbClient client = cluster.connect()) {
-      int shards = client.admin().status(cluster.url(), STATUS_LIMIT).shards().size();
-      if (shards == 0) {
-        throw new IOException("has not started its shards yet; run the command again");
-      }
-      return shards;
-    }
+  /** Shard 0 has no series after its split, but still the rules and settings, on every member. */
+  private List<ClusterShard> shards() throws IOException, InterruptedException {
+    SortedMap<Integer, ClusterShard> shards = new TreeMap<>();
+    ClusterShard.all(cluster).forEach(shard -> shards.put(shard.number(), shard));
+    shards.put(0, new ClusterShard(0, 1, List.of()));
+    return List.copyOf(shards.values());
   }
 
   private void await(List<ShardCheck> checks) throws InterruptedException {

@@ -13,6 +13,7 @@ import io.rafttsdb.node.backup.BackupSchedule;
 import io.rafttsdb.node.backup.Backups;
 import io.rafttsdb.node.backup.CommandEndpoints;
 import io.rafttsdb.node.backup.LostBlocks;
+import io.rafttsdb.node.backup.ShardJobs;
 import io.rafttsdb.node.cluster.Bootstrap;
 import io.rafttsdb.node.cluster.BootstrapEndpoints;
 import io.rafttsdb.node.cluster.ConsistencyEndpoints;
@@ -137,6 +138,7 @@ public final class Node implements AutoCloseable {
   private final @Nullable NodeSecurity security;
   private final PeerTransport transport;
   private final PeerClient peers;
+  private final ShardJobs shardJobs;
   private final BackupEndpoints backups;
   private final BackupSchedule backupSchedule;
   private final MembersEndpoints members;
@@ -221,12 +223,21 @@ public final class Node implements AutoCloseable {
             (security == null ? "http://" : "https://") + config.self().http(),
             config.alertmanagers(),
             tracker);
+    this.shardJobs = new ShardJobs(table, transport);
     Backups localBackups =
-        new Backups(directory.path(), peers, clock, config.blockPolicy().bytesPerSecond());
+        new Backups(
+            directory.path(),
+            table,
+            shardJobs,
+            peers,
+            disk,
+            clock,
+            config.blockPolicy().bytesPerSecond());
     this.backups =
         new BackupEndpoints(
             table,
             localBackups,
+            shardJobs,
             peers,
             directory.path(),
             clock,
@@ -289,6 +300,7 @@ public final class Node implements AutoCloseable {
             locator,
             rules,
             backupSchedule,
+            shardJobs.endpoint(),
             splits,
             new JvmMetrics(),
             new ProcessMetrics(PROC),
@@ -401,6 +413,7 @@ public final class Node implements AutoCloseable {
     new ServerStatusEndpoints(config, table::settings, this::damagedBlocks, clock).register(router);
     new AdminEndpoints(table, queries, transport, config.adminApi()).register(router);
     backups.register(router);
+    shardJobs.endpoint().register(router);
 
     rules.register(router);
 
@@ -419,9 +432,9 @@ public final class Node implements AutoCloseable {
     starts.register(router);
     replicaReports.register(router, transport);
     new SnapshotEndpoints(this::servedFiles).register(router);
-    new ConsistencyEndpoints(table).register(router);
+    new ConsistencyEndpoints(table, transport).register(router);
     new CommandEndpoints(table, config.adminApi()).register(router);
-    new LostBlocks(table, peers, config.adminApi()).register(router);
+    new LostBlocks(table, shardJobs, peers, config.adminApi()).register(router);
     return router.build();
   }
 
@@ -516,6 +529,7 @@ public final class Node implements AutoCloseable {
     readyWatch.close();
     raft.interrupt();
     backupSchedule.close();
+    shardJobs.endpoint().close();
     rules.close();
     splits.close();
     members.close();

@@ -125,6 +125,8 @@ final class UserLabelTest {
           "/api/v1/admin/tsdb/upload",
           "/api/v1/cluster/block/{ulid}",
           "/api/v1/cluster/block/{ulid}/file",
+          "/api/v1/cluster/backup-share",
+          "/api/v1/cluster/shard-job",
           "/api/v1/cluster/blocks",
           "/api/v1/cluster/blocks/built",
           "/api/v1/cluster/blocks/drop",

@@ -81,6 +81,14 @@ public final class BackupDirectory {
     return temporary;
   }
 
+  /** Copies a block into a backup that has been begun, forced and verified. */
+  public void fetch(
+      String name, BackupBlock block, BackupTurn.BackupSource source, LongConsumer beforeRead)
+      throws IOException {
+    Path work = temporary(name);
+    new BackupTurn(work, work, this, disk, beforeRead).add(block, source, Optional.empty());
+  }
+
   private Path temporary(String name) {
     return root.resolve(name + TEMPORARY);
   }

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * A block of another system, or of a backup, on its way into the shards of this node. What a shard
  * lacks of it is written to that shard's disk as new blocks, the <em>pieces</em>, before log
  * entries name them. The sweeper spares a piece until it is released, then removes it unless it has
- * entered the manifest. Shards are given by number. Not thread-safe.
+ * entered the manifest. Shards are given by their position in the list with which the import began.
+ * Not thread-safe.
  */
 public final class BlockImport implements AutoCloseable {
 
@@ -84,9 +86,21 @@ public final class BlockImport implements AutoCloseable {
     return foreign.endMs();
   }
 
-  /** The shards that the block has series for, ascending. */
+  /**
+   * The shards that the block has series for, or that have inherited this very block and may need
+   * it for a repair, ascending.
+   */
   public List<Integer> shards() {
-    return foreign.shards();
+    List<Integer> withSeries = foreign.shards();
+    return IntStream.range(0, shards.size())
+        .filter(shard -> withSeries.contains(shard) || hasInherited(shard))
+        .boxed()
+        .toList();
+  }
+
+  private boolean hasInherited(int shard) {
+    return shards.get(shard).state.manifest().inheritedBlocks().stream()
+        .anyMatch(part -> part.ulid().equals(foreign.ulid()));
   }
 
   /**
@@ -101,7 +115,7 @@ public final class BlockImport implements AutoCloseable {
     if (isKnown(foreign.idIn(shard), directory)) {
       return new Staged(List.of(), true, isRepaired, 0);
     }
-    BlockLimits limits = BlockLimits.of(settings(directory), shards.size());
+    BlockLimits limits = BlockLimits.of(settings(directory), foreign.piece(shard).count());
     BlockMeta meta = foreign.meta();
     // Read before the comparison, so that a delete or a write from now on invalidates the names.
     boolean isReplaceable = canWritesReach(directory, meta.endMs());

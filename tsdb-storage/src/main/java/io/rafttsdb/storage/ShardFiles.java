@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongConsumer;
-import java.util.stream.IntStream;
 
 /**
  * Work on this node's files of a shard: staging imports, finding lost blocks, and keeping backups.
@@ -30,11 +30,20 @@ public final class ShardFiles {
     this.blocks = blocks;
   }
 
-  /** Opens a block of another system, to be split among all shards of a node, given in order. */
+  /**
+   * Opens a block of another system, to be split among all shards of a new cluster, given in order.
+   */
   public static BlockImport beginImport(Path block, BlockLabels labels, List<ShardFiles> shards)
       throws IOException {
+    return beginImport(block, labels, shards, Piece.WHOLE.split(shards.size()));
+  }
+
+  /** The same for any shards, with their pieces in the same order. */
+  public static BlockImport beginImport(
+      Path block, BlockLabels labels, List<ShardFiles> shards, List<Piece> pieces)
+      throws IOException {
     List<ShardDirectory> directories = shards.stream().map(shard -> shard.directory).toList();
-    return new BlockImport(ForeignBlock.open(block, labels, shards.size()), directories);
+    return new BlockImport(ForeignBlock.open(block, labels, pieces), directories);
   }
 
   /** The range that an import of this block covers, whatever its meta.json says. */
@@ -50,14 +59,11 @@ public final class ShardFiles {
   }
 
   /**
-   * Whether the shards of a node, given in order, are sure to have all samples of the block with
-   * this {@link #importId}. If not, they may still have them: only an import compares.
+   * Whether the shard is sure to have its samples of the block with this {@link #importId}. If not,
+   * it may still have them: only an import compares.
    */
-  public static boolean hasImported(Ulid id, List<ShardFiles> shards) {
-    int count = shards.size();
-    return IntStream.range(0, count)
-        .allMatch(
-            i -> BlockImport.isKnown(ShardRouting.partOf(id, i, count), shards.get(i).directory));
+  public boolean hasImported(Ulid id, Piece piece) {
+    return BlockImport.isKnown(ShardRouting.partOf(id, piece.index(), piece.count()), directory);
   }
 
   /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */

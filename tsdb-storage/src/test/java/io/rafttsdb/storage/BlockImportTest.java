@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -145,8 +146,7 @@ final class BlockImportTest {
   }
 
   private boolean isKnown(Path block) throws IOException {
-    return ShardFiles.hasImported(
-        ShardFiles.importId(block, BlockLabels.NONE), List.of(tsdb.files()));
+    return tsdb.files().hasImported(ShardFiles.importId(block, BlockLabels.NONE), Piece.WHOLE);
   }
 
   private void delete(String series, long minMs, long maxMs) {

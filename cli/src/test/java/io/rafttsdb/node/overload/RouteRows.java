@@ -331,12 +331,15 @@ final class RouteRows {
     fixed(
         "sends a file in pieces of a fixed size",
         "GET /api/v1/admin/tsdb/snapshot/file",
+        "GET /api/v1/cluster/backup-share",
         "GET /api/v1/cluster/block/{ulid}/file",
         "GET /api/v1/cluster/snapshot/file");
     fixed(
         "takes a few short parameters",
         "DELETE /api/v1/admin/tsdb/snapshot",
         "POST /api/v1/admin/tsdb/drop_block",
+        "DELETE /api/v1/cluster/backup-share",
+        "POST /api/v1/cluster/shard-job",
         "POST /api/v1/cluster/blocks/drop",
         "POST /api/v1/cluster/blocks/enter",
         "POST /api/v1/cluster/blocks/stage",

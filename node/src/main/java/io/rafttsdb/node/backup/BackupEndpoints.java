@@ -7,6 +7,7 @@ import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.backup.Backups.Extent;
 import io.rafttsdb.node.backup.Uploads.Upload;
 import io.rafttsdb.node.cluster.PeerClient;
@@ -44,7 +45,7 @@ public final class BackupEndpoints {
   private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";
   private static final String IMPORT = "/api/v1/admin/tsdb/import";
   private static final String RESTORE = "/api/v1/admin/tsdb/restore";
-  private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
+  private static final String UPLOAD = Uploads.PATH;
   private static final String EXTRA_LABEL = "extra_label";
 
   /**
@@ -65,6 +66,9 @@ public final class BackupEndpoints {
   /** Each request holds a piece in memory and waits for the disk rate limiter. */
   private final Permits filePermits = new Permits("backup-files", 4);
 
+  /** Separate, since a request for a file may wait for another node's share. */
+  private final Permits sharePermits = new Permits("backup-shares", 2);
+
   /**
    * Also removes what a crash left unfinished.
    *
@@ -73,6 +77,7 @@ public final class BackupEndpoints {
   public BackupEndpoints(
       ShardTable table,
       Backups backups,
+      ShardJobs jobs,
       PeerClient peers,
       Path data,
       InstantSource clock,
@@ -81,13 +86,31 @@ public final class BackupEndpoints {
       boolean allowsBackups)
       throws IOException {
     this.backups = backups;
-    this.imports = new Imports(peers, clock);
     this.uploads = new Uploads(data);
+    this.imports = new Imports(table, jobs, uploads, peers, clock);
     this.disk = disk;
     this.admin = new AdminApi(table, isOpen);
     this.backupApi = new AdminApi(table, isOpen || allowsBackups);
     backups.sweep();
     uploads.sweep();
+    offer(jobs.endpoint(), table);
+  }
+
+  /** A scheduled backup on another node needs this one's share, with or without the admin API. */
+  private void offer(JobEndpoint jobs, ShardTable table) {
+    jobs.offer(
+        RemoteShares.JOB,
+        (shards, order) -> backups.writeShare(fit(ReadyShards.of(table)), shards, order));
+    jobs.offer(Imports.KNOWN_JOB, asAdmin(Imports::answerKnown));
+    jobs.offer(Imports.RESTORE_JOB, asAdmin(imports::answerRestore));
+    jobs.offer(Imports.IMPORT_JOB, asAdmin(imports::answerImport));
+  }
+
+  private JobEndpoint.Job asAdmin(JobEndpoint.Job job) {
+    return (replicas, order) -> {
+      var _ = shards();
+      return job.run(replicas, order);
+    };
   }
 
   public void register(Router.Builder router) {
@@ -101,6 +124,8 @@ public final class BackupEndpoints {
         .add("GET", SNAPSHOT, handler(this::list))
         .add("DELETE", SNAPSHOT, handler(this::delete))
         .add("GET", SNAPSHOT + "/file", limited(filePermits, this::piece))
+        .add("GET", RemoteShares.PATH, limited(sharePermits, this::pieceOfShare))
+        .add("DELETE", RemoteShares.PATH, handler(this::deleteShare))
         .add("GET", RESTORE, limited(permits, this::catalog))
         .add("GET", UPLOAD, handler(this::uploaded))
         .add("POST", UPLOAD, handler(this::upload));
@@ -138,16 +163,11 @@ public final class BackupEndpoints {
     try {
       return endpoint.answer(request);
     } catch (BackupFailure e) {
-      throw new ApiError(
-          switch (e.kind()) {
-            case NOT_NOW -> ApiError.Type.UNAVAILABLE;
-            case REFUSED -> ApiError.Type.EXECUTION;
-          },
-          e.getMessage());
+      throw e.toApiError();
     } catch (NoSuchFileException e) {
       throw new ApiError(ApiError.Type.EXECUTION, "this node has no " + e.getMessage());
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "listing the backups failed: " + e);
+      throw new ApiError(ApiError.Type.INTERNAL, "reading the backups failed: " + e);
     }
   }
 
@@ -159,12 +179,10 @@ public final class BackupEndpoints {
   private HttpReply snapshot(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     try {
-      ShardMap shards = fit(shardsForBackup());
+      var _ = fit(shardsForBackup());
       Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
       BackupDescription backup =
-          flag(request, "temporary")
-              ? backups.takeTemporary(shards, extent)
-              : backups.take(shards, extent);
+          flag(request, "temporary") ? backups.takeTemporary(extent) : backups.take(extent);
       JsonObject data = new JsonObject().with("name", backup.name());
       return success(backup.hasDenseBlocks() ? data.with("dense", true) : data);
     } catch (IOException e) {
@@ -184,12 +202,10 @@ public final class BackupEndpoints {
 
   private HttpReply importBlocks(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
-    ShardMap shards = shards();
+    var _ = shards();
     boolean isSent = request.parameter("block") != null;
     List<Imports.Done> blocks =
-        isSent
-            ? importUploaded(shards, request)
-            : imports.run(shards, directory(request), importOptions(request));
+        isSent ? importUploaded(request) : imports.run(directory(request), importOptions(request));
     return success(new JsonObject().with("blocks", blocks, BackupEndpoints::json));
   }
 
@@ -202,13 +218,13 @@ public final class BackupEndpoints {
   }
 
   /** Imports an uploaded block, then deletes it unless the import may be retried. */
-  private List<Imports.Done> importUploaded(ShardMap shards, HttpRequest request)
+  private List<Imports.Done> importUploaded(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     Upload upload = uploadOf(request);
     Imports.Options options = importOptions(request);
     boolean isOver = true;
     try {
-      return imports.run(shards, uploads.of(upload), options);
+      return imports.run(uploads.of(upload), options);
     } catch (BackupFailure e) {
       isOver = e.kind() == BackupFailure.Kind.REFUSED;
       throw e;
@@ -251,8 +267,9 @@ public final class BackupEndpoints {
   private HttpReply uploaded(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     Upload upload = uploadOf(request);
-    boolean isKnown = Imports.isKnown(shards(), upload.block());
+    var _ = shards();
     try {
+      boolean isKnown = imports.isKnown(upload.block());
       JsonObject data =
           new JsonObject().with("known", isKnown).with("files", uploads.sizes(upload));
       // Tells the sender that this node will not drop a block's labels, or mix up two uploads.
@@ -303,14 +320,14 @@ public final class BackupEndpoints {
    */
   private HttpReply restore(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
-    ShardMap shards = shards();
+    var _ = shards();
     Path directory = directory(request);
     // Any other body may be a form with the dir parameter.
     boolean isSent = HttpReply.BINARY.equals(request.header("Content-Type"));
     try {
       BackupDescription backup = isSent ? sent(request.body()) : Imports.read(directory);
       boolean isHere = !isSent || isHere(directory, backup);
-      imports.restore(shards, backup);
+      imports.restore(backup);
       return success(
           new JsonObject()
               .with("name", backup.name())
@@ -424,12 +441,26 @@ public final class BackupEndpoints {
             : new JsonObject().with("files", backups.files(name)));
   }
 
-  private HttpReply piece(HttpRequest request) throws ApiError, IOException {
+  private HttpReply piece(HttpRequest request) throws ApiError, IOException, InterruptedException {
     var _ = shardsForBackup();
+    return pieceOf(new ReadParameters(request).text("name"), request);
+  }
+
+  private HttpReply pieceOfShare(HttpRequest request)
+      throws ApiError, IOException, InterruptedException {
+    return pieceOf(Backups.shareName(ulid(request, "id")), request);
+  }
+
+  private HttpReply pieceOf(String name, HttpRequest request)
+      throws ApiError, IOException, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     long offset = offset(parameters);
-    byte[] piece = backups.read(parameters.text("name"), parameters.text("file"), offset);
-    return HttpReply.of(200, HttpReply.BINARY, piece);
+    return HttpReply.of(200, HttpReply.BINARY, backups.read(name, parameters.text("file"), offset));
+  }
+
+  private HttpReply deleteShare(HttpRequest request) throws ApiError, IOException {
+    backups.pulled().delete(Backups.shareName(ulid(request, "id")));
+    return success(new JsonObject());
   }
 
   private HttpReply delete(HttpRequest request) throws ApiError, IOException {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 
 /** A failed backup, import or restore; the message is for the user. */
@@ -20,7 +21,22 @@ final class BackupFailure extends Exception {
     this.kind = kind;
   }
 
+  static BackupFailure beingSplit(int shard) {
+    return new BackupFailure(
+        Kind.NOT_NOW,
+        "shard " + shard + " is being split; try again when the scale-out has finished");
+  }
+
   Kind kind() {
     return kind;
+  }
+
+  ApiError toApiError() {
+    return new ApiError(
+        switch (kind) {
+          case NOT_NOW -> ApiError.Type.UNAVAILABLE;
+          case REFUSED -> ApiError.Type.EXECUTION;
+        },
+        getMessage());
   }
 }

@@ -126,8 +126,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   public void start() {
     long periodMs = EXPIRY_PERIOD.toMillis();
     var _ =
-        threads.scheduleWithFixedDelay(
-            backups.pulled()::expire, periodMs, periodMs, TimeUnit.MILLISECONDS);
+        threads.scheduleWithFixedDelay(backups::expire, periodMs, periodMs, TimeUnit.MILLISECONDS);
     if (copies != null) {
       BackupCopies present = copies;
       Duration pause =
@@ -216,10 +215,10 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
         retryAt = null;
         return; // another node made one between the check and the claim
       }
-      Path staged = backups.stage(table.current());
+      Path staged = backups.stage();
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
-        Path copy = turn.copy(description, BackupCopies.sourceOf(staged), policy.encoding());
+        Path copy = turn.copy(description, backups.sourceOf(staged), policy.encoding());
         log.info("created backup {}; copied {} new bytes", copy, turn.copiedBytes());
       } finally {
         copiedBytes.addAndGet(turn.copiedBytes());

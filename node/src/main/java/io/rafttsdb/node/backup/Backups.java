@@ -1,17 +1,24 @@
 package io.rafttsdb.node.backup;
 
+import static java.util.Objects.requireNonNull;
+
+import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.SnapshotRequests;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -24,18 +31,19 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,13 +51,19 @@ import org.slf4j.LoggerFactory;
  * Makes backups on this node, one at a time. A backup has each shard's state at an entry appended
  * to the log for it. So it includes everything acknowledged before the request, and no write that
  * began after the reply.
+ *
+ * <p>Shards that this node lacks are written by other nodes. A backup that stays here gathers their
+ * files; one that is copied elsewhere only passes them through.
  */
 public final class Backups {
 
   static final String DIRECTORY = "backups";
 
   private static final Logger log = LoggerFactory.getLogger(Backups.class);
-  private static final Duration APPLY_LIMIT = Duration.ofSeconds(60);
+  private static final Duration KEEP_ALIVE_PERIOD = Duration.ofMinutes(10);
+
+  /** With this many temporary backups here, no further share is written for another node. */
+  private static final int SHARES_MAX = 64;
 
   /** Size of the pieces in which a file is downloaded; each request holds one in memory. */
   private static final int PIECE_BYTES = 8 << 20;
@@ -71,10 +85,19 @@ public final class Backups {
   private final BackupDirectory directory;
   private final BackupDirectory staged;
   private final PulledBackups pulled;
-  private final ShardCommands commands;
+  private final ShardJobs jobs;
+  private final ShareWriter writer;
   private final InstantSource clock;
   private final RateLimiter limiter;
   private final Semaphore exclusive = new Semaphore(1);
+
+  /** Of the staged backups that have any, by name. */
+  private final Map<String, RemoteShares> remoteShares = new ConcurrentHashMap<>();
+
+  /** Those of the backup that is being made. */
+  private volatile @Nullable RemoteShares gathering;
+
+  private long keptAliveNanos = System.nanoTime(); // owned by expire
 
   enum Extent {
     ALL,
@@ -83,12 +106,20 @@ public final class Backups {
   }
 
   /** {@code bytesPerSecond} limits reading when a backup is copied elsewhere. */
-  public Backups(Path data, PeerClient peers, InstantSource clock, long bytesPerSecond) {
+  public Backups(
+      Path data,
+      ShardTable table,
+      ShardJobs jobs,
+      PeerClient peers,
+      DiskGauge disk,
+      InstantSource clock,
+      long bytesPerSecond) {
     this.root = data.resolve(DIRECTORY);
     this.directory = ShardFiles.backups(root);
     this.staged = ShardFiles.backups(root.resolve(STAGED));
     this.pulled = new PulledBackups(staged, clock);
-    this.commands = new ShardCommands(peers);
+    this.jobs = jobs;
+    this.writer = new ShareWriter(new ShardCommands(table, peers), disk);
     this.clock = clock;
     this.limiter = new RateLimiter(bytesPerSecond, System::nanoTime);
   }
@@ -102,18 +133,17 @@ public final class Backups {
     directory.sweep();
   }
 
-  BackupDescription take(ShardMap shards, Extent extent)
-      throws BackupFailure, IOException, InterruptedException {
-    BackupDescription backup = take(directory, shards, extent);
+  BackupDescription take(Extent extent) throws BackupFailure, IOException, InterruptedException {
+    BackupDescription backup = take(directory, extent);
     log.info("created backup {}", root.resolve(backup.name()));
     return backup;
   }
 
   /** Makes a backup that expires if it is no longer read, and that a restart removes. */
-  BackupDescription takeTemporary(ShardMap shards, Extent extent)
+  BackupDescription takeTemporary(Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
-    BackupDescription backup = take(staged, shards, extent);
+    BackupDescription backup = take(staged, extent);
     pulled.add(backup.name());
     return backup;
   }
@@ -123,12 +153,55 @@ public final class Backups {
   }
 
   /** Makes a full backup to be copied elsewhere. It stays until {@link #unstage}. */
-  Path stage(ShardMap shards) throws BackupFailure, IOException, InterruptedException {
+  Path stage() throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
-    return root.resolve(STAGED).resolve(take(staged, shards, Extent.ALL).name());
+    return root.resolve(STAGED).resolve(take(staged, Extent.ALL).name());
+  }
+
+  /** The blocks of a staged backup, on whichever node they are. */
+  BackupSource sourceOf(Path backup) {
+    BackupSource local = BackupCopies.sourceOf(backup);
+    RemoteShares remote = remoteShares.get(String.valueOf(backup.getFileName()));
+    return remote == null ? local : new Gathered(local, remote);
+  }
+
+  private record Gathered(BackupSource local, RemoteShares remote) implements BackupSource {
+    @Override
+    public Map<String, Long> files(Ulid block) throws IOException {
+      return (remote.has(block) ? remote : local).files(block);
+    }
+
+    @Override
+    public InputStream open(Ulid block, String file) throws IOException {
+      return (remote.has(block) ? remote : local).open(block, file);
+    }
+  }
+
+  /** Deletes abandoned backups, and keeps other nodes from doing so with the rest. One thread. */
+  void expire() {
+    pulled.expire();
+    remoteShares.keySet().stream()
+        .filter(name -> staged.find(name).isEmpty())
+        .forEach(this::deleteRemoteShares);
+    if (System.nanoTime() - keptAliveNanos >= KEEP_ALIVE_PERIOD.toNanos()) {
+      keptAliveNanos = System.nanoTime();
+      remoteShares.values().forEach(RemoteShares::keepAlive);
+      RemoteShares present = gathering;
+      if (present != null) {
+        present.keepAlive();
+      }
+    }
+  }
+
+  private void deleteRemoteShares(String name) {
+    RemoteShares remote = remoteShares.remove(name);
+    if (remote != null) {
+      remote.close();
+    }
   }
 
   void unstage(Path backup) throws IOException {
+    deleteRemoteShares(String.valueOf(backup.getFileName()));
     staged.delete(String.valueOf(backup.getFileName()));
   }
 
@@ -151,7 +224,12 @@ public final class Backups {
 
   SortedMap<String, Long> files(String name) throws IOException {
     Path backup = find(name);
-    return sizes(backup, path -> isFile(backup, path));
+    SortedMap<String, Long> sizes = sizes(backup, path -> isFile(backup, path));
+    RemoteShares remote = remoteShares.get(name);
+    if (remote != null) {
+      sizes.putAll(remote.sizes());
+    }
+    return sizes;
   }
 
   /** The sizes of the wanted files under a directory, by their relative paths. */
@@ -186,8 +264,12 @@ public final class Backups {
    * Reads a piece of one of {@link #files}; any other path is refused. Empty at the end of the
    * file.
    */
-  byte[] read(String name, String file, long offset) throws IOException {
+  byte[] read(String name, String file, long offset) throws IOException, InterruptedException {
     Path backup = find(name);
+    RemoteShares remote = remoteShares.get(name);
+    if (remote != null && remote.has(file) && offset >= 0) {
+      return remote.read(file, offset);
+    }
     if (!isFile(backup, file) || offset < 0) {
       throw new NoSuchFileException("file \"" + file + "\" in backup " + name);
     }
@@ -207,82 +289,141 @@ public final class Backups {
   void delete(String name) throws IOException {
     directory.delete(name);
     pulled.delete(name);
+    if (staged.find(name).isEmpty()) {
+      deleteRemoteShares(name);
+    }
   }
 
   static Instant timeOf(String name) {
     return TIME.parse(name.substring(0, name.indexOf('-')), Instant::from);
   }
 
-  private BackupDescription take(BackupDirectory into, ShardMap shards, Extent extent)
+  private BackupDescription take(BackupDirectory into, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
     }
     try {
-      return takeExclusively(into, shards, extent);
+      return jobs.acrossSplits(shards -> attempt(into, shards, extent));
     } finally {
       exclusive.release();
     }
   }
 
-  private BackupDescription takeExclusively(BackupDirectory into, ShardMap shards, Extent extent)
+  private BackupDescription attempt(BackupDirectory into, ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     String suffix = HexFormat.of().toHexDigits(shards.home().newUlid().low());
     String name = TIME.format(clock.instant()) + "-" + suffix;
-    List<SnapshotRequests.Ticket> tickets = new ArrayList<>();
-    try {
-      for (ShardReplica shard : shards.requireAllReplicas()) {
-        tickets.add(shard.requestSnapshot());
-      }
-      for (int i = 0; i < shards.shardCount(); i++) {
-        commands.freeze(shards.requireReplica(i), tickets.get(i).name());
-      }
-      for (SnapshotRequests.Ticket ticket : tickets) {
-        ticket.await(APPLY_LIMIT);
-      }
-      return write(into, name, shards, tickets, extent);
-    } catch (TimeoutException e) {
-      throw new BackupFailure(
-          Kind.NOT_NOW,
-          "timed out waiting for this node to apply the backup's log entry after "
-              + APPLY_LIMIT.toSeconds()
-              + " s");
-    } finally {
-      tickets.forEach(SnapshotRequests.Ticket::close);
-    }
-  }
-
-  private static BackupDescription write(
-      BackupDirectory into,
-      String name,
-      ShardMap shards,
-      List<SnapshotRequests.Ticket> tickets,
-      Extent extent)
-      throws IOException, InterruptedException {
     Path blocks = into.begin(name);
+    RemoteShares remote = new RemoteShares();
+    gathering = remote;
     try {
-      List<ShardBackup> written = new ArrayList<>();
-      for (int i = 0; i < shards.shardCount(); i++) {
-        Optional<Ulid> head =
-            extent == Extent.ALL
-                ? Optional.of(shards.requireReplica(i).newUlid())
-                : Optional.empty();
-        written.add(tickets.get(i).write(blocks, head));
-      }
-      String cluster = shards.clusterId().toString();
-      String node = shards.self().name();
-      BackupState state = BackupState.of(tickets.getFirst().state());
-      BackupDescription description = new BackupDescription(name, cluster, node, written, state);
+      List<Written> shares =
+          jobs.run(
+              shards,
+              local -> writeOwn(shards, local, blocks, extent),
+              holder -> new Written(remote.order(holder, shards.home().newUlid(), extent), null));
+      BackupDescription description = describe(name, shards, shares);
       byte[] bytes = description.toBytes();
       if (bytes.length > BackupDescription.BYTES_MAX) {
         throw new IOException(
             "the backup's description of " + bytes.length + " bytes would be too large to restore");
       }
+      if (into.equals(directory) && !remote.isEmpty()) {
+        gather(description, remote);
+      }
       var _ = into.publish(name, bytes);
+      if (!remote.isEmpty()) {
+        remoteShares.put(name, remote);
+      }
       return description;
-    } catch (IOException | InterruptedException | RuntimeException e) {
+    } catch (BackupFailure | IOException | InterruptedException | RuntimeException e) {
+      remote.close();
       into.abandon(name);
       throw e;
+    } finally {
+      gathering = null;
+    }
+  }
+
+  /** One node's share, by shard number. Only this node's has the state. */
+  private record Written(Map<Integer, ShardBackup> shards, @Nullable BackupState state) {}
+
+  /**
+   * Shard 0's entry comes after the request. If the table still lists the same shards there, no
+   * child of theirs had taken a write by then, and shard 0 had not released its series. So these
+   * shards have all that the backup promises, even if they are sealed or replaced afterwards.
+   */
+  private Written writeOwn(ShardMap shards, List<LocalShard> local, Path blocks, Extent extent)
+      throws BackupFailure, IOException, InterruptedException {
+    List<ShardReplica> replicas =
+        Stream.concat(Stream.of(shards.home()), local.stream().map(LocalShard::replica)).toList();
+    try (ShareWriter.Frozen frozen = writer.freeze(replicas)) {
+      if (jobs.haveChanged(shards)) {
+        throw new BackupFailure(Kind.NOT_NOW, "a shard was split as the backup began; try again");
+      }
+      return new Written(
+          frozen.write(local, blocks, extent), BackupState.of(frozen.state(shards.home())));
+    }
+  }
+
+  private static BackupDescription describe(String name, ShardMap shards, List<Written> shares) {
+    Map<Integer, ShardBackup> byShard = new HashMap<>();
+    shares.forEach(share -> byShard.putAll(share.shards));
+    List<ShardBackup> inOrder =
+        shards.routes().shards().stream().map(shard -> requireNonNull(byShard.get(shard))).toList();
+    return new BackupDescription(
+        name,
+        shards.clusterId().toString(),
+        shards.self().name(),
+        inOrder,
+        shares.getFirst().state);
+  }
+
+  private void gather(BackupDescription backup, RemoteShares remote)
+      throws BackupFailure, IOException {
+    List<BackupBlock> blocks =
+        backup.blocks().stream().filter(block -> remote.has(block.ulid())).toList();
+    long leftBytes = blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
+    for (BackupBlock block : blocks) {
+      writer.requireRoom(
+          leftBytes,
+          "for the shards of other nodes",
+          "use `raft-tsdb backup --to DIR` or backup.directory, which copy them straight to the target");
+      directory.fetch(backup.name(), block, remote, this::beforeRead);
+      leftBytes -= block.facts().sizeBytes();
+    }
+    remote.close();
+  }
+
+  /** The name under which a share of another node's backup is read and deleted. */
+  static String shareName(Ulid id) {
+    return "share-" + id;
+  }
+
+  /** Writes some shards as a temporary backup, for {@link RemoteShares#order} on another node. */
+  JsonObject writeShare(ShardMap shards, List<LocalShard> local, JsonObject order)
+      throws BackupFailure, IOException, InterruptedException {
+    if (pulled.count() >= SHARES_MAX) {
+      throw new BackupFailure(
+          Kind.NOT_NOW,
+          SHARES_MAX + " temporary backups are already waiting to be copied from this node");
+    }
+    String name = shareName(Ulid.parse(order.text("id")));
+    Extent extent = Extent.valueOf(order.text("extent"));
+    Files.createDirectories(root);
+    try (ShareWriter.Frozen frozen =
+        writer.freeze(local.stream().map(LocalShard::replica).toList())) {
+      List<ShardBackup> written =
+          List.copyOf(frozen.write(local, staged.begin(name), extent).values());
+      BackupDescription share =
+          new BackupDescription(
+              name, shards.clusterId().toString(), shards.self().name(), written, null);
+      var _ = staged.publish(name, share.toBytes());
+      pulled.add(name);
+      return new JsonObject().with("description", share.toJson()).with("files", files(name));
+    } finally {
+      staged.abandon(name);
     }
   }
 }

@@ -1,14 +1,15 @@
 package io.rafttsdb.node.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.ReplicaFailure;
-import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -17,27 +18,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Imports foreign blocks, one at a time: splits a block among the shards, writes what each shard
- * lacks as new blocks, has a majority of the voters fetch them, and commits each through its
- * shard's log. An interrupted import may be retried.
+ * Imports foreign blocks, one at a time. This node runs a {@link ShardImport} for its own shards,
+ * and uploads the block to nodes that do so for the others. An interrupted import may be retried.
  *
  * <p>Rewriting costs a write of every byte, but otherwise there would be two kinds of blocks, and
  * tombstones that the log does not know.
@@ -45,49 +40,57 @@ import org.slf4j.LoggerFactory;
 final class Imports {
 
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
-  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
-  private static final int VOTERS_MAX = 64;
 
-  /** How far in the future a block may end: one with a wrong time would hold retention back. */
-  private static final Duration AHEAD_MAX = Duration.ofMinutes(10);
+  static final String KNOWN_JOB = "known";
+  static final String RESTORE_JOB = "restore";
+  static final String IMPORT_JOB = "import";
 
-  private final PeerClient peers;
+  private final ShardJobs jobs;
+  private final Uploads uploads;
   private final ShardCommands commands;
-  private final InstantSource clock;
+  private final ShardImport local;
   private final Semaphore exclusive = new Semaphore(1);
 
-  Imports(PeerClient peers, InstantSource clock) {
-    this.peers = peers;
-    this.commands = new ShardCommands(peers);
-    this.clock = clock;
+  Imports(
+      ShardTable table, ShardJobs jobs, Uploads uploads, PeerClient peers, InstantSource clock) {
+    this.jobs = jobs;
+    this.uploads = uploads;
+    this.commands = new ShardCommands(table, peers);
+    this.local = new ShardImport(peers, commands, clock);
   }
 
   /**
    * Whether the cluster is sure to have all samples of a block; see {@link ShardFiles#importId}.
    */
-  static boolean isKnown(ShardMap shards, Ulid id) throws BackupFailure, InterruptedException {
-    try {
-      for (ShardReplica shard : shards.requireAllReplicas()) {
-        long _ = shard.awaitReadable(BARRIER_LIMIT); // a delete may just have been acknowledged
+  boolean isKnown(Ulid id) throws BackupFailure, IOException, InterruptedException {
+    for (JsonObject answer : jobs.run(KNOWN_JOB, new JsonObject().with("id", id))) {
+      if (!answer.bool("known")) {
+        return false;
       }
-    } catch (ReplicaFailure.Unavailable e) {
-      throw new BackupFailure(Kind.NOT_NOW, String.valueOf(e.getMessage()));
     }
-    return ShardFiles.hasImported(id, files(shards));
+    return true;
   }
 
-  private static List<ShardFiles> files(ShardMap shards) {
-    return shards.requireAllReplicas().stream().map(ShardReplica::files).toList();
+  static JsonObject answerKnown(List<LocalShard> shards, JsonObject order)
+      throws BackupFailure, IOException, InterruptedException {
+    Ulid id = Ulid.parse(order.text("id"));
+    boolean isKnown = true;
+    for (LocalShard shard : shards) {
+      shard.catchUp(); // a delete may just have been acknowledged
+      isKnown &= !shard.isSealed() && shard.replica().files().hasImported(id, shard.piece());
+    }
+    return new JsonObject().with("known", isKnown);
   }
 
+  /** Where shards differ, the first of these is the block's result. */
   enum Result {
-    IMPORTED,
     /** It is one of the cluster's own blocks, and has replaced a damaged or missing copy. */
     REPAIRED,
-    /** The cluster has all its samples. */
-    PRESENT,
+    IMPORTED,
     /** The cluster has samples at all its times, but some with other values. */
     CONFLICTING,
+    /** The cluster has all its samples. */
+    PRESENT,
     /** It has no samples left. */
     EMPTY
   }
@@ -109,19 +112,33 @@ final class Imports {
       }
       return new Done(ulid, result, conflicts);
     }
+
+    /** Joins the results of different shards. */
+    Done and(Done other) {
+      return new Done(
+          ulid, Collections.min(List.of(result, other.result)), conflicts + other.conflicts);
+    }
   }
 
   /** {@code checksSize} refuses a block that would take a shard above the retention by size. */
   record Options(Map<String, String> extraLabels, boolean checksSize) {}
 
   /** Prepares all shards for the blocks of a backup. Idempotent. */
-  void restore(ShardMap shards, BackupDescription backup)
-      throws BackupFailure, InterruptedException {
+  void restore(BackupDescription backup) throws BackupFailure, IOException, InterruptedException {
     if (backup.upToMs() != Long.MIN_VALUE) {
-      for (ShardReplica shard : shards.requireAllReplicas()) {
-        commands.restore(shard, backup.upToMs(), backup.newestMs());
-      }
+      var _ =
+          jobs.run(
+              RESTORE_JOB,
+              new JsonObject().with("upToMs", backup.upToMs()).with("newestMs", backup.newestMs()));
     }
+  }
+
+  JsonObject answerRestore(List<LocalShard> shards, JsonObject order)
+      throws BackupFailure, IOException, InterruptedException {
+    for (LocalShard shard : shards) {
+      commands.restore(shard.replica(), order.number("upToMs"), order.number("newestMs"));
+    }
+    return new JsonObject();
   }
 
   static BackupDescription read(Path directory) throws BackupFailure, IOException {
@@ -139,12 +156,12 @@ final class Imports {
   }
 
   /** Imports the blocks oldest first. If one fails, those before it stay imported. */
-  List<Done> run(ShardMap shards, Path directory, Options options)
-      throws BackupFailure, InterruptedException {
+  List<Done> run(Path directory, Options options) throws BackupFailure, InterruptedException {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(
           Kind.NOT_NOW, "another import is in progress on this node; retry when it has finished");
     }
+
     try {
       List<Done> done = new ArrayList<>();
       Optional<BackupDescription> backup = backupOf(directory);
@@ -158,7 +175,7 @@ final class Imports {
           throw new BackupFailure(Kind.REFUSED, "block " + ulid + " is damaged: " + damage.get());
         }
         try {
-          done.add(importBlock(shards, ulid, block, options));
+          done.add(jobs.acrossSplits(shards -> importBlock(shards, ulid, block, options)));
         } catch (IOException e) {
           throw new BackupFailure(Kind.REFUSED, "block " + ulid + ": " + why(e));
         }
@@ -216,34 +233,71 @@ final class Imports {
     return Ulid.isUlid(String.valueOf(directory.getFileName())) && Files.isDirectory(directory);
   }
 
-  private Done importBlock(ShardMap all, Ulid ulid, Path directory, Options options)
+  private Done importBlock(ShardMap shards, Ulid ulid, Path directory, Options options)
       throws BackupFailure, IOException, InterruptedException {
+    BlockLabels labels = labelsOf(ulid, directory, options);
+    ShardSplit split = shards.placement().split();
+    if (split != null && !split.isSwitched()) {
+      throw BackupFailure.beingSplit(split.parent().shard()); // before any work is wasted
+    }
+    List<Done> byNode =
+        jobs.run(
+            shards,
+            own -> local.run(own, ulid, directory, labels, options.checksSize()),
+            holder -> importOn(holder, shards.self(), ulid, directory, options));
+    Done done = byNode.stream().reduce(Done::and).orElseThrow();
+    log.info("{} block {} of {} {}", done.result(), ulid, directory, labels);
+    return done;
+  }
+
+  private static BlockLabels labelsOf(Ulid ulid, Path directory, Options options)
+      throws BackupFailure, IOException {
     ThanosMeta thanos = ThanosMeta.read(directory);
     if (thanos.isDownsampled()) {
       throw new BackupFailure(Kind.REFUSED, "block " + ulid + " " + thanos.whyNotTaken());
     }
-    BlockLabels labels = BlockLabels.of(thanos.labels(), options.extraLabels());
-    try (BlockImport foreign = ShardFiles.beginImport(directory, labels, files(all))) {
-      Instant end = Instant.ofEpochMilli(foreign.endMs());
-      if (end.isAfter(clock.instant().plus(AHEAD_MAX))) {
-        throw new BackupFailure(
-            Kind.REFUSED,
-            "block "
-                + ulid
-                + " ends at "
-                + end
-                + ", which is in the future; check the source's clock");
+    return BlockLabels.of(thanos.labels(), options.extraLabels());
+  }
+
+  private static Done importOn(
+      ShardHolder holder, Member self, Ulid ulid, Path directory, Options options)
+      throws BackupFailure, IOException, InterruptedException {
+    // A retry reuses the name, so that failed uploads don't pile up; no other job has it.
+    Ulid content =
+        ShardFiles.importId(directory, BlockLabels.NONE)
+            .derived((self.id() + holder.shards()).getBytes(UTF_8));
+    Uploads.send(directory, new Uploads.Upload(ulid, content), holder);
+    JsonObject answer =
+        holder.run(
+            IMPORT_JOB,
+            new JsonObject()
+                .with("block", ulid)
+                .with("content", content)
+                .with("labels", options.extraLabels())
+                .with("checksSize", options.checksSize()));
+    return new Done(ulid, Result.valueOf(answer.text("result")), answer.number("conflicts"));
+  }
+
+  /** Imports a block that another node has uploaded, and deletes the upload. */
+  JsonObject answerImport(List<LocalShard> shards, JsonObject order)
+      throws BackupFailure, IOException, InterruptedException {
+    Ulid ulid = Ulid.parse(order.text("block"));
+    Uploads.Upload upload = new Uploads.Upload(ulid, Ulid.parse(order.text("content")));
+    Options options = new Options(order.object("labels").texts(), order.bool("checksSize"));
+    Path directory = uploads.of(upload);
+    try {
+      if (!Files.isDirectory(directory)) {
+        throw new BackupFailure(Kind.NOT_NOW, "it has restarted since the block was uploaded");
       }
-      List<ShardReplica> targets = foreign.shards().stream().map(all::requireReplica).toList();
-      try {
-        Map<ShardReplica, Staged> stagedByShard = stage(targets, foreign, options);
-        enter(stagedByShard, foreign);
-        Done done = Done.of(ulid, stagedByShard.values());
-        log.info("{} block {} of {} {}", done.result(), ulid, directory, labels);
-        return done;
-      } catch (ReplicaFailure.Unavailable e) {
-        throw new BackupFailure(Kind.NOT_NOW, "block " + ulid + ": " + e.getMessage());
-      }
+
+      Done done =
+          local.run(
+              shards, ulid, directory, labelsOf(ulid, directory, options), options.checksSize());
+      return new JsonObject().with("result", done.result()).with("conflicts", done.conflicts());
+    } catch (IOException e) {
+      throw new BackupFailure(Kind.REFUSED, "block " + ulid + ": " + why(e));
+    } finally {
+      uploads.delete(upload);
     }
   }
 
@@ -251,127 +305,5 @@ final class Imports {
     return e instanceof NoSuchFileException
         ? "missing file " + e.getMessage()
         : e.getMessage() + "";
-  }
-
-  /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
-  private Map<ShardReplica, Staged> stage(
-      List<ShardReplica> targets, BlockImport foreign, Options options)
-      throws BackupFailure, IOException, ReplicaFailure.Unavailable, InterruptedException {
-    Map<ShardReplica, Staged> stagedByShard = new LinkedHashMap<>();
-    try {
-      for (ShardReplica shard : targets) {
-        long _ = shard.awaitReadable(BARRIER_LIMIT);
-        Staged staged = foreign.stage(shard.shard(), shard::newUlid);
-        List<Ulid> lost = foreign.notCompared(shard.shard());
-        requireLost(shard, lost);
-        if (options.checksSize()
-            && !staged.pieces().isEmpty()
-            && !foreign.fits(shard.shard(), staged.pieces())) {
-          throw new BackupFailure(
-              Kind.REFUSED,
-              "with this block, shard "
-                  + shard.shard()
-                  + " would exceed its share of"
-                  + " retention_size and drop its oldest blocks; raise that setting"
-                  + (lost.isEmpty() ? "" : ", or first drop-block what is lost: " + lost));
-        }
-        stagedByShard.put(shard, staged);
-      }
-      return stagedByShard;
-    } finally {
-      if (stagedByShard.size() < targets.size()) {
-        foreign.release();
-      }
-    }
-  }
-
-  /** A block that another node has may hold other values, which would hide the imported ones. */
-  private void requireLost(ShardReplica shard, List<Ulid> notCompared)
-      throws BackupFailure, InterruptedException {
-    for (Ulid block : notCompared) {
-      List<String> holders = LostBlocks.holders(peers, shard, block);
-      if (!holders.isEmpty()) {
-        throw new BackupFailure(
-            Kind.NOT_NOW,
-            "this node has yet to fetch block "
-                + block
-                + ", which overlaps in time:"
-                + " try again later, or on "
-                + String.join(" or ", holders));
-      }
-    }
-  }
-
-  /** After a failure, only a piece whose entry may be in flight stays on the disk. */
-  private void enter(Map<ShardReplica, Staged> stagedByShard, BlockImport foreign)
-      throws BackupFailure, ReplicaFailure.Unavailable, InterruptedException {
-    Set<BackupBlock> unproposed = new HashSet<>();
-    stagedByShard.values().forEach(staged -> unproposed.addAll(staged.pieces()));
-    try {
-      for (Map.Entry<ShardReplica, Staged> staged : stagedByShard.entrySet()) {
-        ShardReplica shard = staged.getKey();
-        for (BackupBlock piece : staged.getValue().pieces()) {
-          awaitMajority(shard, piece);
-          unproposed.remove(piece);
-          commands.enter(shard, piece);
-          // Otherwise this node might delete the piece before applying the entry that names it.
-          long _ = shard.awaitReadable(BARRIER_LIMIT);
-          foreign.release(piece);
-        }
-      }
-    } finally {
-      unproposed.forEach(foreign::release);
-    }
-  }
-
-  /** Waits until a majority of the voters has the block on disk, which may take hours. */
-  private void awaitMajority(ShardReplica replica, BackupBlock block)
-      throws BackupFailure, InterruptedException {
-    List<Member> voters = replica.membership().present().voters();
-    List<Member> others =
-        voters.stream().filter(voter -> !voter.id().equals(replica.self().id())).toList();
-    int needed = voters.size() / 2 + 1 - (voters.size() - others.size());
-    ArrayBlockingQueue<String> answers = new ArrayBlockingQueue<>(VOTERS_MAX);
-    List<Thread> asking = new ArrayList<>();
-    for (Member other : others) {
-      asking.add(
-          Thread.ofVirtual()
-              .name("stage-" + other.name())
-              .start(() -> answers.add(staged(other, replica, block))));
-    }
-    List<String> failures = new ArrayList<>();
-    try {
-      for (int here = 0; here < needed; ) {
-        String answer = answers.take();
-        if (answer.isEmpty()) {
-          here++;
-          continue;
-        }
-        failures.add(answer);
-        if (others.size() - failures.size() < needed) {
-          throw new BackupFailure(
-              Kind.NOT_NOW,
-              "block "
-                  + block.ulid()
-                  + " could not be copied to a majority of the voters: "
-                  + failures);
-        }
-      }
-    } finally {
-      asking.forEach(Thread::interrupt);
-    }
-  }
-
-  /** Returns why the node could not fetch the block, or an empty string on success. */
-  private String staged(Member node, ShardReplica replica, BackupBlock block) {
-    try {
-      commands.stage(node, replica, block);
-      return "";
-    } catch (IOException e) {
-      return String.valueOf(e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return "ended";
-    }
   }
 }

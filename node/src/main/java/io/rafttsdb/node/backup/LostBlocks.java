@@ -12,7 +12,6 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.ReadParameters;
-import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
@@ -25,10 +24,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +41,9 @@ import org.slf4j.LoggerFactory;
  * stops snapshots and backups, until it is imported from a backup or dropped. {@code lost_blocks}
  * lists them. {@code drop_block} drops one, but only after every member, listeners included, has
  * searched its disk and confirmed that it has no intact copy.
+ *
+ * <p>After a split, the children list the same block until each has rewritten it. It is dropped
+ * from all of them.
  */
 public final class LostBlocks {
 
@@ -49,6 +55,9 @@ public final class LostBlocks {
   /** Between nodes: the blocks that a node lacks, after a search for the one in {@code ulid}. */
   private static final String MISSING = "/api/v1/cluster/blocks/missing";
 
+  private static final String LIST_JOB = "list-lost";
+  private static final String DROP_JOB = "drop-lost";
+
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
   private static final Duration LIST_LIMIT = Duration.ofSeconds(20);
 
@@ -56,17 +65,21 @@ public final class LostBlocks {
   private static final Duration SEARCH_LIMIT = Duration.ofHours(2);
 
   private final ShardTable table;
+  private final ShardJobs jobs;
   private final AdminApi admin;
   private final PeerClient peers;
   private final Permits permits = new Permits("lost-blocks", 4);
 
-  public LostBlocks(ShardTable table, PeerClient peers, boolean isEnabled) {
+  public LostBlocks(ShardTable table, ShardJobs jobs, PeerClient peers, boolean isEnabled) {
     this.table = table;
     this.admin = new AdminApi(table, isEnabled);
     this.peers = peers;
+    this.jobs = jobs;
   }
 
   public void register(Router.Builder router) {
+    jobs.endpoint().offer(LIST_JOB, (shards, _) -> listIn(shards));
+    jobs.endpoint().offer(DROP_JOB, this::dropIn);
     router
         .get(LIST, PrometheusApi.handler(_ -> permits.call(Permits.WAIT_MAX, this::list)))
         .post(DROP, PrometheusApi.handler(r -> permits.call(Permits.WAIT_MAX, () -> drop(r))))
@@ -74,10 +87,41 @@ public final class LostBlocks {
   }
 
   private HttpReply list() throws ApiError, InterruptedException {
+    var _ = admin.shards();
+    return success(new JsonObject().with("blocks", inAllShards(LIST_JOB, new JsonObject())));
+  }
+
+  /** The blocks that a job has found, each once, with all shards in which it was found. */
+  private List<JsonObject> inAllShards(String job, JsonObject order)
+      throws ApiError, InterruptedException {
+    try {
+      Map<String, JsonObject> blocks = new LinkedHashMap<>();
+      Map<String, SortedSet<Long>> shards = new HashMap<>();
+      for (JsonObject answer : jobs.run(job, order)) {
+        for (JsonObject block : answer.list("blocks", each -> each)) {
+          SortedSet<Long> its = shards.computeIfAbsent(block.text("ulid"), _ -> new TreeSet<>());
+          its.add(block.number("shard"));
+          JsonObject first = blocks.putIfAbsent(block.text("ulid"), block);
+          if (first != null) {
+            first.with("shards", List.copyOf(its));
+          }
+        }
+      }
+      return List.copyOf(blocks.values());
+    } catch (BackupFailure e) {
+      throw e.toApiError();
+    } catch (IOException e) {
+      throw new ApiError(ApiError.Type.INTERNAL, "looking for lost blocks failed: " + e);
+    }
+  }
+
+  private JsonObject listIn(List<LocalShard> shards) throws ApiError, InterruptedException {
     List<JsonObject> lost = new ArrayList<>();
-    for (ShardReplica shard : admin.shards().requireAllReplicas()) {
+    for (LocalShard each : shards) {
+      ShardReplica shard = each.replica();
       awaitReadable(shard);
       List<Ulid> missing = shard.files().missingBlocks();
+      requireNotReleased(shard);
       List<Report> reports = missing.isEmpty() ? List.of() : reports(peers, shard, null);
       for (Ulid ulid : missing) {
         if (holders(reports, ulid).isEmpty()) {
@@ -90,26 +134,52 @@ public final class LostBlocks {
         }
       }
     }
-    return success(new JsonObject().with("blocks", lost));
+    return new JsonObject().with("blocks", lost);
   }
 
   private HttpReply drop(HttpRequest request) throws ApiError, InterruptedException {
-    ShardMap shards = admin.shards();
+    var _ = admin.shards();
     ReadParameters parameters = new ReadParameters(request);
     Ulid ulid = block(parameters);
     boolean acceptsLoss = acceptsLoss(parameters);
-    for (ShardReplica shard : shards.requireAllReplicas()) {
+    // No shard drops it before all have confirmed that it is lost.
+    JsonObject order = new JsonObject().with("block", ulid);
+    List<JsonObject> found = inAllShards(DROP_JOB, order.with("drops", false));
+    if (found.isEmpty()) {
+      throw new ApiError(ApiError.Type.EXECUTION, "the cluster has no block " + ulid);
+    }
+    if (acceptsLoss) {
+      var _ = inAllShards(DROP_JOB, order.with("drops", true));
+    }
+    return success(found.getFirst().with("dropped", acceptsLoss));
+  }
+
+  private JsonObject dropIn(List<LocalShard> shards, JsonObject order)
+      throws ApiError, IOException, InterruptedException {
+    admin.requireEnabled();
+    Ulid ulid = Ulid.parse(order.text("block"));
+    List<JsonObject> found = new ArrayList<>();
+    for (LocalShard each : shards) {
+      ShardReplica shard = each.replica();
       awaitReadable(shard);
       Optional<ManifestPart> part = shard.storage().manifest().part(ulid);
       if (part.isPresent()) {
         requireLost(shard, part.get());
-        if (acceptsLoss) {
+        if (order.bool("drops")) {
           drop(shard, part.get());
         }
-        return success(json(shard, part.get()).with("dropped", acceptsLoss));
+        found.add(json(shard, part.get()));
       }
+      requireNotReleased(shard);
     }
-    throw new ApiError(ApiError.Type.EXECUTION, "the cluster has no block " + ulid);
+    return new JsonObject().with("blocks", found);
+  }
+
+  /** If so, the manifest that was read may have been empty, and the children must be asked. */
+  private static void requireNotReleased(ShardReplica shard) throws ApiError {
+    if (shard.storage().isReleased()) {
+      throw BackupFailure.beingSplit(shard.shard()).toApiError();
+    }
   }
 
   private static Ulid block(ReadParameters parameters) throws ApiError {
@@ -143,7 +213,8 @@ public final class LostBlocks {
               + ulid
               + " is not lost: it is on "
               + String.join(", ", holders)
-              + ", and nodes that lack it fetch it from there");
+              + ", and nodes that lack it fetch it from there"
+              + adviceIfShared(shard, part));
     }
     List<Report> silent = silent(reports);
     if (!silent.isEmpty()) {
@@ -159,10 +230,21 @@ public final class LostBlocks {
     }
   }
 
+  /** Replicas fetch blocks only within their shard. */
+  private static String adviceIfShared(ShardReplica shard, ManifestPart part) {
+    return shard.storage().manifest().sharers(part) == 1
+        ? ""
+        : ". If another shard has lost it, import shard-"
+            + shard.shard()
+            + "/blocks/"
+            + part.ulid()
+            + " of that node's data directory";
+  }
+
   private void drop(ShardReplica shard, ManifestPart part) throws ApiError, InterruptedException {
     BackupFailure failure = null;
     try {
-      new ShardCommands(peers).drop(shard, part.ulid());
+      new ShardCommands(table, peers).drop(shard, part.ulid());
     } catch (BackupFailure e) {
       failure = e; // also the answer to a retry of a command that did take effect
     }

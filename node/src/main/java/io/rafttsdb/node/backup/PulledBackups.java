@@ -37,6 +37,10 @@ final class PulledBackups implements MetricSource {
     this.clock = clock;
   }
 
+  int count() {
+    return lastRead.size();
+  }
+
   void add(String name) {
     lastRead.put(name, clock.instant());
   }

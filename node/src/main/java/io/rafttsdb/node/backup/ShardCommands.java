@@ -5,6 +5,7 @@ import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
@@ -22,7 +23,7 @@ import java.util.function.Supplier;
  * The client of these endpoints. The commands are idempotent, so they are retried until the
  * timeout.
  */
-record ShardCommands(PeerClient peers) {
+record ShardCommands(ShardTable table, PeerClient peers) {
 
   /** Longer than a leader change takes. */
   private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
@@ -81,7 +82,11 @@ record ShardCommands(PeerClient peers) {
       if (failure.isEmpty()) {
         return;
       }
-      if (deadline - System.nanoTime() < PAUSE.toNanos()) {
+      if (!path.equals(CommandEndpoints.FREEZE) && replica.storage().isSealedOrReleased()) {
+        throw BackupFailure.beingSplit(replica.shard());
+      }
+      boolean isStopped = !table.localReplicas().contains(replica);
+      if (isStopped || deadline - System.nanoTime() < PAUSE.toNanos()) {
         throw new BackupFailure(Kind.NOT_NOW, "the command failed on the leader: " + failure);
       }
       Pause.of(PAUSE);
@@ -92,10 +97,11 @@ record ShardCommands(PeerClient peers) {
   private static String await(Future<CommandResult> proposed, Duration limit)
       throws BackupFailure, TimeoutException, InterruptedException {
     try {
-      if (ReplicaFailure.await(proposed, limit) instanceof CommandResult.Refused(String why)) {
-        throw new BackupFailure(Kind.REFUSED, why);
-      }
-      return "";
+      return switch (ReplicaFailure.await(proposed, limit)) {
+        case CommandResult.Refused(String why) -> throw new BackupFailure(Kind.REFUSED, why);
+        case CommandResult.Sealed _ -> "the shard is being split";
+        case CommandResult.Done _, CommandResult.Committed _ -> "";
+      };
     } catch (ReplicaFailure e) {
       return String.valueOf(e.getMessage());
     }

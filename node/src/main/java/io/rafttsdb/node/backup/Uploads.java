@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** Blocks uploaded in pieces, kept until they are imported or the node restarts. */
 final class Uploads {
 
+  static final String PATH = "/api/v1/admin/tsdb/upload";
+
   private static final String DIRECTORY = "uploads";
 
   /** The files of a block; no others are accepted. */
@@ -32,6 +34,9 @@ final class Uploads {
 
   /** With this many blocks pending, the sender must import one, or the node must be restarted. */
   private static final int BLOCKS_MAX = 16;
+
+  /** Small, since a block is sent to several nodes at once. */
+  private static final int SENT_BYTES = 1 << 20;
 
   /**
    * Two backups may have different files under one ULID, so uploads are kept apart by content.
@@ -141,5 +146,22 @@ final class Uploads {
 
   synchronized void delete(Upload upload) throws IOException {
     DurableFiles.delete(homeOf(upload));
+  }
+
+  /** Uploads a block of this node to another. */
+  static void send(Path block, Upload upload, ShardHolder to)
+      throws BackupFailure, IOException, InterruptedException {
+    String target = PATH + "?block=" + upload.block + "&content=" + upload.content;
+    for (String file : Backups.sizes(block.toRealPath(), FILE.asMatchPredicate()).keySet()) {
+      try (InputStream in = Files.newInputStream(block.resolve(file))) {
+        long offset = 0;
+        byte[] piece;
+        do {
+          piece = in.readNBytes(SENT_BYTES);
+          var _ = to.send("POST", target + "&file=" + file + "&offset=" + offset, piece);
+          offset += piece.length;
+        } while (piece.length == SENT_BYTES);
+      }
+    }
   }
 }

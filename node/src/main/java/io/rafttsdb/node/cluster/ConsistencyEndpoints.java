@@ -6,7 +6,9 @@ import io.rafttsdb.command.Stamp;
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.HolderRelay;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.DigestReport;
@@ -27,7 +29,7 @@ import java.util.OptionalLong;
  * and {@code check} the state hashes at certain log entries. A POST to {@code scrub} starts reading
  * all blocks of a shard, and a GET reports the progress.
  */
-public record ConsistencyEndpoints(ShardTable table) {
+public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
 
   static final String BLOCKS_PATH = "/api/v1/cluster/blocks";
   static final String CHECK_PATH = "/api/v1/cluster/check";
@@ -40,7 +42,10 @@ public record ConsistencyEndpoints(ShardTable table) {
 
   public void register(Router.Builder router) {
     router
-        .get(BLOCKS_PATH, table.handler((replica, _) -> blocks(replica)))
+        .get(
+            BLOCKS_PATH,
+            new HolderRelay(table, peers)
+                .around(BLOCKS_PATH, table.handler((replica, _) -> blocks(replica))))
         .get(BUILT_PATH, table.handler(ConsistencyEndpoints::built))
         .get(CHECK_PATH, table.handler(ConsistencyEndpoints::check))
         .get(DIGEST_PATH, table.handler(ConsistencyEndpoints::digest))
@@ -79,6 +84,9 @@ public record ConsistencyEndpoints(ShardTable table) {
             .with("encoding", part.encoding().toString())
             .with("deletes", manifest.deletesOf(part).size())
             .with("here", replica.hasBlock(part.ulid()));
+    if (manifest.sharers(part) > 1) {
+      json.with("sharedBy", manifest.sharers(part));
+    }
     BlockFacts facts = part.facts();
     return facts == null ? json : PeerJson.withFacts(json, facts);
   }

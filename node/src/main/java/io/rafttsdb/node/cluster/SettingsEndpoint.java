@@ -8,6 +8,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.HolderRelay;
 import io.rafttsdb.node.shard.LeaderProxy;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
@@ -62,7 +63,9 @@ public record SettingsEndpoint(
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
 
   public void register(Router.Builder router) {
-    router.get(PATH, this::present).post(PATH, this::change);
+    router
+        .get(PATH, new HolderRelay(table, leader.client()).around(PATH, this::present))
+        .post(PATH, this::change);
   }
 
   private HttpReply present(HttpRequest request) throws IOException {

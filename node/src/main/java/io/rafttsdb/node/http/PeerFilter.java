@@ -51,6 +51,8 @@ public final class PeerFilter {
       Set.of(
           "/api/v1/cluster/read",
           "/api/v1/cluster/restore",
+          "/api/v1/cluster/backup-share",
+          "/api/v1/cluster/shard-job",
           "/api/v1/cluster/blocks/drop",
           "/api/v1/cluster/blocks/enter",
           "/api/v1/cluster/blocks/missing",

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -10,6 +11,7 @@ import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.CorruptChunk;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.Ulid;
@@ -27,7 +29,10 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** A block to be imported from another system, split by shard. Not thread-safe. */
+/**
+ * A block to be imported from another system, split by shard. Shards are given by their position
+ * among the pieces with which it was opened. Not thread-safe.
+ */
 public final class ForeignBlock implements AutoCloseable {
 
   /** Magic, version and checksum. */
@@ -36,7 +41,7 @@ public final class ForeignBlock implements AutoCloseable {
   private final Ulid id;
   private final Block block;
   private final Lease lease;
-  private final int shards;
+  private final List<Piece> pieces;
 
   /** The block's series after relabeling. */
   private BlockReader all;
@@ -45,11 +50,11 @@ public final class ForeignBlock implements AutoCloseable {
 
   private final SortedSet<Integer> withSeries = new TreeSet<>();
 
-  private ForeignBlock(Ulid id, Block block, Lease lease, int shards) {
+  private ForeignBlock(Ulid id, Block block, Lease lease, List<Piece> pieces) {
     this.id = id;
     this.block = block;
     this.lease = lease;
-    this.shards = shards;
+    this.pieces = List.copyOf(pieces);
     this.all = block;
     this.meta = block.meta();
   }
@@ -57,12 +62,18 @@ public final class ForeignBlock implements AutoCloseable {
   /** Opens a block, and reads which shards its series belong to under these labels. */
   public static ForeignBlock open(Path directory, BlockLabels labels, int shards)
       throws IOException {
+    return open(directory, labels, Piece.WHOLE.split(shards));
+  }
+
+  /** The same for some of a cluster's shards. The series of the others are ignored. */
+  public static ForeignBlock open(Path directory, BlockLabels labels, List<Piece> pieces)
+      throws IOException {
     if (!Ulid.isUlid(String.valueOf(directory.getFileName()))) {
       throw new IOException(directory + " is not a block directory: its name is not a ULID");
     }
     Ulid id = idOf(directory, labels);
     Block block = Block.openForeign(directory);
-    ForeignBlock foreign = new ForeignBlock(id, block, block.acquire(), shards);
+    ForeignBlock foreign = new ForeignBlock(id, block, block.acquire(), pieces);
     try {
       if (!labels.isEmpty()) {
         foreign.all = RelabeledBlock.of(block, labels::on, labels.strings());
@@ -110,13 +121,18 @@ public final class ForeignBlock implements AutoCloseable {
   }
 
   private void divide() throws IOException {
-    if (shards == 1) {
+    if (pieces.equals(List.of(Piece.WHOLE))) {
       withSeries.add(0);
       return;
     }
     try {
       for (Iterator<ChunkSeries> each = all.series(); each.hasNext(); ) {
-        withSeries.add(ShardRouting.shardOf(each.next().labels(), shards));
+        Labels labels = each.next().labels();
+        for (int shard = 0; shard < pieces.size(); shard++) {
+          if (!withSeries.contains(shard) && piece(shard).contains(labels)) {
+            withSeries.add(shard);
+          }
+        }
       }
     } catch (UncheckedIOException e) {
       throw new IOException(e.getCause());
@@ -140,6 +156,10 @@ public final class ForeignBlock implements AutoCloseable {
     return List.copyOf(withSeries);
   }
 
+  public Piece piece(int shard) {
+    return pieces.get(shard);
+  }
+
   public Path directory() {
     return block.directory();
   }
@@ -155,7 +175,7 @@ public final class ForeignBlock implements AutoCloseable {
 
   /** Identifies the samples that the block has for a shard. */
   public Ulid idIn(int shard) {
-    return ShardRouting.partOf(id, shard, shards);
+    return ShardRouting.partOf(id, piece(shard).index(), piece(shard).count());
   }
 
   /**
@@ -182,10 +202,10 @@ public final class ForeignBlock implements AutoCloseable {
 
   /** A shard's series, with the symbols of all. */
   public BlockReader part(int shard) {
-    return shards == 1 ? all : new ShardShare(this, shard);
+    return piece(shard).equals(Piece.WHOLE) ? all : new ShardShare(this, piece(shard));
   }
 
-  private record ShardShare(ForeignBlock block, int shard) implements BlockReader {
+  private record ShardShare(ForeignBlock block, Piece piece) implements BlockReader {
     @Override
     public Iterator<String> symbols() throws IOException {
       return block.all.symbols();
@@ -194,7 +214,7 @@ public final class ForeignBlock implements AutoCloseable {
     @Override
     public Iterator<ChunkSeries> series() throws IOException {
       return BlockReader.stream(block.all.series())
-          .filter(series -> ShardRouting.shardOf(series.labels(), block.shards) == shard)
+          .filter(series -> piece.contains(series.labels()))
           .iterator();
     }
   }

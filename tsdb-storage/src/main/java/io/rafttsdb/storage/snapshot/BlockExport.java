@@ -1,7 +1,9 @@
 package io.rafttsdb.storage.snapshot;
 
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes and forces a shard's state as blocks in Prometheus's layout. Existing blocks are
  * hard-linked (copied across file systems), with pending deletes as tombstones; data in memory
- * becomes new blocks. For one use.
+ * becomes new blocks, and so does the shard's share of a block that it has inherited. For one use.
  */
 public final class BlockExport {
 
@@ -119,11 +121,49 @@ public final class BlockExport {
     for (ImmutableHead each : head.immutableHeads()) {
       ImmutableHeadRange range = each.range();
       if (range.ulid().equals(ulid)) {
-        build(ulid, deletes.over(head.samples(each)), range.fromMs(), range.upToMs());
+        BlockReader samples = deletes.over(head.samples(each));
+        build(nameOf(ulid, deletes), samples, range.fromMs(), range.upToMs());
         return true;
       }
     }
-    return link(ulid, deletes);
+    return deletes.isInherited() ? rewrite(ulid, deletes) : link(ulid, deletes);
+  }
+
+  /**
+   * Siblings share the name of an inherited block, so each gives its share another. Later backups
+   * reuse a block by its name, which therefore changes only when a delete changes the content.
+   */
+  private Ulid nameOf(Ulid block, PartDeletes deletes) {
+    if (!deletes.isInherited()) {
+      return block;
+    }
+    Piece piece = head.manifest().piece().orElseThrow();
+    ByteBuffer bytes = ByteBuffer.allocate(2 + Long.BYTES * deletes.deletes().size());
+    bytes.put((byte) piece.index()).put((byte) piece.count());
+    deletes.deletes().forEach(delete -> bytes.putLong(delete.number()));
+    return block.derived(bytes.array());
+  }
+
+  private boolean rewrite(Ulid ulid, PartDeletes deletes) throws IOException, InterruptedException {
+    Optional<Lease> lease = blocks.acquire(ulid);
+    if (lease.isEmpty()) {
+      return false;
+    }
+    try (Lease held = lease.get()) {
+      BlockMeta meta = held.block().meta();
+      Compactor.Source source = new Compactor.Source(meta, deletes.over(held.block()));
+      Ulid name = nameOf(ulid, deletes);
+      if (writing(held.block().encoding())
+          .piece(name, source, meta.minMs(), meta.endMs())
+          .isPresent()) {
+        written.add(name);
+      }
+      return true;
+    }
+  }
+
+  private Compactor writing(BlockEncoding encoding) {
+    return compactor.writing(encoding, Objects.requireNonNull(head.settings()).blockRangeMs());
   }
 
   private void build(Ulid ulid, BlockReader source, long minMs, long endMs)
@@ -214,10 +254,9 @@ public final class BlockExport {
             .orElseThrow(() -> new MissingBlock(part.ulid(), "it is not built yet"))) {
       BlockReader samples = new PartDeletes(parent.deletesWith(pending)).over(lease.block());
       Compactor.Source source = new Compactor.Source(lease.block().meta(), samples);
-      long blockRangeMs = Objects.requireNonNull(head.settings()).blockRangeMs();
-      Compactor asStored = compactor.writing(part.encoding(), blockRangeMs);
-      if (asStored.piece(part.ulid(), source, part.minMs(), part.endMs()).isPresent()) {
-        written.add(part.ulid());
+      Ulid name = nameOf(part.ulid(), new PartDeletes(pending));
+      if (writing(part.encoding()).piece(name, source, part.minMs(), part.endMs()).isPresent()) {
+        written.add(name);
       }
     }
   }

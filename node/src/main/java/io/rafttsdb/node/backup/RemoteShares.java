@@ -1,0 +1,160 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The parts of one backup that other nodes have written, because this one lacks their shards. They
+ * stay there, as temporary backups, until this is closed. Thread-safe.
+ */
+final class RemoteShares implements BackupSource, AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(RemoteShares.class);
+
+  static final String JOB = "backup";
+  static final String PATH = "/api/v1/cluster/backup-share";
+
+  private static final int TRIES = 4;
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private final Set<Share> shares = ConcurrentHashMap.newKeySet();
+
+  /** By their paths in the backup. */
+  private final NavigableMap<String, ShareFile> files = new ConcurrentSkipListMap<>();
+
+  private record Share(ShardHolder holder, Ulid id) {
+
+    byte[] send(String method, String parameters)
+        throws BackupFailure, IOException, InterruptedException {
+      return holder.send(method, PATH + "?id=" + id + parameters, new byte[0]);
+    }
+  }
+
+  private record ShareFile(Share share, long sizeBytes) {}
+
+  /** Has a node write its share, and returns that by shard number. */
+  Map<Integer, ShardBackup> order(ShardHolder holder, Ulid id, Backups.Extent extent)
+      throws BackupFailure, IOException, InterruptedException {
+    Share share = new Share(holder, id);
+    JsonObject answer = holder.run(JOB, new JsonObject().with("id", id).with("extent", extent));
+    shares.add(share);
+    List<ShardBackup> written = BackupDescription.from(answer.object("description")).shards();
+    Map<Integer, ShardBackup> byShard = new HashMap<>();
+    for (int i = 0; i < holder.shards().size(); i++) {
+      byShard.put(holder.shards().get(i), written.get(i));
+    }
+    JsonObject sizes = answer.object("files");
+    for (String file : sizes.texts().keySet()) {
+      if (!file.equals(BackupDirectory.DESCRIPTION)) {
+        files.put(file, new ShareFile(share, sizes.number(file)));
+      }
+    }
+    return byShard;
+  }
+
+  boolean isEmpty() {
+    return shares.isEmpty();
+  }
+
+  boolean has(String path) {
+    return files.containsKey(path);
+  }
+
+  boolean has(Ulid block) {
+    return has(block + "/index");
+  }
+
+  /** By path in the backup. */
+  Map<String, Long> sizes() {
+    return sizesUnder("");
+  }
+
+  @Override
+  public Map<String, Long> files(Ulid block) {
+    return sizesUnder(block + "/");
+  }
+
+  private Map<String, Long> sizesUnder(String prefix) {
+    Map<String, Long> sizes = new TreeMap<>();
+    files
+        .subMap(prefix, prefix + Character.MAX_VALUE)
+        .forEach((path, file) -> sizes.put(path.substring(prefix.length()), file.sizeBytes));
+    return sizes;
+  }
+
+  @Override
+  public InputStream open(Ulid block, String file) throws IOException {
+    String path = block + "/" + file;
+    return new PiecewiseStream(path, find(path).sizeBytes, offset -> read(path, offset));
+  }
+
+  private ShareFile find(String path) throws NoSuchFileException {
+    ShareFile file = files.get(path);
+    if (file == null) {
+      throw new NoSuchFileException(path);
+    }
+    return file;
+  }
+
+  /** As {@link Backups#read}. */
+  byte[] read(String path, long offset) throws IOException, InterruptedException {
+    Share share = find(path).share;
+    for (int tries = 1; ; tries++) {
+      try {
+        return share.send("GET", "&file=" + path + "&offset=" + offset);
+      } catch (BackupFailure | IOException e) {
+        if (tries == TRIES) {
+          throw new IOException(
+              "failed to read " + path + " from " + share.holder.node().name() + ": " + e, e);
+        }
+      }
+      Pause.of(PAUSE);
+    }
+  }
+
+  /** A node deletes a share that nobody reads, and copying the other shares can take hours. */
+  void keepAlive() {
+    tellAll("GET", "&file=" + BackupDirectory.DESCRIPTION + "&offset=" + Long.MAX_VALUE);
+  }
+
+  /** Deletes the shares. One that can't be reached expires by itself. */
+  @Override
+  public void close() {
+    tellAll("DELETE", "");
+    shares.clear();
+  }
+
+  private void tellAll(String method, String parameters) {
+    for (Share share : shares) {
+      try {
+        var _ = share.send(method, parameters);
+      } catch (BackupFailure | IOException e) {
+        log.warn(
+            "failed to reach the temporary backup on {}: {}",
+            share.holder.node().name(),
+            e.toString());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+}

@@ -1,0 +1,168 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.BlockImport;
+import io.rafttsdb.storage.BlockImport.Staged;
+import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Imports a block into replicas of this node: writes what each shard lacks as new blocks, has a
+ * majority of its voters fetch them, and commits each through its log.
+ */
+final class ShardImport {
+
+  /** How far in the future a block may end: one with a wrong time would hold retention back. */
+  private static final Duration AHEAD_MAX = Duration.ofMinutes(10);
+
+  private static final Duration TURN_LIMIT = Duration.ofHours(1);
+
+  private final PeerClient peers;
+  private final ShardCommands commands;
+  private final InstantSource clock;
+
+  /** One block at a time, whichever node was asked for it, which bounds the memory. */
+  private final Semaphore turn = new Semaphore(1, true);
+
+  ShardImport(PeerClient peers, ShardCommands commands, InstantSource clock) {
+    this.peers = peers;
+    this.commands = commands;
+    this.clock = clock;
+  }
+
+  /** The series of other shards are left out. Thread-safe. */
+  Imports.Done run(
+      List<LocalShard> shards, Ulid ulid, Path directory, BlockLabels labels, boolean checksSize)
+      throws BackupFailure, IOException, InterruptedException {
+    List<ShardFiles> files = shards.stream().map(shard -> shard.replica().files()).toList();
+    List<Piece> pieces = shards.stream().map(LocalShard::piece).toList();
+    if (!turn.tryAcquire(TURN_LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw new BackupFailure(
+          Kind.NOT_NOW,
+          "timed out waiting for another import on this node; retry when it has finished");
+    }
+    try (BlockImport foreign = ShardFiles.beginImport(directory, labels, files, pieces)) {
+      Instant end = Instant.ofEpochMilli(foreign.endMs());
+      if (end.isAfter(clock.instant().plus(AHEAD_MAX))) {
+        throw new BackupFailure(
+            Kind.REFUSED,
+            "block "
+                + ulid
+                + " ends at "
+                + end
+                + ", which is in the future; check the source's clock");
+      }
+
+      Map<LocalShard, Staged> stagedByShard = stage(shards, foreign, checksSize);
+      enter(stagedByShard, foreign);
+      return Imports.Done.of(ulid, stagedByShard.values());
+    } finally {
+      turn.release();
+    }
+  }
+
+  /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
+  private Map<LocalShard, Staged> stage(
+      List<LocalShard> shards, BlockImport foreign, boolean checksSize)
+      throws BackupFailure, IOException, InterruptedException {
+    Map<LocalShard, Staged> stagedByShard = new LinkedHashMap<>();
+    List<Integer> targets = foreign.shards();
+    try {
+      for (int position : targets) {
+        LocalShard shard = shards.get(position);
+        shard.catchUp();
+        if (shard.isSealed()) {
+          // Even if it has the samples: its children may have deleted them since.
+          throw BackupFailure.beingSplit(shard.number());
+        }
+        Staged staged = foreign.stage(position, shard.replica()::newUlid);
+        List<Ulid> lost = foreign.notCompared(position);
+        requireLost(shard.replica(), lost);
+        if (checksSize && !staged.pieces().isEmpty() && !foreign.fits(position, staged.pieces())) {
+          throw new BackupFailure(
+              Kind.REFUSED,
+              "with this block, shard "
+                  + shard.number()
+                  + " would exceed its share of"
+                  + " retention_size and drop its oldest blocks; raise that setting"
+                  + (lost.isEmpty() ? "" : ", or first drop-block what is lost: " + lost));
+        }
+        stagedByShard.put(shard, staged);
+      }
+      return stagedByShard;
+    } finally {
+      if (stagedByShard.size() < targets.size()) {
+        foreign.release();
+      }
+    }
+  }
+
+  /** A block that another node has may hold other values, which would hide the imported ones. */
+  private void requireLost(ShardReplica shard, List<Ulid> notCompared)
+      throws BackupFailure, InterruptedException {
+    for (Ulid block : notCompared) {
+      List<String> holders = LostBlocks.holders(peers, shard, block);
+      if (!holders.isEmpty()) {
+        throw new BackupFailure(
+            Kind.NOT_NOW,
+            "this node has yet to fetch block "
+                + block
+                + ", which overlaps in time:"
+                + " try again later, or on "
+                + String.join(" or ", holders));
+      }
+    }
+  }
+
+  /** After a failure, only a piece whose entry may be in flight stays on the disk. */
+  private void enter(Map<LocalShard, Staged> stagedByShard, BlockImport foreign)
+      throws BackupFailure, InterruptedException {
+    Set<BackupBlock> unproposed = new HashSet<>();
+    stagedByShard.values().forEach(staged -> unproposed.addAll(staged.pieces()));
+    try {
+      for (Map.Entry<LocalShard, Staged> staged : stagedByShard.entrySet()) {
+        LocalShard shard = staged.getKey();
+        for (BackupBlock piece : staged.getValue().pieces()) {
+          BlockStaging staging = staging(shard, piece);
+          staging.awaitMajority();
+          unproposed.remove(piece);
+          commands.enter(shard.replica(), piece);
+          // The voters may have changed just before the entry. This also waits until the entry is
+          // applied here, or this node might delete the piece.
+          staging.awaitMajority();
+          foreign.release(piece);
+        }
+      }
+    } finally {
+      unproposed.forEach(foreign::release);
+    }
+  }
+
+  private BlockStaging staging(LocalShard shard, BackupBlock piece) {
+    ShardReplica replica = shard.replica();
+    BlockStaging.Members members =
+        () -> {
+          shard.catchUp();
+          return replica.membership().present();
+        };
+    return new BlockStaging(
+        piece.ulid(), replica.self(), members, node -> commands.stage(node, replica, piece));
+  }
+}

@@ -1,0 +1,214 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.shard.ScaleGoal;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.Member;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Has work done exactly once for every shard that owns series: here for this node's replicas, and
+ * on one voter for each of the others. Thread-safe.
+ */
+public final class ShardJobs {
+
+  private static final Logger log = LoggerFactory.getLogger(ShardJobs.class);
+
+  private static final Duration SPLIT_WAIT_MAX = ScaleGoal.PAUSE_MAX_DEFAULT;
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private final ShardTable table;
+  private final PeerTransport peers;
+  private final JobEndpoint endpoint;
+
+  @FunctionalInterface
+  interface Attempt<T> {
+    T run(ShardMap shards) throws BackupFailure, IOException, InterruptedException;
+  }
+
+  @FunctionalInterface
+  interface Here<T> {
+    T run(List<LocalShard> shards) throws BackupFailure, IOException, InterruptedException;
+  }
+
+  @FunctionalInterface
+  interface Elsewhere<T> {
+    T run(ShardHolder holder) throws BackupFailure, IOException, InterruptedException;
+  }
+
+  public ShardJobs(ShardTable table, PeerTransport peers) {
+    this.table = table;
+    this.peers = peers;
+    this.endpoint = new JobEndpoint(table);
+  }
+
+  public JobEndpoint endpoint() {
+    return endpoint;
+  }
+
+  /** Repeats an attempt that has failed because of a split, with the shards that there are then. */
+  <T> T acrossSplits(Attempt<T> attempt) throws BackupFailure, IOException, InterruptedException {
+    long waitedNanos = 0;
+    for (boolean isRepeat = false; ; isRepeat = true) {
+      long startNanos = System.nanoTime();
+      ShardMap shards = table.current();
+      if (shards.isEmpty()) {
+        throw new BackupFailure(Kind.NOT_NOW, table.refusal());
+      }
+      try {
+        return attempt.run(shards);
+      } catch (BackupFailure | IOException | RuntimeException e) {
+        // A parent that is deleted under the attempt can fail it in any way.
+        boolean mayPass =
+            e instanceof BackupFailure failure
+                && failure.kind() == Kind.NOT_NOW
+                && (isSplitting(shards) || isSplitting(table.current()));
+        if (!haveChanged(shards) && !(mayPass && waitedNanos < SPLIT_WAIT_MAX.toNanos())) {
+          throw e;
+        }
+        log.debug("retrying because a shard is being split", e);
+      }
+      Pause.of(PAUSE);
+      waitedNanos += isRepeat ? System.nanoTime() - startNanos : 0;
+    }
+  }
+
+  private static boolean isSplitting(ShardMap shards) {
+    return (shards.hasStoredPlacement() && shards.placement().split() != null)
+        || shards.localReplicas().stream().anyMatch(shard -> shard.storage().seal().isPresent());
+  }
+
+  /** Whether other shards own the series now, as far as this node has applied shard 0's log. */
+  boolean haveChanged(ShardMap before) {
+    return !table.current().routes().shards().equals(before.routes().shards());
+  }
+
+  /** Runs a job that all nodes {@linkplain JobEndpoint#offer offer}, and returns their answers. */
+  List<JsonObject> run(String job, JsonObject arguments)
+      throws BackupFailure, IOException, InterruptedException {
+    return acrossSplits(shards ->
+        run(
+            shards,
+            local -> endpoint.runHere(job, local, arguments),
+            holder -> holder.run(job, arguments)));
+  }
+
+  /**
+   * Works on all nodes at once, and returns their results, this node's first. Unless it is
+   * interrupted, it waits for the others even after a failure, so that the caller can clean up.
+   *
+   * @param here is called even if this node has none of the shards
+   */
+  <T> List<T> run(ShardMap shards, Here<T> here, Elsewhere<T> elsewhere)
+      throws BackupFailure, IOException, InterruptedException {
+    List<LocalShard> local = new ArrayList<>();
+    List<Integer> others = new ArrayList<>();
+    for (int shard : shards.routes().shards()) {
+      LocalShard.of(shards, shard).ifPresentOrElse(local::add, () -> others.add(shard));
+    }
+    List<FutureTask<List<T>>> tasks = new ArrayList<>();
+    for (ShardHolder holder : assign(shards, others, Map.of())) {
+      tasks.add(new FutureTask<>(() -> runOn(shards, holder, elsewhere, Map.of())));
+      Thread.ofVirtual().name("job-on-" + holder.node().name()).start(tasks.getLast());
+    }
+    try {
+      List<T> results = new ArrayList<>(List.of(here.run(local)));
+      for (FutureTask<List<T>> task : tasks) {
+        results.addAll(resultOf(task));
+      }
+      return results;
+    } catch (BackupFailure | IOException | RuntimeException e) {
+      awaitAll(tasks);
+      throw e;
+    } finally {
+      tasks.forEach(task -> task.cancel(true));
+    }
+  }
+
+  private static <T> T resultOf(FutureTask<T> task) throws BackupFailure, InterruptedException {
+    try {
+      return task.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof BackupFailure failure) {
+        throw failure;
+      }
+      throw new IllegalStateException("asking another node failed unexpectedly", e);
+    }
+  }
+
+  private static <T> void awaitAll(List<FutureTask<T>> tasks) throws InterruptedException {
+    for (FutureTask<T> task : tasks) {
+      try {
+        T _ = task.get();
+      } catch (ExecutionException e) {
+        log.debug("a job on another node failed", e);
+      }
+    }
+  }
+
+  /** The shards of a holder that is unavailable go to their other voters. */
+  private <T> List<T> runOn(
+      ShardMap shards, ShardHolder holder, Elsewhere<T> work, Map<Member, String> failedBefore)
+      throws BackupFailure, InterruptedException {
+    Map<Member, String> failed = new LinkedHashMap<>(failedBefore);
+    try {
+      return List.of(work.run(holder));
+    } catch (IOException e) {
+      failed.put(holder.node(), holder.node().name() + ": " + e);
+    } catch (BackupFailure e) {
+      if (e.kind() == Kind.REFUSED) {
+        throw e;
+      }
+      failed.put(holder.node(), String.valueOf(e.getMessage()));
+    }
+    List<T> results = new ArrayList<>();
+    for (ShardHolder next : assign(shards, holder.shards(), failed)) {
+      results.addAll(runOn(shards, next, work, failed));
+    }
+    return results;
+  }
+
+  /** Prefers few nodes, since each gets a whole copy of an imported block. */
+  private List<ShardHolder> assign(
+      ShardMap shards, List<Integer> wanted, Map<Member, String> failed) throws BackupFailure {
+    List<ShardHolder> holders = new ArrayList<>();
+    List<Integer> left = new ArrayList<>(wanted);
+    while (!left.isEmpty()) {
+      Optional<ShardHolder> best =
+          shards.holders(left.getFirst()).stream()
+              .filter(node -> !failed.containsKey(node) && !node.id().equals(shards.self().id()))
+              .map(node -> new ShardHolder(peers, shards, node, heldBy(node, shards, left)))
+              .max(Comparator.comparingInt(holder -> holder.shards().size()));
+      if (best.isEmpty()) {
+        throw new BackupFailure(
+            Kind.NOT_NOW,
+            "no replica of shard "
+                + left.getFirst()
+                + " is available; check `raft-tsdb status`, and try again"
+                + (failed.isEmpty() ? "" : ". " + String.join("; ", failed.values())));
+      }
+      holders.add(best.get());
+      left.removeAll(best.get().shards());
+    }
+    return holders;
+  }
+
+  private static List<Integer> heldBy(Member node, ShardMap shards, List<Integer> among) {
+    return among.stream().filter(shard -> shards.placement().isHolder(node.id(), shard)).toList();
+  }
+}

@@ -1,0 +1,138 @@
+package io.rafttsdb.node.backup;
+
+import static java.util.Objects.requireNonNull;
+
+import io.rafttsdb.node.admission.DiskGauge;
+import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.SnapshotRequests;
+import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Writes this node's share of a backup: the state of its replicas at a new log entry each.
+ * Thread-safe.
+ */
+final class ShareWriter {
+
+  private static final Duration APPLY_LIMIT = Duration.ofSeconds(60);
+
+  /** Nodes that make backups at the same time need shares of each other, so they take turns. */
+  private static final Duration TURN_LIMIT = Duration.ofMinutes(30);
+
+  private final ShardCommands commands;
+  private final DiskGauge disk;
+  private final Semaphore turn = new Semaphore(1, true);
+
+  ShareWriter(ShardCommands commands, DiskGauge disk) {
+    this.commands = commands;
+    this.disk = disk;
+  }
+
+  /** Captures the states. One share is held at a time, which bounds the memory. */
+  Frozen freeze(List<ShardReplica> replicas) throws BackupFailure, InterruptedException {
+    if (!turn.tryAcquire(TURN_LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
+    }
+    Frozen frozen = new Frozen();
+    try {
+      frozen.capture(replicas);
+      return frozen;
+    } catch (BackupFailure | InterruptedException | RuntimeException | Error e) {
+      frozen.close();
+      throw e;
+    }
+  }
+
+  /** {@code purpose} and {@code advice} are for the refusal. */
+  void requireRoom(long bytes, String purpose, String advice) throws BackupFailure {
+    long roomBytes = Math.max(0, disk.bytes());
+    if (bytes > roomBytes) {
+      throw new BackupFailure(
+          Kind.NOT_NOW,
+          "the backup needs "
+              + bytes
+              + " bytes on this node "
+              + purpose
+              + ", but only "
+              + roomBytes
+              + " are free above the reserve: "
+              + advice);
+    }
+  }
+
+  /** Captured states, which pin memory and files until this is closed. */
+  final class Frozen implements AutoCloseable {
+    private final Map<ShardReplica, SnapshotRequests.Ticket> tickets = new LinkedHashMap<>();
+
+    private void capture(List<ShardReplica> replicas) throws BackupFailure, InterruptedException {
+      replicas.forEach(replica -> tickets.computeIfAbsent(replica, ShardReplica::requestSnapshot));
+      for (Map.Entry<ShardReplica, SnapshotRequests.Ticket> each : tickets.entrySet()) {
+        commands.freeze(each.getKey(), each.getValue().name());
+      }
+      try {
+        for (SnapshotRequests.Ticket ticket : tickets.values()) {
+          ticket.await(APPLY_LIMIT);
+        }
+      } catch (TimeoutException e) {
+        throw new BackupFailure(
+            Kind.NOT_NOW,
+            "timed out waiting for this node to apply the backup's log entry after "
+                + APPLY_LIMIT.toSeconds()
+                + " s");
+      }
+    }
+
+    ShardSnapshot state(ShardReplica replica) {
+      return requireNonNull(tickets.get(replica)).state();
+    }
+
+    /** Returns what was written by shard number, in the given order. */
+    Map<Integer, ShardBackup> write(List<LocalShard> shards, Path directory, Backups.Extent extent)
+        throws BackupFailure, IOException, InterruptedException {
+      requireRoom(
+          shards.stream().mapToLong(ShareWriter::inheritedBytes).sum(),
+          "to rewrite the blocks that its shards still share after a split",
+          "free some space, or try again when the shards have rewritten more of them");
+      Map<Integer, ShardBackup> written = new LinkedHashMap<>();
+      for (LocalShard shard : shards) {
+        Optional<Ulid> head =
+            extent == Backups.Extent.ALL
+                ? Optional.of(shard.replica().newUlid())
+                : Optional.empty();
+        written.put(
+            shard.number(), requireNonNull(tickets.get(shard.replica())).write(directory, head));
+      }
+      return written;
+    }
+
+    @Override
+    public void close() {
+      try {
+        tickets.values().forEach(SnapshotRequests.Ticket::close);
+      } finally {
+        turn.release();
+      }
+    }
+  }
+
+  private static long inheritedBytes(LocalShard shard) {
+    Manifest manifest = shard.replica().storage().manifest();
+    return manifest.inheritedBlocks().stream()
+        .mapToLong(part -> manifest.shareOf(part, BlockFacts::sizeBytes))
+        .sum();
+  }
+}
