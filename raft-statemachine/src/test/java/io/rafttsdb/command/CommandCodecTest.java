@@ -9,7 +9,9 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
@@ -44,12 +46,15 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CommandCodecTest {
 
   private static final LogCommand GOLDEN_SETTINGS =
       new LogCommand.Configure(
           new Settings(7_200_000, 3_600_000, 1_296_000_000, 10_737_418_240L, 3));
+
+  private static final Seal SEAL = new Seal(new Piece(1, 3), List.of(7, 255));
 
   static LongStream seeds() {
     return LongStream.concat(
@@ -110,7 +115,10 @@ class CommandCodecTest {
   @MethodSource("seeds")
   void corruptBlockCommandsDecodeWithoutThrowing(long seed) throws UnknownFormat {
     RandomGenerator random = new SplittableRandom(seed);
-    for (LogCommand command : goldenBlockCommands().values()) {
+    List<LogCommand> commands = new ArrayList<>(goldenBlockCommands().values());
+    commands.add(new LogCommand.SealShard(SEAL));
+    commands.add(new LogCommand.UnsealShard(SEAL));
+    for (LogCommand command : commands) {
       byte[] entry = CommandCodec.encode(command);
       for (int round = 0; round < 50; round++) {
         byte[] damaged = Arrays.copyOf(entry, 3 + random.nextInt(entry.length - 2));
@@ -555,5 +563,30 @@ class CommandCodecTest {
     assertThat(CommandCodec.decode(entry)).isEqualTo(command);
     entry[3] = 'x';
     assertThat(CommandCodec.decode(entry)).isInstanceOf(LogCommand.Malformed.class);
+  }
+
+  @Test
+  void theCommandsOfASplitHaveAFixedForm() throws UnknownFormat {
+    Map<String, LogCommand> golden =
+        Map.of(
+            "011001030207ff",
+            new LogCommand.SealShard(SEAL),
+            "011101030207ff",
+            new LogCommand.UnsealShard(SEAL),
+            "0112",
+            new LogCommand.ReleaseShard());
+    for (Map.Entry<String, LogCommand> each : golden.entrySet()) {
+      byte[] entry = HexFormat.of().parseHex(each.getKey());
+      assertThat(CommandCodec.encode(each.getValue())).isEqualTo(entry);
+      assertThat(CommandCodec.decode(entry)).isEqualTo(each.getValue());
+    }
+  }
+
+  /** No such piece, no child, shard 0, one child twice, and too many pieces. */
+  @ParameterizedTest
+  @ValueSource(strings = {"01010101", "000100", "00010100", "0001020101", "0060020102"})
+  void anImpossibleSealIsMalformed(String body) throws UnknownFormat {
+    assertThat(CommandCodec.decode(HexFormat.of().parseHex("0110" + body)))
+        .isInstanceOf(LogCommand.Malformed.class);
   }
 }

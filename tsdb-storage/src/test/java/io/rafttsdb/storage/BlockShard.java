@@ -7,7 +7,9 @@ import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.StoppingDisk;
@@ -37,6 +39,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -227,6 +230,26 @@ final class BlockShard implements AutoCloseable {
   void apply(Function<Shard, ManifestChange> entry) {
     accepted(entry.apply(tsdb));
     publish();
+  }
+
+  /** Applies an entry, and returns its result. */
+  <T> T entry(Function<Shard, T> entry) {
+    T result = entry.apply(tsdb);
+    publish();
+    return result;
+  }
+
+  Optional<Refusal> seal(Seal seal) {
+    return entry(shard -> shard.applySeal(seal, applied() + 1));
+  }
+
+  /** Forks one child into a directory beside this one, and opens it. */
+  BlockShard child(Seal seal, int child) throws IOException {
+    Path path = directory.resolveSibling(directory.getFileName() + "-" + child);
+    try (ShardFork fork = tsdb.fork(seal)) {
+      String _ = fork.write(child, CLUSTER, path, MEMBERS);
+    }
+    return open(path);
   }
 
   BlockFacts buildCompaction(Ulid result) throws IOException, InterruptedException {

@@ -22,8 +22,8 @@ class VersionDutyTest {
   private final Shard tsdb = new Shard();
   private final Group group = new Group();
   private long nowNanos;
-  private final VersionDuty duty =
-      new VersionDuty(tsdb, group, () -> ClusterVersions.KNOWN, () -> nowNanos);
+  private int homeVersion = ClusterVersions.KNOWN;
+  private final VersionDuty duty = new VersionDuty(tsdb, group, () -> homeVersion, () -> nowNanos);
   private long index;
 
   /** A group that applies what is proposed at once. */
@@ -141,5 +141,17 @@ class VersionDutyTest {
     assertThat(tsdb.raiseClusterVersion(0)).isFalse();
     assertThat(tsdb.raiseClusterVersion(1)).isTrue();
     assertThat(tsdb.raiseClusterVersion(1)).isFalse();
+  }
+
+  @Test
+  void aShardDoesNotPassTheVersionOfShardZero() throws InterruptedException {
+    configure();
+    homeVersion = 1;
+    assertThat(duty.step()).isTrue();
+    assertThat(duty.step()).isFalse();
+    assertThat(tsdb.clusterVersion()).isEqualTo(1);
+
+    homeVersion = 2;
+    assertThat(duty.step()).isTrue();
   }
 }

@@ -316,7 +316,10 @@ public final class Head implements Closeable {
   public long memoryBytes() {
     HeadState state = published;
     long freed = contents.chunks.freed().since(state.cutUpToMs(), state.rangeMs());
-    return state.stats().bytes() - freed;
+    // A child has the pages of all its parent's refs, with empty slots for its siblings' series.
+    boolean isChild = state.manifest().piece().isPresent();
+    long unused = isChild ? contents.table.unusedBytes(state.stats().seriesCount()) : 0;
+    return state.stats().bytes() - freed + unused;
   }
 
   /** Copies pointers and counts of the published state. Nothing may have been applied since. */

@@ -7,6 +7,7 @@ import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ final class SeriesTable {
   private volatile Slots slots = new Slots(SLOTS_FIRST);
   private long nextRef = 1;
   private int seriesCount;
+  private final AtomicInteger pageCount = new AtomicInteger();
 
   /** A hash table with linear probing, at most half full. Ref 0 marks a free slot. */
   private static final class Slots {
@@ -97,6 +99,13 @@ final class SeriesTable {
   int labelsCrc(long ref) {
     SeriesPage page = page(ref);
     return page == null ? 0 : page.labelsCrc(ref);
+  }
+
+  /**
+   * The memory of the slots that this many series leave unused, except in one page. Thread-safe.
+   */
+  long unusedBytes(long series) {
+    return Math.max(0, (pageCount.get() - 1L) * SeriesPage.SERIES - series) * SeriesPage.SLOT_BYTES;
   }
 
   /** Returns the page of a ref, or null if it was freed or never created. */
@@ -207,6 +216,7 @@ final class SeriesTable {
     if (page == null) {
       page = new SeriesPage();
       directory[place] = page;
+      pageCount.incrementAndGet();
     }
     directories = all;
     return page;
@@ -282,6 +292,7 @@ final class SeriesTable {
     @Nullable SeriesPage @Nullable [] directory = directories[top];
     if (directory != null) {
       directory[(int) page & (DIRECTORY_PAGES - 1)] = null;
+      pageCount.decrementAndGet();
       if (top < (int) (newestPage >>> DIRECTORY_BITS)
           && Arrays.stream(directory).allMatch(Objects::isNull)) {
         directories[top] = null;
@@ -300,6 +311,9 @@ final class SeriesTable {
 
     static final int BITS = 12;
     static final int SERIES = 1 << BITS;
+
+    /** A reference, a timestamp and a checksum. */
+    private static final int SLOT_BYTES = 16;
 
     private static final int MASK = SERIES - 1;
 

@@ -115,6 +115,9 @@ public record SnapshotWriter(
     Path chunks = directory.resolve(ShardState.CHUNKS_NAME);
     disk.createDirectory(chunks);
     Set<Integer> files = linker.link(chunks);
+    if (files.isEmpty()) {
+      disk.forceDirectory(chunks); // a released Head has no store of files that would force it
+    }
     byte[] hash;
     try (DiskFile image = disk.create(directory.resolve(ShardState.IMAGE_NAME))) {
       hash = ImageWriter.write(head, image, files);
