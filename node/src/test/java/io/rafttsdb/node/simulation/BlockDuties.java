@@ -11,6 +11,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Map;
@@ -18,11 +19,13 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /** Lets the product's own planner cut, compact and drop the blocks of a {@link TwinShard}. */
-record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements Quorum {
+record BlockDuties(TwinShard shard, List<TwinShard> onNode, Chance chance, UlidSource names)
+    implements Quorum {
 
   void round() throws InterruptedException {
     LeaderDuties duties =
-        new LeaderDuties(shard.leader(), this, _ -> canConfirmFilters(), List::of, names, () -> 0);
+        new LeaderDuties(
+            shard.leader(), this, _ -> canConfirmFilters(), this::inherited, names, () -> 0);
     duties.cutEarly(chance.oneIn(25, Feature.EARLY_CUTS));
     if (chance.oneIn(10, Feature.DELETES)) {
       var _ = duties.cleanTombstones();
@@ -33,7 +36,9 @@ record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements 
 
   @Override
   public CompletableFuture<CommandResult> propose(LogCommand command) {
-    if (command instanceof LogCommand.Compact && !chance.uses(Feature.COMPACTION)) {
+    if (command instanceof LogCommand.Compact
+        && !chance.uses(Feature.COMPACTION)
+        && shard.leader().manifest().inheritedBlocks().isEmpty()) {
       return CompletableFuture.completedFuture(new CommandResult.Refused("not in this seed"));
     }
     if (command instanceof LogCommand.Expire(Expiry expiry)) {
@@ -48,6 +53,10 @@ record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements 
       shard.checkAnswers(); // what is left of the range must stay from now on
     }
     return CompletableFuture.completedFuture(result);
+  }
+
+  private List<List<ManifestPart>> inherited() {
+    return onNode.stream().map(each -> each.leader().blocks().inherited()).toList();
   }
 
   /** Now and then the first shard, which has the settings, does not answer. */

@@ -38,7 +38,14 @@ final class Coverage {
     DIGEST_CONFIRMED,
     REF_DROPPED_IN_FLIGHT,
     START_ZERO_REPLACED,
-    DUPLICATE_FOUND_BY_APPLY
+    DUPLICATE_FOUND_BY_APPLY,
+    SEAL_REFUSED,
+    WRITE_MET_A_SEAL,
+    FORK_CRASHED,
+    INHERITED_BLOCK_REWRITTEN,
+    CHILD_REFUSED_AS_UNSPLIT,
+    CHILD_REACHED_A_LIMIT,
+    CHILD_SPLIT_AGAIN
   }
 
   /** Settings that a running cluster can't change; they differ between seeds. */
@@ -84,6 +91,8 @@ final class Coverage {
   private void addResult(AppendResult result) {
     if (result instanceof AppendResult.UnknownRef) {
       add(Event.REF_DROPPED_IN_FLIGHT);
+    } else if (result instanceof AppendResult.Sealed) {
+      add(Event.WRITE_MET_A_SEAL);
     } else if (result instanceof AppendResult.Applied judged) {
       judged.refused().forEach(each -> add(each.reason()));
       if (judged.duplicates() > 0) {

@@ -2,6 +2,7 @@ package io.rafttsdb.node.simulation;
 
 import io.rafttsdb.node.simulation.Request.Sample;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -61,6 +62,21 @@ final class Ledger {
   private final Set<Place> starts = new HashSet<>();
 
   private boolean hasSeenReplacedZero;
+
+  /** Takes over what is known about the series of one child of a shard. */
+  void inherit(Ledger parent, Piece piece) {
+    sent.putAll(parent.sent);
+    read.putAll(parent.read);
+    acknowledged.addAll(parent.acknowledged);
+    deleted.addAll(parent.deleted);
+    starts.addAll(parent.starts);
+    for (Set<Place> places : List.of(sent.keySet(), read.keySet(), acknowledged, deleted, starts)) {
+      places.removeIf(place -> !piece.contains(place.labels));
+    }
+    exemplars.putAll(parent.exemplars);
+    exemplars.keySet().removeIf(labels -> !piece.contains(labels));
+    hasSeenReplacedZero = parent.hasSeenReplacedZero;
+  }
 
   boolean hasSeenReplacedZero() {
     return hasSeenReplacedZero;

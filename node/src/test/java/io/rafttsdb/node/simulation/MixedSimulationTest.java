@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * Each seed mixes a random subset of all replicated {@link Feature features}, and changes the
  * settings on the way. Requests take a leader's write path. A replica that restarts from snapshots
  * must stay equal to one that never stops ({@link TwinShard}), and both must keep what was
- * acknowledged under its own labels ({@link Ledger}).
+ * acknowledged under its own labels ({@link Ledger}). Then the shards are split ({@link ScaleOut}),
+ * and the children must go on as an {@link UnsplitShard} does.
  *
  * <p>More seeds: {@code -Drafttsdb.mixed.seeds=1000}; other ones: {@code
  * -Drafttsdb.mixed.first=1000}.
@@ -90,8 +91,12 @@ class MixedSimulationTest {
   private static List<String> run(long seed, int steps, Coverage coverage) throws IOException {
     Chance chance = Chance.of(seed);
     Path directory = temporaryDirectory();
-    try (Simulation simulation = new Simulation(chance, directory, coverage)) {
-      return simulation.run(steps);
+    boolean isQuick = Slow.Choice.isQuick();
+    int crashStride = !isQuick && seed % 4 == 1 ? 1 : 40;
+    int stepsAfter = isQuick && seed == 0 ? 0 : steps / 3;
+    try (Simulation simulation = new Simulation(chance, directory, coverage, crashStride)) {
+      // Some shards are split while they are young, or still empty.
+      return simulation.run(seed % 7 == 6 ? (int) (seed / 7 % 10 * 4) : steps, stepsAfter);
     } catch (Exception | AssertionError e) {
       throw new AssertionError(
           "seed %d fails with %s; run it alone with -Drafttsdb.mixed.seeds=1 -Drafttsdb.mixed.first=%d"

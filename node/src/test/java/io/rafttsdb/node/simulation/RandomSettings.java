@@ -11,6 +11,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
@@ -41,6 +42,14 @@ final class RandomSettings {
                 : ingest(nowMs).knownAt(clusterVersion),
             HistorySettings.DEFAULT)
         .with(encoding(clusterVersion));
+  }
+
+  static Settings withoutLimits(Settings settings) {
+    return settings.with(
+        settings
+            .ingest()
+            .with(
+                Map.of(IngestSettings.SERIES_MAX, "0", IngestSettings.SERIES_OF_METRIC_MAX, "0")));
   }
 
   /** Often off, so that blocks of both encodings meet. */

@@ -1,13 +1,18 @@
 package io.rafttsdb.node.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.EntryApplier;
 import io.rafttsdb.raft.EntryApplier.Result;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFork;
+import io.rafttsdb.storage.ShardOnDisk;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.SnapshotTaker.Schedule;
 import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.Seal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +20,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 
@@ -25,6 +32,7 @@ final class SimulatedReplica implements Closeable {
   private static final long TERM = 1;
 
   private final Shard.Setup setup;
+  private DyingDisk disk = new DyingDisk();
   private Shard storage;
   private EntryApplier applier;
 
@@ -43,7 +51,7 @@ final class SimulatedReplica implements Closeable {
             List.of(),
             Runnable::run,
             nanoTime);
-    this.storage = Shard.open(setup);
+    this.storage = ShardOnDisk.open(setup, disk);
     this.applier = new EntryApplier(storage);
     storage.blocks().replayTo(Shard.NOTHING_PUBLISHED);
   }
@@ -75,10 +83,41 @@ final class SimulatedReplica implements Closeable {
     long _ = storage.snapshots().takeLast(TERM, storage.publishedIndex());
   }
 
+  /** The disk until the next restart. */
+  DyingDisk disk() {
+    return disk;
+  }
+
+  /** Writes children into new directories, and returns their state hashes. */
+  Map<Integer, String> fork(Seal seal, Map<Integer, Path> targets)
+      throws IOException, InterruptedException {
+    buildBlocks();
+    Map<Integer, String> hashes = new TreeMap<>();
+    try (ShardFork fork = storage.fork(seal)) {
+      for (Map.Entry<Integer, Path> child : targets.entrySet()) {
+        hashes.put(
+            child.getKey(), fork.write(child.getKey(), setup.id(), child.getValue(), List.of()));
+        // A start empties the directory of head chunks, and links the snapshot's files again.
+        Path scratch = child.getValue().resolve("chunks_head");
+        assertThat(disk.unforcedIn(child.getValue()))
+            .as("not forced by the fork")
+            .allMatch(path -> path.startsWith(scratch));
+      }
+    }
+    return hashes;
+  }
+
   /** Starts again from the newest snapshot; the caller replays the log up to its last entry. */
   void restart(long lastIndex) throws IOException {
-    storage.close();
-    storage = Shard.open(setup);
+    try {
+      storage.close();
+    } catch (IOException e) {
+      if (!disk.hasDied()) {
+        throw e;
+      }
+    }
+    disk = new DyingDisk();
+    storage = ShardOnDisk.open(setup, disk);
     storage.blocks().replayTo(lastIndex);
     applier = new EntryApplier(storage);
   }

@@ -14,12 +14,16 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /** The history of one seed, in one thread. Each step is a write request and what else is drawn. */
 final class Simulation implements Closeable {
 
   private static final long START_MS = 1_700_000_000_000L;
+
+  private static final int SHARDS_MAX = 8;
 
   private final Chance chance;
   private final Coverage coverage;
@@ -29,10 +33,12 @@ final class Simulation implements Closeable {
   private final List<TwinShard> shards = new ArrayList<>();
   private final Writes writes;
   private final Operator operator;
+  private final ScaleOut scaleOut;
   private int version = ClusterVersions.NONE;
   private boolean twinLeads;
+  private boolean hasLimits = true;
 
-  Simulation(Chance chance, Path directory, Coverage coverage) throws IOException {
+  Simulation(Chance chance, Path directory, Coverage coverage, int crashStride) throws IOException {
     this.chance = chance;
     this.coverage = coverage;
     this.writes = new Writes(chance, shards);
@@ -47,14 +53,19 @@ final class Simulation implements Closeable {
       shards.add(
           new TwinShard(directory.resolve("shard" + i), settings.shards, this::nanos, coverage));
     }
+    this.scaleOut = new ScaleOut(shards, chance, names, coverage, directory, crashStride);
   }
 
   private long nanos() {
     return TimeUnit.MILLISECONDS.toNanos(scrapers.nowMs() - START_MS);
   }
 
-  /** Returns the last state hash of each shard. */
-  List<String> run(int steps) throws IOException, InterruptedException, BadRequest {
+  /**
+   * Takes so many steps before the first split and after it, or 0 for no split. Returns the last
+   * state hash of each shard.
+   */
+  List<String> run(int stepsBefore, int stepsAfter)
+      throws IOException, InterruptedException, BadRequest {
     int first =
         chance.uses(Feature.UPGRADE)
             ? chance.below(ClusterVersions.RECOVERY)
@@ -66,8 +77,9 @@ final class Simulation implements Closeable {
     if (chance.uses(Feature.RESTORE)) {
       operator.restore();
     }
-    for (int step = 0; step < steps; step++) {
-      step();
+    steps(stepsBefore);
+    if (stepsAfter > 0) {
+      scaleOut(stepsAfter);
     }
     writes.commit();
     for (TwinShard shard : shards) {
@@ -79,6 +91,64 @@ final class Simulation implements Closeable {
     }
     coverage.addFeatures(chance.features());
     return shards.stream().map(shard -> shard.steady.stateHash()).toList();
+  }
+
+  private void scaleOut(int steps) throws IOException, InterruptedException, BadRequest {
+    while (version < ClusterVersions.KNOWN) {
+      raiseVersion();
+    }
+    if (chance.oneIn(3)) {
+      split(2, true);
+      steps(steps / 4);
+    }
+    split(chance.oneIn(8) ? 1 : shards.size() == 1 ? 2 + chance.below(3) : 2, false);
+    // A child soon reaches its small share of the limits, which ends the comparison with the
+    // unsplit shard.
+    hasLimits = chance.oneIn(3);
+    if (!hasLimits) {
+      commitToAll(
+          new LogCommand.Configure(
+              RandomSettings.withoutLimits(
+                  Objects.requireNonNull(shards.getFirst().leader().settings()))));
+    }
+    int stepsBetween = chance.below(steps);
+    steps(stepsBetween);
+    if (2 * shards.size() <= SHARDS_MAX && chance.oneIn(3)) {
+      split(2, false);
+    }
+    steps(steps - stepsBetween);
+  }
+
+  private void split(int children, boolean isAborted)
+      throws IOException, InterruptedException, BadRequest {
+    Request underWay = scrapers.next();
+    writes.receive(underWay);
+    List<ScaleOut.Parent> parents = scaleOut.seal(children);
+    List<Map<Integer, String>> hashes = new ArrayList<>();
+    for (ScaleOut.Parent parent : parents) {
+      hashes.add(scaleOut.forkSteady(parent));
+    }
+    writes.commit();
+    for (int i = 0; i < parents.size(); i++) {
+      ScaleOut.Parent parent = parents.get(i);
+      workInTheBackground(parent.shard());
+      assertThat(scaleOut.forkTwin(parent))
+          .as("hashes of the twin's children")
+          .isEqualTo(hashes.get(i));
+      if (isAborted) {
+        scaleOut.abort(parent);
+      } else {
+        scaleOut.switchOver(parent, hashes.get(i));
+      }
+    }
+    writes.loseLeader();
+    writes.receive(underWay);
+  }
+
+  private void steps(int count) throws IOException, InterruptedException, BadRequest {
+    for (int step = 0; step < count; step++) {
+      step();
+    }
   }
 
   private void step() throws IOException, InterruptedException, BadRequest {
@@ -128,7 +198,7 @@ final class Simulation implements Closeable {
         settings
             .next(version, scrapers.nowMs())
             .withFilters(settings.filters(version, scrapers.nowMs()));
-    commitToAll(new LogCommand.Configure(next));
+    commitToAll(new LogCommand.Configure(hasLimits ? next : RandomSettings.withoutLimits(next)));
     coverage.addSettings(before, next);
   }
 
@@ -141,7 +211,7 @@ final class Simulation implements Closeable {
   /** Each replica builds blocks, forgets parts and flushes chunks at moments of its own. */
   private void workInTheBackground(TwinShard shard) throws IOException, InterruptedException {
     if (chance.oneIn(2)) {
-      new BlockDuties(shard, chance, names).round();
+      new BlockDuties(shard, shards, chance, names).round();
     }
     for (SimulatedReplica replica : List.of(shard.steady, shard.twin)) {
       if (chance.oneIn(2)) {
