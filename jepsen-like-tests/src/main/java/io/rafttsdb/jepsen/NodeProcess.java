@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node in its own process, started as the launcher would, with a small heap and assertions. */
@@ -69,6 +70,15 @@ public final class NodeProcess extends ServerProcess {
     return data;
   }
 
+  /** The numbers of the shards that it has on disk, in order. */
+  public List<Integer> shards() {
+    return Stream.ofNullable(data.toFile().list((_, name) -> name.matches("shard-\\d+")))
+        .flatMap(Stream::of)
+        .map(name -> Integer.valueOf(name.substring("shard-".length())))
+        .sorted()
+        .toList();
+  }
+
   public URI http() {
     return http;
   }
@@ -120,10 +130,14 @@ public final class NodeProcess extends ServerProcess {
   }
 
   public HttpResponse<String> post(String path) throws IOException {
+    return request("POST", path);
+  }
+
+  public HttpResponse<String> request(String method, String path) throws IOException {
     return send(
         HttpRequest.newBuilder(http.resolve(path))
             .timeout(READY_MAX)
-            .POST(BodyPublishers.noBody())
+            .method(method, BodyPublishers.noBody())
             .build());
   }
 
@@ -134,12 +148,7 @@ public final class NodeProcess extends ServerProcess {
         method + " " + path + " is answered",
         READY_MAX,
         () -> {
-          HttpRequest request =
-              HttpRequest.newBuilder(http.resolve("/api/v1/cluster/" + path))
-                  .timeout(READY_MAX)
-                  .method(method, BodyPublishers.noBody())
-                  .build();
-          answers.add(send(request));
+          answers.add(request(method, "/api/v1/cluster/" + path));
           return !List.of(202, 503).contains(answers.getLast().statusCode());
         });
     return answers.getLast();

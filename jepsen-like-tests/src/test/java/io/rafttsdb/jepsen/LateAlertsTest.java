@@ -30,7 +30,8 @@ class LateAlertsTest {
     Path directory = workshop.directory();
     Recorder recorder = workshop.use(new Recorder(directory.resolve("history.txt")));
     Workloads load =
-        workshop.use(new Workloads(cluster, recorder, InstantSource.system(), directory, SEED));
+        workshop.use(
+            new Workloads(cluster, recorder, InstantSource.system(), directory, SEED, false));
     load.addAlerts("127.0.0.1");
     Scene.pause(LOAD.toMillis());
     load.stop();

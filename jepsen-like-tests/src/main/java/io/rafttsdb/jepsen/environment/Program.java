@@ -71,14 +71,14 @@ public record Program(Path launcher, String javaOptions, List<Path> preloaded) {
         "RAFT_TSDB_JAVA_OPTS=" + javaOptions);
   }
 
-  List<String> server(Path config, Path clock) {
+  List<String> server(Path link, Path config, Path clock) {
     List<String> command = new ArrayList<>(environment());
     if (!preloaded.isEmpty()) {
       command.add(ClockShim.OFFSET_FILE + "=" + clock);
       command.add(
           "LD_PRELOAD=" + String.join(":", preloaded.stream().map(Path::toString).toList()));
     }
-    command.addAll(List.of(launcher.toString(), "server", "--config", config.toString()));
+    command.addAll(List.of(link.toString(), "server", "--config", config.toString()));
     return command;
   }
 }

@@ -1,6 +1,5 @@
 package io.rafttsdb.jepsen.environment;
 
-import io.rafttsdb.jepsen.Cluster;
 import io.rafttsdb.jepsen.Ground;
 import io.rafttsdb.jepsen.LoopbackPorts;
 import io.rafttsdb.jepsen.NodeProcess;
@@ -18,6 +17,7 @@ public final class Site implements Ground, AutoCloseable {
 
   private static final int HTTP_PORT = 9090;
   static final int RAFT_PORT = 10090;
+  private static final String LAUNCHER = "raft-tsdb";
 
   private final Machine machine;
   private final Program program;
@@ -71,7 +71,9 @@ public final class Site implements Ground, AutoCloseable {
     if (network != null) {
       command.addAll(Network.at(member.name()));
     }
-    command.addAll(program.server(config, clock));
+    Path launcher = config.resolveSibling(LAUNCHER);
+    link(launcher, program.launcher());
+    command.addAll(program.server(launcher, config, clock));
     return command;
   }
 
@@ -85,13 +87,24 @@ public final class Site implements Ground, AutoCloseable {
     ClockShim.set(node.data().resolveSibling("clock"), offsetMs);
   }
 
-  /** Gives each node its own disk if the machine allows. Call before the cluster starts. */
-  public void addDisks(Cluster cluster) throws IOException {
+  public boolean hasDisks() {
+    return disks != null;
+  }
+
+  /** Gives a node its own disk if the machine allows. Call before its first start. */
+  public void addDisk(NodeProcess node) throws IOException {
     if (disks != null) {
-      for (NodeProcess node : cluster.nodes()) {
-        disks.add(node.name(), node.data().resolveSibling("disk.img"), node.data());
-      }
+      disks.add(node.name(), node.data().resolveSibling("disk.img"), node.data());
     }
+  }
+
+  /** Has a node use this launcher from its next start on; null for the program under test. */
+  public void install(NodeProcess node, @Nullable Path launcher) {
+    link(node.data().resolveSibling(LAUNCHER), launcher == null ? program.launcher() : launcher);
+  }
+
+  private static void link(Path link, Path launcher) {
+    Shell.run("ln", "-sfn", launcher.toAbsolutePath().toString(), link.toString());
   }
 
   /** Unmounts the disks but keeps their images for inspection. */

@@ -37,12 +37,18 @@ final class Damages {
     return new Fault(name, Group.DAMAGE, Means.PROCESSES, nodesMin, injection);
   }
 
+  private static RaftLogFiles anyShard(NodeProcess node, RandomGenerator random) {
+    List<Integer> shards = node.shards();
+    return new RaftLogFiles(node.data(), shards.get(random.nextInt(shards.size())));
+  }
+
   /** Simulates a power loss during a write. The node must truncate the torn record itself. */
   private static Remedy tear(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
-    if (hasOpenSegment(node)) {
-      RaftLogFile.open(node.data()).tearNextRecord();
+    RaftLogFiles files = anyShard(node, random);
+    if (hasOpenSegment(files)) {
+      RaftLogFile.read(files.openSegment()).tearNextRecord();
     }
     return node::start;
   }
@@ -50,27 +56,28 @@ final class Damages {
   private static Remedy leaveHole(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
-    if (hasOpenSegment(node)) {
-      RaftLogFile.open(node.data()).leaveHoleBeforeNextRecord();
+    RaftLogFiles files = anyShard(node, random);
+    if (hasOpenSegment(files)) {
+      RaftLogFile.read(files.openSegment()).leaveHoleBeforeNextRecord();
     }
     return node::start;
   }
 
   /** A node that is killed between two segments has none. It must start from that state, too. */
-  private static boolean hasOpenSegment(NodeProcess node) throws IOException {
-    return new RaftLogFiles(node.data())
-        .segments().stream().anyMatch(each -> name(each).startsWith("log_inprogress_"));
+  private static boolean hasOpenSegment(RaftLogFiles files) throws IOException {
+    return files.segments().stream().anyMatch(each -> name(each).startsWith("log_inprogress_"));
   }
 
   /** Committed entries must not be truncated: the node refuses to start and gets a new disk. */
   private static Remedy rotInLog(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
-    if (!hasOpenSegment(node)) {
+    RaftLogFiles files = anyShard(node, random);
+    if (!hasOpenSegment(files)) {
       return node::start;
     }
-    long mark = new RaftLogFiles(node.data()).commitMark();
-    RaftLogFile log = RaftLogFile.open(node.data());
+    long mark = files.commitMark();
+    RaftLogFile log = RaftLogFile.read(files.openSegment());
     Optional<RaftLogFile.LogRecord> committed =
         log.records().stream().filter(record -> record.index() <= mark).reduce((a, b) -> b);
     if (committed.isPresent()) {
@@ -89,11 +96,12 @@ final class Damages {
   private static Remedy rotInSnapshot(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
-    List<Path> snapshots = snapshots(node.data());
+    RaftLogFiles files = anyShard(node, random);
+    List<Path> snapshots = snapshots(files);
     if (!snapshots.isEmpty()) {
       flip(snapshots.getLast().resolve("head"), random);
     }
-    boolean isBeyondRepair = !snapshots.isEmpty() && !logReachesPrevious(node, snapshots);
+    boolean isBeyondRepair = !snapshots.isEmpty() && !logReachesPrevious(files, snapshots);
     node.start();
     if (isBeyondRepair) {
       scene.demandExit(node, START_REFUSED);
@@ -102,16 +110,16 @@ final class Damages {
     return () -> {};
   }
 
-  private static boolean logReachesPrevious(NodeProcess node, List<Path> snapshots)
+  private static boolean logReachesPrevious(RaftLogFiles log, List<Path> snapshots)
       throws IOException {
     long previous = snapshots.size() == 1 ? 0 : index(snapshots.get(snapshots.size() - 2));
-    RaftLogFiles log = new RaftLogFiles(node.data());
     return !log.segments().isEmpty() && log.firstIndex() <= previous + 1;
   }
 
   /** A node's snapshots, oldest first. */
-  private static List<Path> snapshots(Path data) throws IOException {
-    try (Stream<Path> entries = Files.list(data.resolve("shard-0").resolve("snapshots"))) {
+  private static List<Path> snapshots(RaftLogFiles files) throws IOException {
+    try (Stream<Path> entries =
+        Files.list(files.data().resolve("shard-" + files.shard()).resolve("snapshots"))) {
       return entries
           .filter(snapshot -> SNAPSHOT.matcher(name(snapshot)).matches())
           .sorted(Comparator.comparingLong(Damages::index))

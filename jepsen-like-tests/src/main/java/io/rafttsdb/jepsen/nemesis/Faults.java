@@ -31,7 +31,7 @@ public final class Faults {
   }
 
   public static Fault named(String name) {
-    return ALL.stream()
+    return Stream.concat(ALL.stream(), Scaling.steps().stream())
         .filter(fault -> fault.name().equals(name))
         .findFirst()
         .orElseThrow(() ->

@@ -41,10 +41,10 @@ public final class NodeWatch implements AutoCloseable {
 
   public NodeWatch(Cluster cluster, Recorder recorder) {
     this.recorder = recorder;
-    cluster.nodes().forEach(this::poll);
+    cluster.nodes().forEach(this::add);
   }
 
-  private void poll(NodeProcess node) {
+  void add(NodeProcess node) {
     Future<?> _ =
         threads.submit(() -> {
           while (!stopped.await(PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {

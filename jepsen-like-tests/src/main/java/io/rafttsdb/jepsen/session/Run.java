@@ -20,6 +20,7 @@ import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.History.NodeState;
 import io.rafttsdb.jepsen.nemesis.Fault;
 import io.rafttsdb.jepsen.nemesis.Faults;
+import io.rafttsdb.jepsen.nemesis.Scaling;
 import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.nemesis.Schedule;
 import io.rafttsdb.jepsen.report.RunResult;
@@ -34,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One cluster under load: a sequence of faults, then the checks. */
 record Run(String name, long seed, int nodes, int shards, Path directory, Site site) {
@@ -97,25 +99,58 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       List<Round> rounds = rounds(schedule, stage, load, time);
       load.awaitFirstAlerts();
       load.stop();
-      if (rounds.stream().allMatch(Round::isPassed)) {
-        rounds.add(end(stage, load));
-      }
-      load.observations().divergenceInLogs();
-      History history = stage.recorder().history();
-      List<NodeState> states = stage.watch().states();
-      List<Verdict> verdicts = new ArrayList<>();
-      CHECKERS.forEach(checker -> verdicts.add(checker.check(history)));
-      if (shards == 1) {
-        CHECKERS_OF_ONE_SHARD.forEach(checker -> verdicts.add(checker.check(history)));
-      }
-      if (rounds.size() >= ROUNDS_FOR_ALL_FEATURES && rounds.getLast().isPassed()) {
-        verdicts.add(FeatureUse.everyFeatureIsUsed(history));
-        verdicts.add(FeatureUse.groupCommitIsUsed(load.observations().heldSeconds()));
-        verdicts.add(FeatureUse.bothEncodingsAreUsed(load.observations().encodingsSeen()));
-      }
-      verdicts.add(NodeChecks.oneLeaderPerTerm(states));
-      return RunResult.of(name, seed, nodes, shards, rounds, verdicts, history, states);
+      return check(stage, load, rounds, List.of());
     }
+  }
+
+  /**
+   * Upgrades the cluster, and follows a schedule of {@link Scaling} to its end, with a real
+   * Prometheus among the clients.
+   *
+   * @param earlier the launcher that the nodes begin with; null for the program under test
+   */
+  RunResult scale(Schedule schedule, @Nullable Path earlier) throws Exception {
+    Files.createDirectories(directory);
+    Files.writeString(directory.resolve("schedule.txt"), schedule.toString());
+    try (Stage stage = Stage.start(this, settings(), earlier);
+        Workloads load = stage.loadWithHistory(new SplittableRandom(seed).nextLong());
+        PrometheusSender prometheus = new PrometheusSender(stage)) {
+      prometheus.start();
+      if (earlier != null) {
+        stage.upgrade();
+      }
+      load.addFeatures();
+      load.addAlerts(site.alertmanagerHost());
+      load.awaitFirstAlerts();
+      List<Round> rounds = rounds(schedule, stage, load, Duration.ofDays(1));
+      load.stop();
+      return check(
+          stage,
+          load,
+          rounds,
+          rounds.getLast().isPassed() ? List.of(prometheus.finish()) : List.of());
+    }
+  }
+
+  private RunResult check(Stage stage, Workloads load, List<Round> rounds, List<Verdict> others) {
+    if (rounds.stream().allMatch(Round::isPassed)) {
+      rounds.add(end(stage, load));
+    }
+    load.observations().divergenceInLogs();
+    History history = stage.recorder().history();
+    List<NodeState> states = stage.watch().states();
+    List<Verdict> verdicts = new ArrayList<>(others);
+    CHECKERS.forEach(checker -> verdicts.add(checker.check(history)));
+    if (shards == 1 && stage.cluster().node(1).shards().size() == 1) {
+      CHECKERS_OF_ONE_SHARD.forEach(checker -> verdicts.add(checker.check(history)));
+    }
+    if (rounds.size() >= ROUNDS_FOR_ALL_FEATURES && rounds.getLast().isPassed()) {
+      verdicts.add(FeatureUse.everyFeatureIsUsed(history));
+      verdicts.add(FeatureUse.groupCommitIsUsed(load.observations().heldSeconds()));
+      verdicts.add(FeatureUse.bothEncodingsAreUsed(load.observations().encodingsSeen()));
+    }
+    verdicts.add(NodeChecks.oneLeaderPerTerm(states));
+    return RunResult.of(name, seed, nodes, shards, rounds, verdicts, history, states);
   }
 
   /** The result of a run without a schedule of faults. */

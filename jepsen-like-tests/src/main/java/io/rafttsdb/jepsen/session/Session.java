@@ -9,6 +9,7 @@ import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.nemesis.Fault;
 import io.rafttsdb.jepsen.nemesis.Faults;
+import io.rafttsdb.jepsen.nemesis.Scaling;
 import io.rafttsdb.jepsen.nemesis.Schedule;
 import io.rafttsdb.jepsen.report.Page;
 import io.rafttsdb.jepsen.report.Picture;
@@ -103,6 +104,18 @@ final class Session implements Callable<Integer> {
       description = "how long to run (default: set by the mode)")
   private @Nullable Integer minutes;
 
+  @Option(
+      names = "--scale",
+      description =
+          "split: three nodes split one shard into six; grow: then become six nodes, and three again")
+  private @Nullable Scaling scaling;
+
+  @Option(
+      names = "--upgrade-from",
+      paramLabel = "LAUNCHER",
+      description = "with --scale: the nodes begin with this earlier version")
+  private @Nullable Path earlier;
+
   @Option(names = "--sandbox", hidden = true)
   private Machine.Sandbox sandbox = Machine.Sandbox.NONE;
 
@@ -139,6 +152,20 @@ final class Session implements Callable<Integer> {
     do {
       String name = "run" + (runs.size() + 1);
       long own = seed == null || runs.size() >= repeat ? seeds.nextLong() : seed;
+      if (scaling != null) {
+        Schedule steps =
+            schedule == null
+                ? scaling.schedule(possible(machine, Scaling.NODES), own)
+                : Schedule.parse(Files.readString(schedule));
+        run(
+            name,
+            own,
+            Scaling.NODES,
+            1,
+            new Site(machine, network, started),
+            run -> run.scale(steps, earlier));
+        continue;
+      }
       int size = nodes != null ? nodes : mode == Mode.QUICK || runs.size() % 2 == 1 ? 3 : 5;
       int groups = shards != null ? shards : mode == Mode.QUICK || runs.size() % 4 < 2 ? 1 : 2;
       Schedule planned =
@@ -153,11 +180,13 @@ final class Session implements Callable<Integer> {
           new Site(machine, network, started),
           run -> run.execute(planned, time));
     } while (runs.size() < repeat || (mode != Mode.QUICK && System.nanoTime() - endNs < 0));
-    if (faults.isEmpty()) {
+    if (faults.isEmpty() && scaling == null) {
       Site site = new Site(machine, network, started);
       run("expiry", seeds.nextLong(), Expiry.NODES, 1, site, Expiry::execute);
     }
-    if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
+    if (scaling != null) {
+      skipped.put("lying-disks", "the control run is left to sessions without --scale");
+    } else if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
       Site site = new Site(machine, network, started.with(Machine.lyingDisk().orElseThrow()));
       run("lying-disks", seeds.nextLong(), LyingDisks.NODES, 1, site, LyingDisks::execute);
     } else {
@@ -203,7 +232,7 @@ final class Session implements Callable<Integer> {
   /** The faults with these names; without names, those of the mode. */
   private List<Fault> wanted(List<String> names) {
     if (names.isEmpty()) {
-      return mode == Mode.QUICK ? Faults.brief() : Faults.all();
+      return mode == Mode.QUICK || scaling != null ? Faults.brief() : Faults.all();
     }
     return names.stream().map(Faults::named).toList();
   }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A cluster in its own directory, with its status poller and history recorder. */
 record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, NodeWatch watch)
@@ -23,13 +24,21 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
 
   /** Starts the nodes of a run for the first time, and waits until they serve. */
   static Stage start(Run run, List<String> settings) throws IOException {
+    return start(run, settings, null);
+  }
+
+  /** The same with the launcher of an earlier version, unless that is null. */
+  static Stage start(Run run, List<String> settings, @Nullable Path earlier) throws IOException {
     Path directory = Files.createDirectories(run.directory());
     Cluster cluster = new Cluster(directory, run.nodes(), run.site(), settings);
     Recorder recorder = new Recorder(directory.resolve("history.txt"));
     Stage stage =
         new Stage(directory, run.site(), cluster, recorder, new NodeWatch(cluster, recorder));
     try {
-      run.site().addDisks(cluster);
+      for (NodeProcess node : cluster.nodes()) {
+        run.site().addDisk(node);
+        run.site().install(node, earlier);
+      }
       stage.startNodes();
     } catch (IOException | RuntimeException | Error e) {
       try (stage) { // else its nodes and mounts would disturb the runs that follow
@@ -45,13 +54,28 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
     awaitRecovery();
   }
 
+  /** Restarts one node after the other with the program under test. */
+  void upgrade() {
+    for (NodeProcess node : cluster.nodes()) {
+      int _ = node.terminate();
+      site.install(node, null);
+      node.start();
+      awaitRecovery();
+    }
+  }
+
   Scene scene() {
     return new Scene(site, cluster, watch);
   }
 
   /** Starts the clients that need no particular settings. */
   Workloads load(long seed) {
-    return new Workloads(cluster, recorder, InstantSource.system(), directory, seed);
+    return new Workloads(cluster, recorder, InstantSource.system(), directory, seed, false);
+  }
+
+  /** The same after some minutes of history, so that there are blocks from the start. */
+  Workloads loadWithHistory(long seed) {
+    return new Workloads(cluster, recorder, InstantSource.system(), directory, seed, true);
   }
 
   /** Waits until every node has recovered unaided and reports ready after this call began. */

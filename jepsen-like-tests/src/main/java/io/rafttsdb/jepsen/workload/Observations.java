@@ -62,14 +62,17 @@ public final class Observations {
           "^raft_tsdb_\\w*(diverged|replay_differs|blocks_differing)\\S* (?!0(\\.0)?$)");
 
   private final Client client;
-  private final int shards;
   private final Map<String, Double> heldSecondsByNode = new TreeMap<>();
   private final Map<String, BlockEncoding> encodingByBlock = new TreeMap<>();
   private double heldSeconds;
 
-  Observations(Client client, int shards) {
+  Observations(Client client) {
     this.client = client;
-    this.shards = shards;
+  }
+
+  /** Those of the first node. When a run ends, every node has all. */
+  private List<Integer> shards() {
+    return client.nodes().getFirst().process().shards();
   }
 
   private void add(String node, Action action) {
@@ -83,7 +86,7 @@ public final class Observations {
 
   /** Has all nodes hash their state at the same log index. */
   public void states() throws IOException, InterruptedException {
-    for (int shard = 0; shard < shards; shard++) {
+    for (int shard : shards()) {
       states(shard);
     }
   }
@@ -162,7 +165,7 @@ public final class Observations {
    * Notes the encodings of the built blocks, which may be merged or dropped before the run ends.
    */
   public void blockEncodings() throws InterruptedException {
-    for (int shard = 0; shard < shards; shard++) {
+    for (int shard : shards()) {
       try {
         NodeClient.Answer answer =
             client.nodes().getFirst().get(BLOCKS + "?shard=" + shard, "", QUIET);
@@ -195,7 +198,7 @@ public final class Observations {
   /** Records the resource usage of the node processes. */
   public void hygiene() throws IOException {
     for (NodeClient node : client.nodes()) {
-      Usage.measure(node.process(), client.recorder(), shards)
+      Usage.measure(node.process(), client.recorder(), shards().size())
           .forEach(each -> add(node.name(), each));
     }
   }
@@ -222,7 +225,7 @@ public final class Observations {
   /** Hashes the on-disk files of each block that a majority has certified. */
   public void blocks() throws IOException, InterruptedException {
     for (NodeClient node : client.nodes()) {
-      for (int shard = 0; shard < shards; shard++) {
+      for (int shard : shards()) {
         blocks(node, shard);
       }
     }
@@ -270,7 +273,7 @@ public final class Observations {
   /** Hashes the committed entries in the logs of stopped nodes, in fixed-size groups. */
   public void logs() throws IOException {
     for (NodeClient node : client.nodes()) {
-      for (int shard = 0; shard < shards; shard++) {
+      for (int shard : shards()) {
         log(node, shard);
       }
     }

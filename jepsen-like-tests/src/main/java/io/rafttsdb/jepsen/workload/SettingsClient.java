@@ -81,17 +81,17 @@ final class SettingsClient implements Worker {
   }
 
   /** Stores the first settings and the rules, and waits until every replica has the settings. */
-  void setUp(int shards) {
-    store(SETTINGS, shards, "50000");
+  void setUp() {
+    store(SETTINGS, "50000");
     await("the rules are stored", () -> client.anyNode().put("/rules/jepsen", RULES, DEADLINE), "");
   }
 
   /** The same for the relabeling rules. May be called while the client runs. */
-  void addRelabeling(int shards) {
-    store(List.of(RELABELING), shards, TaggedWriter.RAW_KEY);
+  void addRelabeling() {
+    store(List.of(RELABELING), TaggedWriter.RAW_KEY);
   }
 
-  private void store(List<Setting> settings, int shards, String shownOnceStored) {
+  private void store(List<Setting> settings, String shownOnceStored) {
     String all =
         settings.stream()
             .map(each -> each.name() + "=" + NodeClient.encoded(each.first()))
@@ -101,7 +101,7 @@ final class SettingsClient implements Worker {
         () -> client.nodes().getFirst().post(PATH + "?" + all, DEADLINE),
         "");
     for (NodeClient node : client.nodes()) {
-      for (int shard = 0; shard < shards; shard++) {
+      for (int shard : node.process().shards()) {
         String path = PATH + "?shard=" + shard;
         await(
             node.name() + " has the settings", () -> node.get(path, "", DEADLINE), shownOnceStored);

@@ -61,7 +61,7 @@ public final class Workloads implements AutoCloseable {
   private static final Duration SETTINGS_PAUSE = Duration.ofSeconds(25);
 
   private final Path directory;
-  private final int shards;
+
   private final Recorder recorder;
   private final InstantSource clock;
   private final SplittableRandom random;
@@ -87,17 +87,28 @@ public final class Workloads implements AutoCloseable {
    * Starts the clients that need no particular settings.
    *
    * @param directory receives the copies of backups, and the blocks to import
+   * @param hasHistory whether to begin with some minutes of samples, which are counted throughout
    */
   public Workloads(
-      Cluster cluster, Recorder recorder, InstantSource clock, Path directory, long seed) {
+      Cluster cluster,
+      Recorder recorder,
+      InstantSource clock,
+      Path directory,
+      long seed,
+      boolean hasHistory) {
     this.directory = directory;
-    this.shards = cluster.shards();
+
     this.recorder = recorder;
     this.clock = clock;
     this.random = new SplittableRandom(seed);
     this.nodes =
         cluster.nodes().stream().map(node -> new NodeClient(node.name(), node, http)).toList();
     this.library = cluster.client();
+    if (hasHistory) {
+      FixedCountClient counter = new FixedCountClient(client("history counter"));
+      counter.writeHistory();
+      start(counter, DUEL_PAUSE);
+    }
     for (int i = 0; i < WRITE_CLIENTS; i++) {
       start(batchWriter(i), WRITE_PAUSE);
     }
@@ -118,7 +129,7 @@ public final class Workloads implements AutoCloseable {
     backups = new BackupClient(client("backups"), directory, deletable);
     start(backups, BACKUP_PAUSE);
     settings = new SettingsClient(client("settings"));
-    observations = new Observations(client("observer"), shards);
+    observations = new Observations(client("observer"));
     for (int i = 0; i < HaSenderClient.SENDERS; i++) {
       start(new HaSenderClient(client("replica " + i), i), READ_PAUSE);
     }
@@ -126,7 +137,7 @@ public final class Workloads implements AutoCloseable {
 
   /** Turns on the other replicated features, and starts their clients. Needs 1m blocks. */
   public void addFeatures() {
-    settings.setUp(shards);
+    settings.setUp();
     tagged = List.of(Kind.values());
     List<Kind> mixed = List.of(Kind.OUT_OF_ORDER, Kind.HISTOGRAM, Kind.EXEMPLAR, Kind.STARTED);
     start(new TaggedWriter(client("feature writer"), mixed), TAGGED_PAUSE);
@@ -146,7 +157,7 @@ public final class Workloads implements AutoCloseable {
   public void addRelabeling() {
     if (!isRelabeling) {
       isRelabeling = true;
-      settings.addRelabeling(shards);
+      settings.addRelabeling();
       List<Kind> kinds = List.of(Kind.RELABELED, Kind.DROPPED);
       start(new TaggedWriter(client("relabeled writer"), kinds), TAGGED_PAUSE.multipliedBy(2));
     }
