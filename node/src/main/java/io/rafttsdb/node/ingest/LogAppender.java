@@ -9,7 +9,6 @@ import io.rafttsdb.node.ingest.RequestBody.Place;
 import io.rafttsdb.node.ingest.RequestDecoder.Allowance;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.ingest.WriteReply.Written;
-import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
@@ -139,7 +138,7 @@ final class LogAppender {
             // children may need the samples that were left out, as their owner may have failed.
             if (batch.sampleCount() == 0
                 && attempt.reliesOnState()
-                && ShardLeaders.isSealed(replica)) {
+                && replica.storage().isSealedOrReleased()) {
               throw BadRequest.sealed();
             }
             attempt.refusals.addAll(judged, batch, replica.storage());
@@ -269,7 +268,7 @@ final class LogAppender {
    * that of any other shard is the same in every table that lists it.
    */
   private @Nullable Piece piece(ShardReplica replica) throws TimeoutException {
-    if (ShardLeaders.isSealed(replica)) {
+    if (replica.storage().isSealedOrReleased()) {
       return null;
     }
     return replica

@@ -4,6 +4,7 @@ import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeadGauge.Reservation;
 import io.rafttsdb.node.shard.ClusterStore.Proposal;
 import io.rafttsdb.node.shard.ClusterStore.Proposer;
+import io.rafttsdb.node.shard.RecordedRows;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.Transaction;
@@ -54,20 +55,9 @@ public record TransactionAppender(HeadGauge head) implements Proposer {
     return rows.cardinality() == samples.rowCount() ? samples : only(rows, samples);
   }
 
-  /** Rules record nothing but floats and histograms. */
   private static SampleBatch only(BitSet rows, SampleBatch samples) {
     SampleBatch.Builder kept = new SampleBatch.Builder();
-    for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
-      kept.series(samples.definition(row));
-      for (int i = samples.sampleStart(row); i < samples.sampleEnd(row); i++) {
-        NativeHistogram histogram = samples.histogram(i);
-        if (histogram == null) {
-          kept.sample(samples.timestampMs(i), samples.valueBits(i));
-        } else {
-          kept.histogram(samples.timestampMs(i), histogram);
-        }
-      }
-    }
+    rows.stream().forEach(row -> RecordedRows.copy(samples, row, kept));
     return kept.build();
   }
 }

@@ -7,11 +7,10 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.UserLabel;
-import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -19,15 +18,12 @@ import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
 import io.rafttsdb.promql.ast.Printer;
-import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
-import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.regex.LiteralRegex;
 import io.rafttsdb.storage.regex.RegexLimits;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,13 +47,13 @@ public final class AdminEndpoints {
   private final AdminApi admin;
   private final Reads reads;
   private final PromQl parser = new PromQl(QueryLimits.DEFAULT);
-  private final ShardFanOut leaders;
+  private final ShardLeaders leaders;
 
   public AdminEndpoints(
       ShardTable table, ReadEndpoints queries, PeerTransport client, boolean isEnabled) {
     this.reads = queries.reads();
     this.admin = new AdminApi(table, isEnabled);
-    this.leaders = new ShardFanOut(client);
+    this.leaders = new ShardLeaders(table, client);
   }
 
   public void register(Router.Builder router) {
@@ -89,15 +85,16 @@ public final class AdminEndpoints {
     if (startMs > endMs) {
       return HttpReply.noContent(); // an empty range, as in Prometheus
     }
-    return leaders.answer(
-        request,
-        admin.replicas(request),
+    AdminFanOut.Work delete =
         shard -> {
           for (List<Matcher> matchers : matcherSets) {
-            await(shard.delete(matchers, startMs, endMs), DELETE_LIMIT);
+            if (!await(shard.delete(matchers, startMs, endMs), DELETE_LIMIT)) {
+              return false;
+            }
           }
-        },
-        DELETE_LIMIT);
+          return true;
+        };
+    return new AdminFanOut(leaders, request, delete, DELETE_LIMIT).answer();
   }
 
   /**
@@ -146,19 +143,20 @@ public final class AdminEndpoints {
   }
 
   private HttpReply cleanTombstones(HttpRequest request) throws ApiError, InterruptedException {
-    return leaders.answer(
-        request,
-        admin.replicas(request),
-        shard -> await(shard.cleanTombstones(), CLEAN_LIMIT),
-        CLEAN_LIMIT);
+    admin.requireEnabled();
+    AdminFanOut.Work clean = shard -> await(shard.cleanTombstones(), CLEAN_LIMIT);
+    return new AdminFanOut(leaders, request, clean, CLEAN_LIMIT).answer();
   }
 
-  private static void await(CompletableFuture<CommandResult> future, Duration limit)
+  /** Returns false if the shard is sealed. */
+  private static boolean await(CompletableFuture<CommandResult> future, Duration limit)
       throws ApiError, InterruptedException {
     try {
-      if (ReplicaFailure.await(future, limit) instanceof CommandResult.Refused(String reason)) {
+      CommandResult result = ReplicaFailure.await(future, limit);
+      if (result instanceof CommandResult.Refused(String reason)) {
         throw ApiError.unavailable(reason);
       }
+      return !(result instanceof CommandResult.Sealed);
     } catch (ReplicaFailure.TooLarge e) {
       throw ApiError.badData(
           "a selector is too long for a log entry of 4 MiB; split it into several delete requests");
@@ -168,68 +166,6 @@ public final class AdminEndpoints {
       throw new ApiError(
           ApiError.Type.TIMEOUT,
           "the operation timed out after " + limit.toSeconds() + " s; retrying is safe");
-    }
-  }
-
-  /**
-   * Runs a request on the leaders of all shards concurrently: locally for the shards that this node
-   * leads, and forwarded with the shard's number for the others.
-   */
-  static final class ShardFanOut {
-
-    private final LeaderProxy leader;
-
-    ShardFanOut(PeerTransport client) {
-      this.leader = new LeaderProxy(client);
-    }
-
-    @FunctionalInterface
-    interface Work {
-      void run(ShardReplica shard) throws ApiError, InterruptedException;
-    }
-
-    /**
-     * Answers when all shards are done. A failure does not undo the other shards' work; the first
-     * failure is the answer. The time limit applies to forwarded requests.
-     */
-    HttpReply answer(HttpRequest request, List<ShardReplica> shards, Work work, Duration limit)
-        throws ApiError, InterruptedException {
-      List<HttpReply> replies =
-          Reads.onEachShard(
-              shards,
-              "admin-shard-",
-              "an admin operation on a shard",
-              shard -> answer(request, shard, work, limit));
-      return replies.stream()
-          .filter(reply -> reply.status() / 100 != 2)
-          .findFirst()
-          .orElse(replies.getLast());
-    }
-
-    private HttpReply answer(HttpRequest request, ShardReplica shard, Work work, Duration limit)
-        throws ApiError, InterruptedException {
-      if (shard.isLeader()) {
-        work.run(shard);
-        return HttpReply.noContent();
-      }
-      Member to = shard.leader();
-      if (to == null || !LeaderProxy.mayPass(request)) {
-        throw ApiError.unavailable("no leader of shard " + shard.shard() + " is known; try again");
-      }
-      try {
-        PeerAddress address = PeerAddress.of(shard.clusterId(), to);
-        return LeaderProxy.awaitAnswer(
-            shard, to, () -> leader.pass(request, shard.shard(), address, limit));
-      } catch (IOException e) {
-        throw ApiError.unavailable(
-            "the leader of shard "
-                + shard.shard()
-                + ", "
-                + to.name()
-                + ", did not answer: "
-                + e
-                + "; retrying is safe");
-      }
     }
   }
 }

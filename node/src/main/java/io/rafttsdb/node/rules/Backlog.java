@@ -53,6 +53,15 @@ final class Backlog {
     }
   }
 
+  /** Notes a time at which senders are known to have had a backlog. */
+  void pendingAt(long timeMs) {
+    lastOldMs = Math.max(lastOldMs, timeMs);
+  }
+
+  long lastOldMs() {
+    return lastOldMs;
+  }
+
   boolean isExpected(long nowMs) {
     long sinceMs = outageMs.get();
     return sinceMs - nowMs < QUIET_MS // else it was noted by a clock that was ahead

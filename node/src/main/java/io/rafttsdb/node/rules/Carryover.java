@@ -53,6 +53,12 @@ record Carryover(
     return new Carryover(slowSlots, outageMs, gap, isStillWriting, unmarked);
   }
 
+  /** Leaves one more slot to be recorded again. */
+  Carryover withGapAt(long slotMs) {
+    return new Carryover(
+        slowSlots, outageMs, new Gap(slotMs, slotMs).after(gap), isWriting, unmarked);
+  }
+
   Carryover withSlowSlots(int count) {
     return new Carryover(count, outageMs, gap, isWriting, unmarked);
   }

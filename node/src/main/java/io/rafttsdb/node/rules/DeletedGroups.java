@@ -106,7 +106,7 @@ final class DeletedGroups {
       throws ApiError {
     long lastMs = status.sampleMs();
     long untilMs = Math.max(lastMs, context.clock().millis());
-    Recorded ends = new Recorded(lastMs + 1, context.state().shards());
+    Recorded ends = new Recorded(lastMs + 1, context.state().routes());
     Set<String> metrics = context.store().ownMetrics(key, status.records(), lastMs);
     for (StoredGroup other : context.store().applied()) {
       Slot slot = context.state().slot(other.key());

@@ -105,7 +105,8 @@ final class GroupEvaluation {
     }
   }
 
-  GroupEvaluation(View storage, RuleContext context, RuleGroup group, Slot slot, Past past) {
+  GroupEvaluation(View storage, RuleContext context, RuleGroup group, Slot slot, Past past)
+      throws ApiError {
     this.storage = storage;
     this.clock = context.clock();
     this.settings = context.store().settings();
@@ -113,7 +114,7 @@ final class GroupEvaluation {
     this.slot = slot;
     this.past = past;
     this.room = new AlertRoom(past.alertRoom, group, past.alerts);
-    this.recorded = new Recorded(slot.sampleMs, context.state().shards());
+    this.recorded = new Recorded(slot.sampleMs, context.state().routes());
   }
 
   /** The samples to store, once {@link #evaluate} has returned. */

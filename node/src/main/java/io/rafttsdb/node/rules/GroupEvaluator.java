@@ -1,5 +1,6 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.Carryover.Gap;
@@ -8,6 +9,7 @@ import io.rafttsdb.node.rules.SlotStore.Done;
 import io.rafttsdb.node.rules.SlotStore.Evaluated;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.storage.model.Labels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -128,7 +131,9 @@ final class GroupEvaluator {
     Memory memory = memories.computeIfAbsent(group.key(), _ -> new Memory());
     return context.run(
         group,
-        () -> state.alerts(group.key()).parsedBytes(),
+        () ->
+            state.alerts(group.key()).parsedBytes()
+                + (long) EntrySize.COPIES * state.outbox().outstanding(group.key()).length(),
         storage -> new Attempt(storage, group, assignment, memory, nowMs).run());
   }
 
@@ -244,7 +249,6 @@ final class GroupEvaluator {
       if (choice.slotMs() > nowMs) {
         return false;
       }
-      state.deliverLast(key);
       return evaluate(choice, alerts, mayWait);
     }
 
@@ -261,6 +265,8 @@ final class GroupEvaluator {
 
     private boolean evaluate(SlotChoice choice, List<Alert> alerts, boolean mayWait)
         throws ApiError, StoreUnavailable, InterruptedException {
+      String outstanding = state.outbox().outstanding(key);
+      String waiting = state.outbox().deliverStored(key);
       backlog.outageEnded(carried.outageMs());
       long outageMs = backlog.outageMs();
       boolean expectsBacklog = backlog.isExpected(nowMs);
@@ -276,6 +282,7 @@ final class GroupEvaluator {
       boolean recordsAll = !defers && !isBetweenRecordedSlots(choice);
       Set<String> urgent = recordsAll ? Set.of() : alertInputs.of(context.store().applied());
       long room = Math.min(memory.alertRoom, AlertRoom.sizeMax(storage.memoryBytesMax(), alerts));
+      Map<Long, Set<String>> recordedAt = recordedAt(defers);
       GroupEvaluation evaluation =
           new GroupEvaluation(
               storage,
@@ -288,11 +295,12 @@ final class GroupEvaluator {
                   mayWait),
               new GroupEvaluation.Past(
                   alerts,
-                  recordedAt(defers),
+                  recordedAt,
                   earlier == null,
                   expectsBacklog || alertInputsHaveGap(outageMs) ? outageMs : 0,
                   room));
       List<RuleStatus> rules = evaluation.evaluate();
+      endUnseen(outstanding, recordedAt, evaluation);
       GroupStatus status = status(choice, rules, evaluation, defers ? outageMs : 0);
       // If another node evaluated the previous slot, it may have failed before sending.
       boolean forceResend = earlier == null || memory.notifiedMs != earlier.slotMs();
@@ -301,9 +309,9 @@ final class GroupEvaluator {
       if (stored == null) {
         return true;
       }
-      Done done =
-          state.commit(
-              group, before, new Evaluated(status, stored, evaluation.recorded(), assignment.self));
+      Evaluated evaluated =
+          new Evaluated(status, stored, evaluation.recorded(), waiting, assignment.self);
+      Done done = state.commit(group, before, evaluated);
       if (done == null) {
         return false;
       }
@@ -311,8 +319,24 @@ final class GroupEvaluator {
       notifier.send(group.group(), toSend, context.store().settings(), plan.intervalMs());
       memory.notifiedMs = choice.slotMs();
       context.counters().missed.add(status.missed() - (earlier == null ? 0 : earlier.missed()));
-      finish(done, evaluation.recorded());
+      finish(done, evaluated);
       return true;
+    }
+
+    /** Ends the vanished series whose last samples had not reached the storage. */
+    private void endUnseen(
+        String outstanding, Map<Long, Set<String>> recordedAt, GroupEvaluation evaluation) {
+      BiPredicate<Labels, Long> mayEnd =
+          (series, timeMs) ->
+              recordedAt.getOrDefault(timeMs, Set.of()).contains(series.metricName())
+                  && !evaluation.lacks(series.metricName());
+      try {
+        for (String line : outstanding.lines().toList()) {
+          evaluation.recorded().end(ShardedSamples.liveSeries(line, mayEnd), storage.budget());
+        }
+      } catch (MemoryRefused e) {
+        log.warn("rule group {}: skipped stale markers: {}", key, e.getMessage());
+      }
     }
 
     /** An extra slot is there for alerts. A sum over time would count its samples on top. */
@@ -469,21 +493,33 @@ final class GroupEvaluator {
     }
 
     /** Stores the remaining samples, and corrects the status by what became of them. */
-    private void finish(Done done, Recorded samples) throws StoreUnavailable, InterruptedException {
+    private void finish(Done done, Evaluated evaluated)
+        throws StoreUnavailable, InterruptedException {
       GroupStatus status = done.status();
       if (done.samples() == SlotStore.Samples.DROPPED) {
         context.counters().commitsFailed.increment();
         context.counters().slot(status.rules());
         return;
       }
-      Refusals refusals = state.finishSamples(key, done, samples);
+      SlotStore.Finished finished = state.finishSamples(key, done, evaluated);
+      Refusals refusals = finished.refusals();
       context.counters().resultsRefused.add(refusals.samples());
-      List<RuleStatus> rules = refusals.blame(status.rules(), samples, storage);
+      // Samples that still wait would look refused.
+      List<RuleStatus> rules =
+          finished.isDelivered()
+              ? refusals.blame(status.rules(), evaluated.samples(), storage)
+              : status.rules();
       context.counters().slot(rules);
       if (done.samples() == SlotStore.Samples.TO_BE_WRITTEN || !rules.equals(status.rules())) {
         long nanos = System.nanoTime() - beginNanos;
         Carryover carryover = status.carryover().writing(false).withSlowSlots(slowSlots(nanos));
-        state.amend(key, status.with(rules, nanos).with(carryover).continuedBy(assignment.next));
+        if (finished.leavesGap() && !status.records().isEmpty()) {
+          carryover = carryover.withGapAt(status.slotMs());
+        }
+        state.amend(
+            key,
+            status.with(rules, nanos).with(carryover).continuedBy(assignment.next),
+            finished.toStore());
       }
       for (int place = 0; place < rules.size(); place++) {
         if (status.rules().get(place).refusal().isEmpty()

@@ -3,7 +3,7 @@ package io.rafttsdb.node.rules;
 record GroupKey(String namespace, String name) {
   private static final String FILLS = "rule-fills/";
   private static final String ALERTS = "rule-alerts/";
-  private static final String SAMPLES = "rule-samples/";
+  static final String SAMPLES = "rule-samples/";
 
   String slotKey() {
     return RuleStore.SLOTS + RuleStore.encoded(namespace) + "/" + RuleStore.encoded(name);

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.shard.Routes;
 import io.rafttsdb.promql.SeriesSource;
-import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -54,7 +54,7 @@ final class Recorded {
   private static final int SELECTED_BYTES = 96;
 
   private final long timeMs;
-  private final int shards;
+  private final Routes routes;
   private final SortedMap<Labels, Entry> results = new TreeMap<>();
 
   /** So that a selector need not look at the results of all earlier rules. */
@@ -62,9 +62,9 @@ final class Recorded {
 
   private EntrySize size = EntrySize.EMPTY;
 
-  Recorded(long timeMs, int shards) {
+  Recorded(long timeMs, Routes routes) {
     this.timeMs = timeMs;
-    this.shards = shards;
+    this.routes = routes;
   }
 
   /** The results of one rule, which count once all of them are there. */
@@ -86,7 +86,7 @@ final class Recorded {
       // No more than one entry is encoded at a time.
       budget.charge(RESULT_BYTES + (total.fits(0) ? 1 + EntrySize.COPIES : 1) * rowBytes);
       if (!results.containsKey(labels)) {
-        total = total.plus(ShardRouting.shardOf(labels, shards), rowBytes);
+        total = total.plus(routes.shardOf(labels), rowBytes);
       }
       return added.putIfAbsent(labels, result) == null;
     }
@@ -197,7 +197,7 @@ final class Recorded {
       Labels labels = next.getKey();
       Result result = next.getValue().result;
       bytes += EntrySize.rowBytes(labels, result);
-      int shard = ShardRouting.shardOf(labels, shards);
+      int shard = routes.shardOf(labels);
       SampleBatch.Builder batch = builders.computeIfAbsent(shard, _ -> new SampleBatch.Builder());
       batch.series(labels);
       if (result.histogram == null) {
@@ -206,9 +206,7 @@ final class Recorded {
         batch.histogram(timeMs, result.histogram);
       }
     }
-    Map<Integer, SampleBatch> batches = new TreeMap<>();
-    builders.forEach((shard, batch) -> batches.put(shard, batch.build()));
-    return new ShardedSamples(batches);
+    return ShardedSamples.of(builders);
   }
 
   /** A view of the storage that includes these results, and charges the query's budget. */

@@ -2,14 +2,19 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.ClusterVersions;
 import java.time.Duration;
@@ -63,11 +68,16 @@ final class RuleScheduler implements AutoCloseable {
 
   /** The kinds of work that the scheduler starts. */
   record Jobs(
-      GroupEvaluator evaluator, AlertResender resender, GapFiller filler, DeletedGroups deleted) {}
+      GroupEvaluator evaluator,
+      AlertResender resender,
+      GapFiller filler,
+      DeletedGroups deleted,
+      BacklogWatch watch) {}
 
   private final ShardTable table;
   private final RuleStore store;
   private final SlotStore state;
+  private final RuleQueries queries;
   private final InstantSource clock;
   private final ClockGauge clockGauge;
   private final Jobs jobs;
@@ -95,7 +105,7 @@ final class RuleScheduler implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param reachable names of the other voters that respond
+   * @param reachable names of the other members that respond
    */
   RuleScheduler(
       ShardTable table,
@@ -108,6 +118,7 @@ final class RuleScheduler implements AutoCloseable {
     this.table = table;
     this.store = context.store();
     this.state = context.state();
+    this.queries = context.queries();
     this.clock = context.clock();
     this.clockGauge = clockGauge;
     this.jobs = jobs;
@@ -125,23 +136,20 @@ final class RuleScheduler implements AutoCloseable {
    */
   private Duration poll() {
     try {
-      ShardReplica home = table.home().orElse(null);
-      if (home == null
-          || home.storage().clusterVersion() < ClusterVersions.KEY_VALUES
-          || !table.isReady()) {
+      ShardMap shards = table.current();
+      if (shards.clusterVersion() < ClusterVersions.KEY_VALUES || !table.isReady()) {
         return POLL_PERIOD;
       }
-      if (home.leader() != null) {
-        backlog.available(clock.millis());
-      }
-      table
-          .localReplicas()
-          .forEach(each -> backlog.saw(each.takeOldestWrittenMs(), clock.millis()));
-      List<String> voters =
-          home.membership().present().voters().stream().map(Member::name).toList();
-      String self = home.self().name();
-      if (voters.contains(self)) {
-        return poll(voters, self, home.isLeader());
+      watchWrites(shards);
+      // Where all nodes have all shards, a listener is a node that is still joining.
+      boolean haveListenersJoined =
+          shards.hasStoredPlacement() && !shards.placement().isOnAllNodes();
+      Membership all = shards.members();
+      List<String> members =
+          (haveListenersJoined ? all.all() : all.voters()).stream().map(Member::name).toList();
+      Member self = shards.self();
+      if (members.contains(self.name())) {
+        return poll(members, self.name(), all.isVoter(self), shards.home().isLeader());
       }
     } catch (RuntimeException e) {
       log.error("scheduling rule evaluations failed; retrying", e);
@@ -149,7 +157,7 @@ final class RuleScheduler implements AutoCloseable {
     return POLL_PERIOD;
   }
 
-  private Duration poll(List<String> voters, String self, boolean isLeading) {
+  private Duration poll(List<String> members, String self, boolean isVoter, boolean isLeading) {
     Map<GroupKey, Slot> last = state.slots();
     last.values().forEach(each -> backlog.outageEnded(each.status().carryover().outageMs()));
     noteNewest(last);
@@ -157,18 +165,20 @@ final class RuleScheduler implements AutoCloseable {
     Set<GroupKey> keys = groups.stream().map(StoredGroup::key).collect(Collectors.toSet());
     for (StoredGroup group : groups) {
       boolean goesBack = goesBack(group.key(), last.get(group.key()));
-      if (goesBack || isDue(group, last.get(group.key()), voters, self)) {
-        start("evaluating", group.key(), () -> evaluate(group, voters, self, goesBack));
+      if (goesBack || isDue(group, last.get(group.key()), members, self)) {
+        start("evaluating", group.key(), () -> evaluate(group, members, self, goesBack));
+      } else if (!jobs.watch.areWritesPaused() && state.outbox().hasWaiting(group.key())) {
+        start("delivering", group.key(), () -> deliver(group.key()));
       }
     }
     aheadSinceNanos.keySet().retainAll(keys);
     newSinceMs.keySet().removeIf(key -> last.containsKey(key) || !keys.contains(key));
     jobs.evaluator.retain(keys);
     health.retain(keys);
-    if (jobs.resender.isDue(groups, last)) {
+    if (isVoter && jobs.resender.isDue(groups, last)) {
       start("resending", "the alerts of late groups", jobs.resender::resend);
     }
-    if (isLeading && jobs.filler.isDue(groups, last)) {
+    if (isLeading && !jobs.watch.areWritesPaused() && jobs.filler.isDue(groups, last)) {
       start("filling", "gaps in recorded series", () -> jobs.filler.fill(this::isLeading));
     }
     Map<GroupKey, Slot> deleted = jobs.deleted.due(groups, last);
@@ -176,6 +186,29 @@ final class RuleScheduler implements AutoCloseable {
       deleted.forEach((key, slot) -> start("ending", key, () -> jobs.deleted.end(key, slot)));
     }
     return keys.equals(last.keySet()) ? pause(groups, last) : stayActive();
+  }
+
+  private void watchWrites(ShardMap shards) {
+    boolean werePaused = jobs.watch.areWritesPaused();
+    jobs.watch.observe(shards, clock.millis());
+    if (werePaused && !jobs.watch.areWritesPaused() && shards.home().isLeader()) {
+      store.applied().forEach(group -> state.outbox().adopt(group.key()));
+    }
+    if (jobs.watch.hasNews(shards, clock.millis())) {
+      start("publishing", "the time of the senders' backlog", jobs.watch::publish);
+    }
+  }
+
+  /** With a long interval, the next slot would come too late for the samples that wait. */
+  private void deliver(GroupKey key) throws ApiError, InterruptedException {
+    long bytes = (long) EntrySize.COPIES * state.outbox().outstanding(key).length();
+    try (PooledBudget _ = queries.budget(bytes)) {
+      if (!state.outbox().retry(key)) {
+        throw ApiError.unavailable("a shard does not accept samples yet");
+      }
+    } catch (StoreUnavailable e) {
+      throw ApiError.unavailable(e.getMessage());
+    }
   }
 
   private Duration stayActive() {
@@ -267,7 +300,7 @@ final class RuleScheduler implements AutoCloseable {
   }
 
   private boolean isDue(
-      StoredGroup group, @Nullable Slot before, List<String> voters, String self) {
+      StoredGroup group, @Nullable Slot before, List<String> members, String self) {
     long nowMs = clock.millis();
     SlotPlan plan = group.plan(store.settings());
     long slotMs = before == null ? nowMs : plan.dueMs(before.status());
@@ -285,7 +318,7 @@ final class RuleScheduler implements AutoCloseable {
           group.key(), "the members' clocks disagree: correct the wrong clocks (check NTP)");
       return false;
     }
-    List<String> order = new ArrayList<>(plan.order(voters));
+    List<String> order = new ArrayList<>(plan.order(members));
     if (before != null && order.remove(before.status().next())) {
       order.addFirst(before.status().next());
     }
@@ -304,12 +337,12 @@ final class RuleScheduler implements AutoCloseable {
   }
 
   /** Evaluates all due slots in order, as long as the group stays with this node. */
-  private void evaluate(StoredGroup group, List<String> voters, String self, boolean mayGoBack)
+  private void evaluate(StoredGroup group, List<String> members, String self, boolean mayGoBack)
       throws ApiError, InterruptedException {
     boolean goesOn = true;
     while (goesOn && !isClosed) {
       SlotPlan plan = group.plan(store.settings());
-      String next = nextEvaluator(plan.order(voters), self);
+      String next = nextEvaluator(plan.order(members), self);
       try {
         goesOn =
             jobs.evaluator.evaluateNext(group, new Assignment(plan, self, next, mayGoBack))

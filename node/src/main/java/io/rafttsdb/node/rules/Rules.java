@@ -22,6 +22,7 @@ public final class Rules implements MetricSource, AutoCloseable {
   private static final int RULES_HEAP_SHARE = 8;
 
   private final RuleStore rules;
+  private final SampleOutbox outbox;
   private final Notifier notifier;
   private final RuleCounters counters = new RuleCounters();
   private final GroupHealth health;
@@ -33,7 +34,7 @@ public final class Rules implements MetricSource, AutoCloseable {
    * Nothing is evaluated before {@link #start}.
    *
    * @param engine parses selectors and expressions in requests
-   * @param reachable names of the other voters that respond
+   * @param reachable names of the other members that respond
    * @param places rule files, as for {@link RuleFiles#read}
    * @param ownUrl this node's URL, for links in alerts
    * @param access credentials for the Alertmanagers
@@ -51,7 +52,8 @@ public final class Rules implements MetricSource, AutoCloseable {
       AlertmanagerAccess access,
       ActivityTracker tracker) {
     this.rules = new RuleStore(store, Runtime.getRuntime().maxMemory() / RULES_HEAP_SHARE);
-    SlotStore state = new SlotStore(store);
+    this.outbox = new SampleOutbox(store, counters);
+    SlotStore state = new SlotStore(store, outbox);
     // An alert's end by a wrong local clock would resolve it.
     InstantSource clock = clockGauge.agreedClock();
     this.notifier = new Notifier(clock, ownUrl, access);
@@ -63,7 +65,8 @@ public final class Rules implements MetricSource, AutoCloseable {
             new GroupEvaluator(context, notifier, backlog),
             new AlertResender(context, notifier),
             new GapFiller(context, backlog),
-            new DeletedGroups(context));
+            new DeletedGroups(context),
+            new BacklogWatch(store, backlog));
     this.scheduler =
         new RuleScheduler(table, context, clockGauge, jobs, backlog, health, reachable);
     this.files = new RuleFileLoader(rules, places);
@@ -84,6 +87,10 @@ public final class Rules implements MetricSource, AutoCloseable {
   public void collect(MetricSink sink) {
     rules.collect(sink);
     counters.collect(sink);
+    sink.gauge(
+        "raft_tsdb_rule_outbox_bytes",
+        "Results of rules that shard 0 keeps for delivery to their shards.",
+        outbox.storedLength());
     health.collect(sink);
     notifier.collect(sink);
   }

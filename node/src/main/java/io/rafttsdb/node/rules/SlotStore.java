@@ -2,10 +2,13 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.rules.RuleStore.Parsed;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ClusterStore.Committed;
+import io.rafttsdb.node.shard.Routes;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -58,11 +61,11 @@ final class SlotStore {
   private final Parsed<Slot> parsed = new Parsed<>(SlotStore::parse);
   private final ConcurrentMap<GroupKey, Refused> refused = new ConcurrentHashMap<>();
 
-  /** The samples that this node last delivered to other shards, by the group's samples key. */
-  private final ConcurrentMap<String, String> delivered = new ConcurrentHashMap<>();
+  private final SampleOutbox outbox;
 
-  SlotStore(ClusterStore store) {
+  SlotStore(ClusterStore store, SampleOutbox outbox) {
     this.store = store;
+    this.outbox = outbox;
   }
 
   private static Slot parse(KeyValue value) {
@@ -74,8 +77,12 @@ final class SlotStore {
     }
   }
 
-  int shards() {
-    return store.shards();
+  Routes routes() throws ApiError {
+    return ReadyShards.of(store.table()).routes();
+  }
+
+  SampleOutbox outbox() {
+    return outbox;
   }
 
   /** The last slot of each group, as this node knows it. */
@@ -133,8 +140,18 @@ final class SlotStore {
     return RuleStore.withKey(key, store.applied(key));
   }
 
-  /** The result of a slot; {@code evaluator} is the name of this member. */
-  record Evaluated(GroupStatus status, StoredAlerts alerts, Recorded samples, String evaluator) {}
+  /**
+   * The result of a slot.
+   *
+   * @param waiting the samples of earlier slots that could not be delivered yet
+   * @param evaluator the name of this member
+   */
+  record Evaluated(
+      GroupStatus status,
+      StoredAlerts alerts,
+      Recorded samples,
+      String waiting,
+      String evaluator) {}
 
   /** Where the samples of a committed slot are. */
   enum Samples {
@@ -151,8 +168,9 @@ final class SlotStore {
    *
    * @param status with an error for each rule if the store has refused some of the result
    * @param refusals those of the samples in the slot's entry
+   * @param others the samples that the entry has only as text
    */
-  record Done(GroupStatus status, Samples samples, Refusals refusals) {}
+  record Done(GroupStatus status, Samples samples, Refusals refusals, ShardedSamples others) {}
 
   /**
    * Commits the result of a slot: atomically if it fits into one entry, otherwise first its alerts.
@@ -172,18 +190,36 @@ final class SlotStore {
       return commitWithoutSamples(commit, evaluated);
     }
     ShardedSamples sharded = evaluated.samples.byShard();
+    if (evaluated.waiting.isEmpty()) { // otherwise those of shard 0 might overtake earlier ones
+      try {
+        return commitWithSamples(commit, evaluated, sharded.batches().get(0), sharded.others());
+      } catch (StoreUnavailable e) {
+        if (!e.isSealed()) {
+          throw e;
+        }
+      }
+    }
+    return commitWithSamples(commit, evaluated, null, sharded);
+  }
+
+  private @Nullable Done commitWithSamples(
+      Commit commit, Evaluated evaluated, @Nullable SampleBatch ofFirstShard, ShardedSamples others)
+      throws StoreUnavailable, InterruptedException {
+    String text = others.textAfter(evaluated.waiting);
+    if (!evaluated.waiting.isEmpty() && !outbox.hasRoom(commit.key, text)) {
+      return commitWithoutSamples(commit, evaluated);
+    }
     Committed committed;
     try {
-      committed =
-          commit.of(evaluated.status, evaluated.alerts, sharded.others(), sharded.batches().get(0));
+      committed = commit.of(evaluated.status, evaluated.alerts, text, ofFirstShard);
     } catch (IllegalArgumentException e) {
       return commitWithoutSamples(commit, evaluated);
     }
     if (!committed.isTaken()) {
       return null;
     }
-    refused.remove(key);
-    return new Done(evaluated.status, Samples.COMMITTED, Refusals.NONE.plus(committed));
+    refused.remove(commit.key);
+    return new Done(evaluated.status, Samples.COMMITTED, Refusals.NONE.plus(committed), others);
   }
 
   /** This member continues, so that no other writes the next slot's samples before these. */
@@ -195,40 +231,64 @@ final class SlotStore {
             .with(evaluated.status.carryover().writing(true))
             .continuedBy(evaluated.evaluator);
     try {
-      if (!commit.of(status, evaluated.alerts, "", null).isTaken()) {
+      if (!commit.withoutSamples(status, evaluated.alerts, evaluated.waiting).isTaken()) {
         return null;
       }
     } catch (IllegalArgumentException e) {
       return commitOnlyError(commit, evaluated, e.getMessage());
     }
     refused.remove(commit.key);
-    return new Done(status, Samples.TO_BE_WRITTEN, Refusals.NONE);
+    return new Done(status, Samples.TO_BE_WRITTEN, Refusals.NONE, ShardedSamples.NONE);
   }
 
-  /** Writes what the slot's entry did not, and returns the refusals of all its samples. */
-  Refusals finishSamples(GroupKey key, Done done, Recorded samples)
+  /**
+   * What became of the samples of a slot.
+   *
+   * @param isDelivered whether all have reached their shards
+   * @param toStore the samples that wait, if the slot's entry lacks some of them; otherwise empty
+   * @param leavesGap whether some could neither be written nor wait
+   */
+  record Finished(Refusals refusals, boolean isDelivered, String toStore, boolean leavesGap) {}
+
+  /** Writes what the slot's entry did not. The samples must not be {@link Samples#DROPPED}. */
+  Finished finishSamples(GroupKey key, Done done, Evaluated evaluated)
       throws StoreUnavailable, InterruptedException {
-    return switch (done.samples) {
-      case COMMITTED -> {
-        ShardedSamples sharded = shards() == 1 ? new ShardedSamples(Map.of()) : samples.byShard();
-        yield done.refusals.plus(deliver(key, sharded.others(), sharded));
-      }
-      case TO_BE_WRITTEN -> write(samples);
-      case DROPPED -> Refusals.NONE;
-    };
+    SampleOutbox.Delivery delivery = outbox.new Delivery();
+    delivery.add(evaluated.waiting);
+    if (done.samples == Samples.COMMITTED) {
+      delivery.add(done.others);
+      String stored = done.others.textAfter(evaluated.waiting);
+      String waiting = delivery.isOverfull() ? stored : delivery.waiting();
+      outbox.note(key, stored, waiting);
+      return new Finished(done.refusals.plus(delivery.refusals()), waiting.isEmpty(), "", false);
+    }
+    for (ShardedSamples batch : evaluated.samples.batches()) {
+      delivery.add(batch);
+    }
+    String waiting = delivery.waiting();
+    if (!waiting.isEmpty() && !outbox.hasRoom(key, waiting)) {
+      return new Finished(delivery.refusals(), false, "", true);
+    }
+    outbox.note(key, waiting, waiting);
+    return new Finished(delivery.refusals(), waiting.isEmpty(), waiting, false);
   }
 
   /** Writes samples in entries of their own, one at a time, so that other writes go on. */
   Refusals write(Recorded samples) throws StoreUnavailable, InterruptedException {
-    Refusals refusals = Refusals.NONE;
+    SampleOutbox.Delivery delivery = outbox.new Delivery();
     for (ShardedSamples batch : samples.batches()) {
-      refusals = refusals.plus(write(batch, 0));
+      delivery.add(batch);
+      delivery.requireComplete();
     }
-    return refusals;
+    return delivery.refusals();
   }
 
-  /** Replaces the status of a slot, unless a later one has been committed. */
-  void amend(GroupKey key, GroupStatus status) throws StoreUnavailable, InterruptedException {
+  /**
+   * Replaces the status of a slot, and the stored samples unless {@code waiting} is empty. Does
+   * nothing if a later slot has been committed.
+   */
+  void amend(GroupKey key, GroupStatus status, String waiting)
+      throws StoreUnavailable, InterruptedException {
     Slot stored =
         RuleStore.withKey(key.slotKey(), store.read(key.slotKey())).map(parsed::of).orElse(null);
     if (stored == null || stored.status.slotMs() != status.slotMs()) {
@@ -239,7 +299,9 @@ final class SlotStore {
           store.commit(
               new Transaction(
                   List.of(new Condition(key.slotKey(), stored.revision)),
-                  List.of(change(key, status)),
+                  waiting.isEmpty()
+                      ? List.of(change(key, status))
+                      : List.of(change(key, status), change(key.samplesKey(), waiting)),
                   null));
     } catch (IllegalArgumentException e) {
       log.warn("rule group {}: storing its evaluation status failed: {}", key, e.getMessage());
@@ -274,7 +336,7 @@ final class SlotStore {
     String error = error("the group's samples and alerts were not stored", refusal);
     GroupStatus status = evaluated.status.failed(error);
     try {
-      if (!commit.of(status, storedAlerts(commit.key), "", null).isTaken()) {
+      if (!commit.withoutSamples(status, storedAlerts(commit.key), evaluated.waiting).isTaken()) {
         return null;
       }
     } catch (IllegalArgumentException e) {
@@ -283,7 +345,7 @@ final class SlotStore {
     }
     log.warn("{}: {}", commit.key, error);
     keep(commit.key, status, evaluated.alerts);
-    return new Done(status, Samples.DROPPED, Refusals.NONE);
+    return new Done(status, Samples.DROPPED, Refusals.NONE, ShardedSamples.NONE);
   }
 
   private static String error(String what, @Nullable String refusal) {
@@ -313,12 +375,23 @@ final class SlotStore {
       this.conditions = conditions;
     }
 
+    /** Samples that wait are left where they are, so that they take no room from the alerts. */
+    Committed withoutSamples(GroupStatus status, StoredAlerts alerts, String waiting)
+        throws StoreUnavailable, InterruptedException {
+      return of(status, alerts, waiting.isEmpty() ? "" : null, null);
+    }
+
     Committed of(
-        GroupStatus status, StoredAlerts alerts, String others, @Nullable SampleBatch ofFirstShard)
+        GroupStatus status,
+        StoredAlerts alerts,
+        @Nullable String others,
+        @Nullable SampleBatch ofFirstShard)
         throws StoreUnavailable, InterruptedException {
       List<Change> changes = new ArrayList<>();
       changes.add(change(key, status));
-      changes.add(change(key.samplesKey(), others));
+      if (others != null) {
+        changes.add(change(key.samplesKey(), others));
+      }
       if (!alerts.equals(storedAlerts(key))) {
         changes.addAll(alerts.changes(key.alertsKey()));
       }
@@ -332,8 +405,9 @@ final class SlotStore {
 
   /** Writes the stale markers of a deleted group and removes its evaluation state. */
   void end(GroupKey key, Slot last, Recorded ends) throws StoreUnavailable, InterruptedException {
-    deliverLast(key);
-    delivered.remove(key.samplesKey());
+    if (!outbox.deliverStored(key).isEmpty()) {
+      throw new StoreUnavailable("the last results of the group are not delivered yet");
+    }
     var _ = write(ends);
     List<Change> changes = new ArrayList<>(StoredAlerts.NONE.changes(key.alertsKey()));
     for (String each : List.of(key.slotKey(), key.samplesKey(), key.fillKey())) {
@@ -347,43 +421,6 @@ final class SlotStore {
   /** Drops what this node holds in memory for all other groups. */
   void retain(Set<GroupKey> groups) {
     refused.keySet().retainAll(groups);
-  }
-
-  /**
-   * Delivers the last slot's samples to their shards, in case the node that committed it could not.
-   */
-  void deliverLast(GroupKey key) throws StoreUnavailable, InterruptedException {
-    KeyValue last = applied(key.samplesKey()).orElse(null);
-    if (last != null && !last.value().equals(delivered.get(key.samplesKey()))) {
-      var _ = deliver(key, last.value(), ShardedSamples.parse(last.value()));
-    }
-  }
-
-  private Refusals deliver(GroupKey key, String others, ShardedSamples samples)
-      throws StoreUnavailable, InterruptedException {
-    Refusals refusals = write(samples, 1);
-    if (others.isEmpty()) {
-      delivered.remove(key.samplesKey());
-    } else {
-      delivered.put(key.samplesKey(), others);
-    }
-    return refusals;
-  }
-
-  private Refusals write(ShardedSamples samples, int firstShard)
-      throws StoreUnavailable, InterruptedException {
-    Refusals refusals = Refusals.NONE;
-    for (Map.Entry<Integer, SampleBatch> each : samples.batches().entrySet()) {
-      if (each.getKey() < firstShard) {
-        continue;
-      }
-      try {
-        refusals = refusals.plus(store.write(each.getKey(), each.getValue())); // idempotent
-      } catch (IllegalArgumentException e) { // a single result is too large
-        refusals =
-            refusals.plus(each.getValue().sampleCount(), List.of(String.valueOf(e.getMessage())));
-      }
-    }
-    return refusals;
+    outbox.retain(groups);
   }
 }

@@ -7,12 +7,9 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
-import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.AppendResult;
@@ -21,7 +18,6 @@ import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.SampleBatch;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +70,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
 
   /** A linearizable read: includes everything acknowledged before the call. */
   public List<KeyValue> read(String prefix) throws StoreUnavailable, InterruptedException {
-    ShardReplica home = replica(0);
+    ShardReplica home = home();
     try {
       long _ = home.awaitReadable(LIMIT);
     } catch (ReplicaFailure.Unavailable e) {
@@ -93,12 +89,13 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     return table.clusterVersion();
   }
 
-  public int shards() {
-    return table.shardCount();
+  /** As applied on this node; without shards while it has no replica. */
+  public Routes routes() {
+    return table.current().routes();
   }
 
-  private ShardReplica replica(int shard) throws StoreUnavailable {
-    return table.current().replica(shard).orElseThrow(() -> new StoreUnavailable(table.refusal()));
+  private ShardReplica home() throws StoreUnavailable {
+    return table.home().orElseThrow(() -> new StoreUnavailable(table.refusal()));
   }
 
   /**
@@ -115,7 +112,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
    * @throws IllegalArgumentException if the leader refuses it, for example for exceeding a limit
    */
   public Committed commit(Transaction transaction) throws StoreUnavailable, InterruptedException {
-    return commit(replica(0), transaction);
+    return commit(Placement.HOME_SHARD, transaction);
   }
 
   /** Stores a placement table; false if the one that it was derived from has been replaced. */
@@ -126,28 +123,27 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   /** Writes samples through the leader of the shard they belong to. */
   public Committed write(int shard, SampleBatch samples)
       throws StoreUnavailable, InterruptedException {
-    return commit(replica(shard), new Transaction(List.of(), List.of(), samples));
+    return commit(shard, new Transaction(List.of(), List.of(), samples));
   }
 
   /** Returns once every shard has committed an entry, which changes no value. */
   public void probe() throws StoreUnavailable, InterruptedException {
-    for (int shard = 0; shard < Math.max(1, shards()); shard++) {
-      var _ = commit(replica(shard), new Transaction(List.of(), List.of(), null));
+    Set<Integer> shards = new TreeSet<>(routes().shards());
+    shards.add(Placement.HOME_SHARD);
+    for (int shard : shards) {
+      var _ = commit(shard, new Transaction(List.of(), List.of(), null)); // passes a seal
     }
   }
 
-  private Committed commit(ShardReplica home, Transaction transaction)
+  private Committed commit(int shard, Transaction transaction)
       throws StoreUnavailable, InterruptedException {
-    if (home.storage().clusterVersion() < ClusterVersions.KEY_VALUES) {
+    ShardReplica local = table.current().replica(shard).orElse(null);
+    if ((local == null ? home() : local).storage().clusterVersion() < ClusterVersions.KEY_VALUES) {
       throw new StoreUnavailable(
           "not all members support rules yet: upgrade those that have an older version");
     }
-    if (home.isLeader()) {
-      return read(take(home, transaction));
-    }
-    Member leader = home.leader();
-    if (leader == null) {
-      throw new StoreUnavailable("no leader is known");
+    if (local != null && local.isLeader()) {
+      return read(take(local, transaction));
     }
     byte[] entry = CommandCodec.encode(new LogCommand.Commit(transaction));
     // The leader's HTTP server may drop so large a body, which would look like an outage; and a
@@ -155,37 +151,25 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     if (entry.length > ShardReplica.COMMAND_BYTES_MAX) {
       throw new IllegalArgumentException(TOO_LARGE);
     }
-    String target =
-        PATH
-            + "?"
-            + ShardTable.SHARD_PARAMETER
-            + "="
-            + home.shard()
-            + "&"
-            + REASONS_PARAMETER
-            + "=true";
-    PeerRequest request =
-        new PeerRequest(
-            PeerAddress.of(home.clusterId(), leader),
+    ShardLeaders.Request request =
+        new ShardLeaders.Request(
             "POST",
-            target,
+            PATH + "?" + REASONS_PARAMETER + "=true",
             Map.of("Content-Type", HttpReply.BINARY),
             entry,
-            LIMIT,
-            LeaderProxy.whileLeading(home, leader));
-    try {
-      PeerReply response = peers.call(request);
-      return read(new Answer(response.status(), new String(response.body(), UTF_8).strip()));
-    } catch (IOException e) {
-      throw new StoreUnavailable("the leader " + leader.name() + " did not answer: " + e);
-    }
+            LIMIT);
+    PeerReply response = new ShardLeaders(table, peers).send(shard, request);
+    return read(new Answer(response.status(), new String(response.body(), UTF_8).strip()));
   }
 
   /**
    * The leader's reply, local or over HTTP: the number of rejected samples and a line for each of
    * their reasons, or the reason for failure.
    */
-  private record Answer(int status, String text) {}
+  private record Answer(int status, String text) {
+    static final Answer SEALED =
+        new Answer(ShardLeaders.SEALED, "the shard is being split; try again later");
+  }
 
   private static Committed read(Answer answer) throws StoreUnavailable {
     return switch (answer.status) {
@@ -196,17 +180,20 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
       }
       case OVERTAKEN -> new Committed(false, 0, List.of());
       case REFUSED -> throw new IllegalArgumentException(answer.text);
-      default -> throw new StoreUnavailable(answer.text);
+      default -> throw new StoreUnavailable(answer.text, answer.status == ShardLeaders.SEALED);
     };
   }
 
   private Answer take(ShardReplica home, Transaction transaction) throws InterruptedException {
+    if (transaction.samples() != null && home.storage().isSealedOrReleased()) {
+      return Answer.SEALED;
+    }
     Proposal proposal = proposer.propose(home, transaction);
     try {
       return switch (ReplicaFailure.await(proposal.outcome, LIMIT)) {
         case Outcome.Taken(long _, AppendResult samples) -> taken(proposal, samples);
         case Outcome.Overtaken(String key) -> new Answer(OVERTAKEN, key);
-        case Outcome.Sealed _ -> new Answer(503, "the shard is being split; try again later");
+        case Outcome.Sealed _ -> Answer.SEALED;
         case Outcome.Refused(String reason) -> new Answer(REFUSED, reason);
       };
     } catch (TimeoutException e) {
@@ -248,8 +235,8 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     } catch (UnknownFormat e) {
       return HttpReply.text(400, String.valueOf(e.getMessage()));
     }
-    ShardReplica home = table.replica(request).orElse(null);
-    if (home == null) {
+    ShardMap shards = table.current();
+    if (shards.isEmpty()) {
       return HttpReply.text(503, table.refusal());
     }
     if (command instanceof LogCommand.Malformed(String reason)) {
@@ -258,7 +245,12 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     if (!(command instanceof LogCommand.Commit(Transaction transaction))) {
       return HttpReply.text(400, "the request body is not a transaction");
     }
-    Answer answer = take(home, transaction);
+    int shard = ShardTable.shardOf(request);
+    ShardReplica replica = shards.replica(shard).orElse(null);
+    if (replica == null || !replica.isLeader()) {
+      return ShardLeaders.misdirected(shards, shard);
+    }
+    Answer answer = take(replica, transaction);
     boolean isCountOnly =
         answer.status == TAKEN && request.parameterValues(REASONS_PARAMETER).isEmpty();
     return HttpReply.text(

@@ -40,6 +40,11 @@ public record LeaderProxy(PeerTransport client) {
     return hops(request) < HOPS_MAX;
   }
 
+  /** Whether another node has forwarded the request. */
+  public static boolean wasPassed(HttpRequest request) {
+    return hops(request) > 0;
+  }
+
   private static int hops(HttpRequest request) {
     String header = request.header(HOPS_HEADER);
     try {
@@ -64,12 +69,16 @@ public record LeaderProxy(PeerTransport client) {
     return client.call(passed).relayed(List.of("Retry-After"));
   }
 
-  /** Forwards a request with its shard parameter set to {@code shard}. */
-  public HttpReply pass(HttpRequest request, int shard, PeerAddress leader, Duration limit)
-      throws IOException, InterruptedException {
+  /** A request as it is forwarded by {@link ShardLeaders}, which names the shard itself. */
+  public static ShardLeaders.Request passed(HttpRequest request, Duration limit) {
     Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
-    parameters.put(ShardTable.SHARD_PARAMETER, List.of(Integer.toString(shard)));
-    return pass(request.withParameters(parameters), leader, limit);
+    parameters.remove(ShardTable.SHARD_PARAMETER);
+    return new ShardLeaders.Request(
+        request.method(),
+        request.path() + query(parameters),
+        Map.of(HOPS_HEADER, Integer.toString(hops(request) + 1)),
+        new byte[0],
+        limit);
   }
 
   private static String query(Map<String, List<String>> parameters) {
@@ -95,11 +104,6 @@ public record LeaderProxy(PeerTransport client) {
               + now.name()
               + " became the leader; the request may or may not have been applied");
     }
-  }
-
-  /** Ends a call with {@link LeaderChanged} once another node leads the shard. */
-  public static PeerRequest.Watch whileLeading(ShardReplica shard, Member leader) {
-    return () -> requireUnchanged(leader, shard.leader());
   }
 
   static void requireUnchanged(Member leader, @Nullable Member now) throws LeaderChanged {

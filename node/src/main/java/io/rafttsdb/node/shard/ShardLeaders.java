@@ -19,7 +19,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   /** The status with which a node says that it does not lead a shard, and has done nothing. */
   public static final int MISDIRECTED = 421;
 
-  /** The status with which a leader tells another node that its shard {@link #isSealed}. */
+  /** The status with which a leader tells another node that its shard is sealed or released. */
   public static final int SEALED = 423;
 
   /**
@@ -85,11 +85,6 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
       }
     }
     throw new StoreUnavailable(noLeader(shards, shard));
-  }
-
-  /** Whether a split has closed the shard to changes of its series, for now or for good. */
-  public static boolean isSealed(ShardReplica replica) {
-    return replica.storage().seal().isPresent() || replica.storage().isReleased();
   }
 
   /** Why a search has found nobody. */

@@ -7,7 +7,19 @@ package io.rafttsdb.node.shard;
 public final class StoreUnavailable extends Exception {
   private static final long serialVersionUID = 1L;
 
+  private final boolean isSealed;
+
   public StoreUnavailable(String reason) {
+    this(reason, false);
+  }
+
+  StoreUnavailable(String reason, boolean isSealed) {
     super(reason, null, false, false);
+    this.isSealed = isSealed;
+  }
+
+  /** Whether a split has closed the shard to samples. Nothing was committed then. */
+  public boolean isSealed() {
+    return isSealed;
   }
 }

@@ -16,7 +16,7 @@ import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.WriteEndpoint;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.NodeMetrics;
-import io.rafttsdb.node.query.AdminEndpoints.ShardFanOut;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
@@ -84,27 +84,33 @@ final class ShardFanOutTest {
         RaftNode node = start(client)) {
       List<ShardReplica> shards = node.shards();
       await().atMost(LIMIT).until(() -> shards.stream().allMatch(ShardReplica::isLeader));
-      ShardFanOut leaders = new ShardFanOut(client);
+      ShardTable table = new ShardTable();
+      table.running(node);
+      ShardLeaders leaders = new ShardLeaders(table, client);
       for (int failing = 0; failing < SHARDS; failing++) {
         int broken = failing;
         Set<Integer> done = new ConcurrentSkipListSet<>();
         assertThatThrownBy(() ->
-                leaders.answer(
-                    REQUEST,
-                    shards,
-                    shard -> {
-                      if (shard.shard() == broken) {
-                        await().atMost(LIMIT).until(() -> done.size() == SHARDS - 1);
-                        throw new ApiError(ApiError.Type.UNAVAILABLE, "shard " + broken);
-                      }
-                      done.add(shard.shard());
-                    },
-                    LIMIT))
+                new AdminFanOut(
+                        leaders,
+                        REQUEST,
+                        shard -> {
+                          if (shard.shard() == broken) {
+                            await().atMost(LIMIT).until(() -> done.size() == SHARDS - 1);
+                            throw new ApiError(ApiError.Type.UNAVAILABLE, "shard " + broken);
+                          }
+                          return done.add(shard.shard());
+                        },
+                        LIMIT)
+                    .answer())
             .isInstanceOfSatisfying(
                 ApiError.class, e -> assertThat(e).hasMessage("shard " + broken));
       }
       Set<Integer> done = new ConcurrentSkipListSet<>();
-      assertThat(leaders.answer(REQUEST, shards, shard -> done.add(shard.shard()), LIMIT).status())
+      assertThat(
+              new AdminFanOut(leaders, REQUEST, shard -> done.add(shard.shard()), LIMIT)
+                  .answer()
+                  .status())
           .isEqualTo(204);
       assertThat(done).hasSize(SHARDS);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.node.rules.Recorded.Result;
+import io.rafttsdb.node.shard.Routes;
 import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -86,7 +87,7 @@ final class RecordedTest {
 
   @Test
   void theEstimatedSizeIsCloseToTheEncodedOne() {
-    Recorded recorded = new Recorded(1_800_000_000_000L, 1);
+    Recorded recorded = new Recorded(1_800_000_000_000L, Routes.initial(1));
     Recorded.Draft draft = recorded.new Draft(0, UNLIMITED);
     for (int i = 0; i < 300; i++) {
       var _ = draft.add(Labels.of("__name__", "m", "a", "x".repeat(i + 1)), Result.of(i));
@@ -99,7 +100,7 @@ final class RecordedTest {
 
   @Test
   void resultsAreMergedInOrderWithStoredSamples() {
-    Recorded recorded = new Recorded(20, 1);
+    Recorded recorded = new Recorded(20, Routes.initial(1));
     record(recorded, M, 7);
     record(recorded, M, 8);
     Selection selection = of("m", 0, 100);
@@ -120,7 +121,7 @@ final class RecordedTest {
 
   @Test
   void seriesThatAreNoLongerRecordedGoStale() {
-    Recorded recorded = new Recorded(20, 1);
+    Recorded recorded = new Recorded(20, Routes.initial(1));
     record(recorded, M, 7);
     recorded.end(Set.of(M, N), UNLIMITED);
     SampleBatch batch = Objects.requireNonNull(recorded.byShard().batches().get(0));

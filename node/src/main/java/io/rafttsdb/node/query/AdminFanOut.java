@@ -1,0 +1,156 @@
+package io.rafttsdb.node.query;
+
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.ReadyShards;
+import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.ShardLeaders;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.Piece;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
+/**
+ * Runs one admin request on the leaders of all pieces concurrently. What a shard does before its
+ * seal, its children inherit. A sealed shard does nothing, so the request waits for the split to
+ * end, and goes to whichever shards have that piece then.
+ *
+ * @param limit for the answer of another node
+ */
+record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duration limit) {
+
+  private static final Duration SPLIT_WAIT = Duration.ofSeconds(30);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
+
+  @FunctionalInterface
+  interface Work {
+    /** Returns false if the shard was sealed before all was done. */
+    boolean run(ShardReplica leader) throws ApiError, InterruptedException;
+  }
+
+  /**
+   * Answers when the shard that the request names is done, or all shards. A failure does not undo
+   * the other shards' work; the first failure is the answer.
+   */
+  HttpReply answer() throws ApiError, InterruptedException {
+    ShardMap shards = ReadyShards.of(leaders.table());
+    if (request.parameter(ShardTable.SHARD_PARAMETER) == null) {
+      return cover(shards, Piece.WHOLE, false);
+    }
+    int shard = ShardTable.shardOf(request);
+    if (LeaderProxy.wasPassed(request)) {
+      ShardReplica replica = shards.replica(shard).orElse(null);
+      return replica == null || (shards.hasStoredPlacement() && !replica.isLeader())
+          ? ShardLeaders.misdirected(shards, shard)
+          : attempt(shard);
+    }
+    Piece piece = shards.routes().pieceOf(shard).orElseThrow(() -> unknownShard(shards));
+    return complete(shard, piece, false);
+  }
+
+  private static ApiError unknownShard(ShardMap shards) {
+    return ApiError.badParameter(
+        ShardTable.SHARD_PARAMETER,
+        shards.hasStoredPlacement()
+            ? "the shards with series are " + shards.routes().shards()
+            : "the cluster has " + shards.shardCount() + " shards");
+  }
+
+  private HttpReply cover(ShardMap shards, Piece whole, boolean areNew)
+      throws ApiError, InterruptedException {
+    List<FutureTask<HttpReply>> tasks = new ArrayList<>();
+    for (int shard : shards.routes().shards()) {
+      Piece piece = shards.routes().pieceOf(shard).orElseThrow();
+      if (whole.covers(piece)) {
+        tasks.add(new FutureTask<>(() -> complete(shard, piece, areNew)));
+        Thread.ofVirtual().name("admin-shard-" + shard).start(tasks.getLast());
+      }
+    }
+    if (tasks.isEmpty()) { // it replays older tables
+      throw ApiError.unavailable("this node is restarting its replicas; retrying is safe");
+    }
+    try {
+      HttpReply answer = HttpReply.noContent();
+      for (FutureTask<HttpReply> task : tasks) {
+        HttpReply reply = task.get();
+        answer = answer.status() / 100 == 2 ? reply : answer;
+      }
+      return answer;
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof ApiError refused) {
+        throw refused;
+      }
+      throw new IllegalStateException("an admin operation on a shard failed unexpectedly", e);
+    } finally {
+      tasks.forEach(task -> task.cancel(true));
+    }
+  }
+
+  /** A shard that {@code isNew} may still be electing its first leader. */
+  private HttpReply complete(int shard, Piece piece, boolean isNew)
+      throws ApiError, InterruptedException {
+    long deadlineNanos = System.nanoTime() + SPLIT_WAIT.toNanos();
+    while (true) {
+      String failure;
+      try {
+        HttpReply reply = attempt(shard);
+        if (reply.status() != ShardLeaders.SEALED
+            && (reply.status() != 503 || !(isNew || isInSplit(shard)))) {
+          return reply;
+        }
+        failure = "retrying is safe";
+      } catch (ApiError e) {
+        if (e.type() != ApiError.Type.UNAVAILABLE || !(isNew || isInSplit(shard))) {
+          throw e;
+        }
+        failure = e.getMessage();
+      }
+      Pause.of(RETRY_PAUSE);
+      ShardMap shards = ReadyShards.of(leaders.table());
+      if (shards.routes().pieceOf(shard).isEmpty()) {
+        return cover(shards, piece, true);
+      }
+      if (System.nanoTime() - deadlineNanos >= 0) {
+        throw ApiError.unavailable(
+            "timed out waiting for shard " + shard + ", which is part of a split; " + failure);
+      }
+    }
+  }
+
+  private boolean isInSplit(int shard) {
+    ShardMap shards = leaders.table().current();
+    if (!shards.hasStoredPlacement()) {
+      return false;
+    }
+    ShardSplit split = shards.placement().split();
+    return shards.routes().pieceOf(shard).isEmpty() || (split != null && split.involves(shard));
+  }
+
+  private HttpReply attempt(int shard) throws ApiError, InterruptedException {
+    ShardReplica replica = leaders.table().current().replica(shard).orElse(null);
+    if (replica != null && replica.isLeader()) {
+      return !replica.storage().isSealedOrReleased() && work.run(replica)
+          ? HttpReply.noContent()
+          : HttpReply.text(ShardLeaders.SEALED, "shard " + shard + " is being split");
+    }
+    if (!LeaderProxy.mayPass(request)) {
+      throw ApiError.unavailable("no leader of shard " + shard + " is known; try again");
+    }
+    try {
+      return leaders
+          .send(shard, LeaderProxy.passed(request, limit))
+          .relayed(List.of("Retry-After"));
+    } catch (StoreUnavailable e) {
+      throw ApiError.unavailable(e.getMessage() + "; retrying is safe");
+    }
+  }
+}
