@@ -3,14 +3,13 @@ package io.rafttsdb.storage;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.head.HeadFork;
-import io.rafttsdb.storage.head.HeadSnapshot;
-import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkScan;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ChunksHead;
 import io.rafttsdb.storage.shard.ShardState;
-import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
@@ -18,9 +17,11 @@ import io.rafttsdb.storage.snapshot.SnapshotWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -41,6 +42,9 @@ public final class ShardFork implements Closeable {
 
   /** The children so far, which know the checksums of the chunk files that all of them link. */
   private final List<SnapshotDirectory> written = new CopyOnWriteArrayList<>();
+
+  /** The names of those files, once they were found intact. Guarded by this. */
+  private final Set<String> verified = new HashSet<>();
 
   ShardFork(ShardDirectory parent, Seal seal) throws IOException {
     this.parent = parent;
@@ -91,6 +95,7 @@ public final class ShardFork implements Closeable {
               + manifest.stateHash()
               + ": check this node's disk and memory");
     }
+    verifyChunkFiles(snapshots.pathOf(manifest));
     disk.forceDirectory(Objects.requireNonNull(directory.toAbsolutePath().getParent()));
     return loaded;
   }
@@ -98,9 +103,17 @@ public final class ShardFork implements Closeable {
   private String hashOfLoaded(Path snapshot, Path directory) throws IOException {
     Path files = directory.resolve(ShardDirectory.CHUNKS_HEAD);
     ChunksHead chunks = new ChunksHead(disk, files, HeadChunkFiles.FILE_BYTES, Runnable::run);
-    try (ShardState state = ShardState.load(snapshot, chunks, Blocks.NONE);
-        HeadSnapshot loaded = state.head().snapshot()) {
-      return HexFormat.of().formatHex(ImageWriter.hash(loaded));
+    return HexFormat.of().formatHex(ShardState.stateHash(snapshot, chunks));
+  }
+
+  /** A child with a damaged file would not start, and must not count towards the switch. */
+  private synchronized void verifyChunkFiles(Path snapshot) throws IOException {
+    for (Path file : BlockFiles.list(snapshot.resolve(ShardState.CHUNKS_NAME))) {
+      String name = String.valueOf(file.getFileName());
+      if (!verified.contains(name)) {
+        HeadChunkScan.ended(file, _ -> false, _ -> {});
+        verified.add(name);
+      }
     }
   }
 

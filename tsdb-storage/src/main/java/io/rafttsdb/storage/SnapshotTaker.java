@@ -146,7 +146,7 @@ public final class SnapshotTaker {
     }
     long bytes = logBytes.get();
     double bytesDue =
-        Math.max(schedule.logBytes * share.getAsDouble(), writtenBytes) * schedule.stretch;
+        Math.max(schedule.logBytes * share.getAsDouble(), (double) writtenBytes) * schedule.stretch;
     double nanosDue = schedule.interval.toNanos() * schedule.stretch;
     if (bytes > 0 && (bytes >= bytesDue || nowNanos - lastNanos >= nanosDue)) {
       wanted = true;

@@ -4,6 +4,7 @@ import static io.rafttsdb.storage.BlockShard.BASE_MS;
 import static io.rafttsdb.storage.BlockShard.RANGE_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -15,6 +16,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.HaSender;
@@ -266,6 +268,28 @@ final class ShardForkTest {
         .withMessageContaining(ulid.toString());
     keepBlocks(parent);
     assertThat(contents(children(parent, SEAL))).isEqualTo(contents(List.of(parent)));
+  }
+
+  @Test
+  void aDamagedChunkFileFailsTheForkOfEveryChild() throws IOException {
+    BlockShard parent = open("parent");
+    SampleBatch.Builder batch = new SampleBatch.Builder().series(series(0));
+    IntStream.range(0, 1000).forEach(i -> batch.sample(BASE_MS + i, i));
+    var _ = append(parent, batch.build());
+    assertThat(parent.tsdb().flushChunks()).isPositive();
+    assertThat(parent.seal(SEAL)).isEmpty();
+
+    try (ShardFork fork = parent.tsdb().fork(SEAL)) {
+      Path file = parent.directory.resolve("chunks_head/1/000001");
+      byte[] bytes = Files.readAllBytes(file);
+      bytes[bytes.length / 2] ^= 1;
+      Files.write(file, bytes);
+      for (int child : SEAL.children()) {
+        assertThatThrownBy(() ->
+                fork.write(child, BlockShard.CLUSTER, directory.resolve("" + child), List.of()))
+            .isInstanceOf(CorruptFile.class);
+      }
+    }
   }
 
   private static SampleBatch scrape(int count, Piece piece) {

@@ -140,7 +140,8 @@ public final class ChunkStore implements Closeable {
     files.rotate();
     NamedChunks named = new NamedChunks(table, Math.toIntExact(namedCount + restoredCount));
     for (Path file : files.endedPaths()) {
-      HeadChunkScan.ended(file, named::look);
+      // In the files that a child has inherited, most chunks are its siblings'.
+      HeadChunkScan.ended(file, ref -> table.series(ref) != null, named::look);
     }
     if (named.foundCount != namedCount + restoredCount) {
       throw new CorruptFile(
@@ -313,13 +314,11 @@ public final class ChunkStore implements Closeable {
     /** Sorted {@link #digest}s of the referenced chunks, since a series may have very many. */
     private final long[] named;
 
-    private final SeriesTable table;
     private int end;
     long foundCount;
 
     /** {@code count} is the number of chunks on disk over all series of the image. */
     NamedChunks(SeriesTable table, int count) {
-      this.table = table;
       named = new long[count];
       table.forEach(this::add);
       Arrays.sort(named);
@@ -336,9 +335,6 @@ public final class ChunkStore implements Closeable {
     }
 
     private void look(FlushedChunk flushed) {
-      if (table.series(flushed.seriesRef()) == null) {
-        return; // as for most chunks in the files that a child shares with its siblings
-      }
       Chunk chunk = flushed.chunk();
       long digest =
           digest(

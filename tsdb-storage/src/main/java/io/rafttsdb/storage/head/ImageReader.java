@@ -69,17 +69,31 @@ public final class ImageReader {
 
   /** Reads an image that may refer to chunks in the store's files. */
   public static Head read(Path file, ChunkStore store) throws IOException {
-    return load(file, store, null);
+    return load(file, store, null, Use.SERVING);
   }
 
   /**
    * Reads an image, and copies what is left of the chunks that it refers to into an empty store.
    */
   public static Head salvage(Path file, ChunkStore store, ChunkSalvage salvage) throws IOException {
-    return load(file, store, salvage);
+    return load(file, store, salvage, Use.SERVING);
   }
 
-  private static Head load(Path file, ChunkStore store, @Nullable ChunkSalvage salvage)
+  /**
+   * Loads an image only to compute its state hash, for which the store may lack its chunk files.
+   */
+  public static byte[] stateHash(Path file, ChunkStore store) throws IOException {
+    try (HeadSnapshot loaded = load(file, store, null, Use.HASHING).snapshot()) {
+      return ImageWriter.hash(loaded);
+    }
+  }
+
+  private enum Use {
+    SERVING,
+    HASHING
+  }
+
+  private static Head load(Path file, ChunkStore store, @Nullable ChunkSalvage salvage, Use use)
       throws IOException {
     try (ChannelFile image = ChannelFile.open(file, bytes -> {})) {
       if (image.sizeBytes() < SIZE_BYTES_MIN) {
@@ -95,9 +109,11 @@ public final class ImageReader {
       input.startChecksum();
       long index = reader.readAll();
       input.checkChecksum("the image");
-      store.restore(file, head.table, reader.chunks.namedCount());
       head.immutableHeads.restore(reader.parts, reader.outOfOrderParts, reader.deletes);
-      head.indexRestored();
+      if (use == Use.SERVING) {
+        store.restore(file, head.table, reader.chunks.namedCount());
+        head.indexRestored();
+      }
       head.changed();
       return new Head(head, index);
     }

@@ -75,6 +75,13 @@ public final class ShardState implements Closeable {
     }
   }
 
+  /** Loads the image in a snapshot's directory, without its chunk files, and hashes its state. */
+  public static byte[] stateHash(Path snapshot, ChunksHead chunks) throws IOException {
+    try (ChunkStore store = chunks.empty()) {
+      return ImageReader.stateHash(snapshot.resolve(IMAGE_NAME), store);
+    }
+  }
+
   /** Loads an image with those of its full chunks that can still be read, which are copied. */
   public static ShardState salvage(
       Path imageFile, ChunkSalvage salvage, ChunksHead chunks, Blocks blocks) throws IOException {

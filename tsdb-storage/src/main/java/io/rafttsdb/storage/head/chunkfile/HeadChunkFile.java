@@ -121,8 +121,7 @@ final class HeadChunkFile {
     return switch (HeadChunkRecord.read(in)) {
       case HeadChunkRecord.OfChunk(long seriesRef, Chunk chunk) ->
           new FlushedChunk(HeadChunkPlace.of(number, offset), seriesRef, chunk);
-      case HeadChunkRecord.Mark mark ->
-          throw new CorruptFile(path, offset, "a chunk", "marker " + mark);
+      case HeadChunkRecord mark -> throw new CorruptFile(path, offset, "a chunk", "marker " + mark);
     };
   }
 

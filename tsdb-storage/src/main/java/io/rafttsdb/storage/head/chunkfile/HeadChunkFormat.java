@@ -10,6 +10,7 @@ import io.rafttsdb.storage.file.ReadableFile;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.OptionalInt;
+import java.util.function.LongPredicate;
 
 /** Names and constants of chunks_head; docs/format/chunks-head.md describes it. */
 final class HeadChunkFormat {
@@ -64,6 +65,9 @@ final class HeadChunkFormat {
   sealed interface HeadChunkRecord {
 
     record OfChunk(long seriesRef, Chunk chunk) implements HeadChunkRecord {}
+
+    /** A chunk of an unwanted series, of which only the checksum was verified. */
+    record Skipped() implements HeadChunkRecord {}
 
     /** Attests that everything before it had been forced when it was written. */
     enum Mark implements HeadChunkRecord {
@@ -129,9 +133,19 @@ final class HeadChunkFormat {
 
     /** Reads the next record; throws {@link CorruptFile} if it is missing or damaged. */
     static HeadChunkRecord read(FileScanner in) throws IOException {
+      return read(in, _ -> true);
+    }
+
+    static HeadChunkRecord read(FileScanner in, LongPredicate isWanted) throws IOException {
       long start = in.position();
       in.startChecksum();
       long seriesRef = in.int64();
+      if (seriesRef != HeadChunkFormat.MARK_REF && !isWanted.test(seriesRef)) {
+        in.skip(2 * Long.BYTES + 1); // times and encoding
+        in.skip(in.length(HeadChunkFiles.CHUNK_BYTES_MAX, "a chunk"));
+        in.checkChecksum("a record");
+        return new Skipped();
+      }
       long minMs = in.int64();
       long maxMs = in.int64();
       int encoding = in.uint8();

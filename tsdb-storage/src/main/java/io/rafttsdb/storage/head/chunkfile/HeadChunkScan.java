@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,12 +44,18 @@ public final class HeadChunkScan {
    * first damage.
    */
   public static void ended(Path path, Consumer<FlushedChunk> chunks) throws IOException {
+    ended(path, _ -> true, chunks);
+  }
+
+  /** The same, but passes on only the chunks whose series' ref is wanted, which is faster. */
+  public static void ended(Path path, LongPredicate isWanted, Consumer<FlushedChunk> chunks)
+      throws IOException {
     int number =
         HeadChunkFormat.number(String.valueOf(path.getFileName()))
             .orElseThrow(() -> new IllegalArgumentException(path + " is not a head chunk file"));
     try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
       HeadChunkRecord.checkHeader(file, number);
-      Found found = records(file, number, chunks);
+      Found found = records(file, number, isWanted, chunks);
       if (found.damage != null) {
         throw found.damage;
       }
@@ -59,7 +66,8 @@ public final class HeadChunkScan {
   }
 
   /** Reads the records after a valid header, up to the first invalid one. */
-  static Found records(ReadableFile file, int number, Consumer<FlushedChunk> chunks)
+  static Found records(
+      ReadableFile file, int number, LongPredicate isWanted, Consumer<FlushedChunk> chunks)
       throws IOException {
     FileScanner in = new FileScanner(file, HeadChunkFormat.HEADER_BYTES, file.sizeBytes());
     long chunkCount = 0;
@@ -72,7 +80,7 @@ public final class HeadChunkScan {
       }
       HeadChunkRecord record;
       try {
-        record = HeadChunkRecord.read(in);
+        record = HeadChunkRecord.read(in, isWanted);
       } catch (CorruptFile e) {
         return new Found(offset, chunkCount, false, e);
       }
@@ -81,6 +89,7 @@ public final class HeadChunkScan {
           chunkCount++;
           chunks.accept(new FlushedChunk(HeadChunkPlace.of(number, offset), seriesRef, chunk));
         }
+        case HeadChunkRecord.Skipped _ -> chunkCount++;
         case Mark mark -> isEnded = mark == Mark.END;
       }
     }
@@ -209,7 +218,7 @@ public final class HeadChunkScan {
         if (!isLast) {
           throw new CorruptFile(path, file.sizeBytes(), "an end marker before this offset", "none");
         }
-        HeadChunkScan.Found found = HeadChunkScan.records(file, number, chunk -> {});
+        HeadChunkScan.Found found = HeadChunkScan.records(file, number, _ -> true, chunk -> {});
         if (found.damage() != null && HeadChunkScan.wasForcedBeyond(file, found.goodBytes())) {
           throw found.damage();
         }
