@@ -51,10 +51,18 @@ class PrometheusEndpointsTest {
                     workshop, program, "--enable-feature=promql-per-step-stats,native-histograms"))
             .http();
     URI ours = workshop.cluster(1).start().node(1).http();
-    store(List.of(theirs, ours));
+    URI sharded =
+        workshop
+            .cluster("sharded", 3, "shards = 4", "query.remote-shards-only = true")
+            .start()
+            .node(1)
+            .http();
+    store(List.of(theirs, ours, sharded));
     federation(theirs, ours);
+    federation(theirs, sharded);
     head(theirs, ours);
     statistics(theirs, ours);
+    statistics(theirs, sharded);
     shapes(theirs, ours);
   }
 

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * The same random samples in a real Prometheus and in a node, and the same random queries to both.
  * The node has them in the Head, in blocks of both encodings, and in dense blocks. {@code
- * -Drafttsdb.queries} says how many, {@code -Drafttsdb.queries.seed} from which seed on.
+ * -Drafttsdb.queries} says how many, {@code -Drafttsdb.queries.seed} from which seed on. {@code
+ * -Drafttsdb.queries.remote} sets another number for the cluster with remote shards.
  */
 class PrometheusQueriesTest {
 
@@ -42,20 +43,10 @@ class PrometheusQueriesTest {
 
   @Test
   void bothAnswerRandomQueriesAlike() throws Exception {
-    LongerSuite.assumeWanted();
-    Path program = Prometheus.programOrSkip();
-    URI theirs =
-        workshop
-            .use(
-                Prometheus.startAsReceiver(
-                    workshop, program, "--enable-feature=native-histograms," + EXPERIMENTAL))
-            .http();
+    URI theirs = startPrometheus();
     URI ours = startNode("head").http();
-    RandomDataWriter data = new RandomDataWriter(BEGIN_S * 1000);
-    RandomData.fill(DATA_SEED, data);
-    data.send(client, theirs);
-    data.send(client, ours);
-    compare("the Head", theirs, ours);
+    store(theirs, ours);
+    compare("the Head", theirs, List.of(ours), queries());
 
     long middleMs = BEGIN_S * 1000 + RandomData.LENGTH_MS / 2;
     Path older = export(ours, "older", "--end=" + Instant.ofEpochMilli(middleMs - 1));
@@ -64,10 +55,60 @@ class PrometheusQueriesTest {
       NodeProcess node = startNode("dense-" + second);
       BlockEncodings.importAs(node, BlockEncoding.DENSE, older);
       BlockEncodings.importAs(node, second, newer);
-      compare("a dense and a " + second + " block", theirs, node.http());
+      compare("a dense and a " + second + " block", theirs, List.of(node.http()), queries());
       assertThat(BlockEncodings.of(node, 0)).containsOnly(BlockEncoding.DENSE, second);
       BlockEncodings.assertReportsBytesPerSample(node);
     }
+  }
+
+  @Test
+  void nodesThatReadOnlyRemoteShardsAnswerAlikeWithEqualBits() throws Exception {
+    URI theirs = startPrometheus();
+    List<NodeProcess> nodes =
+        workshop
+            .cluster(
+                3,
+                "shards = 4",
+                "query.remote-shards-only = true",
+                "enable-feature = " + EXPERIMENTAL)
+            .start()
+            .nodes();
+    store(theirs, nodes.getFirst().http());
+    int queries = Integer.getInteger("rafttsdb.queries.remote", queries());
+    compare("remote shards", theirs, nodes.stream().map(NodeProcess::http).toList(), queries);
+    List<String> counters =
+        nodes
+            .getFirst()
+            .get("/metrics")
+            .body()
+            .lines()
+            .filter(line -> line.startsWith("raft_tsdb_pushdown_queries_total"))
+            .toList();
+    System.out.println(counters);
+    if (queries >= QUERIES) {
+      assertThat(counters).hasSize(2).noneMatch(line -> line.matches(".* 0(\\.0)?"));
+    }
+  }
+
+  private static int queries() {
+    return Integer.getInteger("rafttsdb.queries", QUERIES);
+  }
+
+  private URI startPrometheus() throws Exception {
+    LongerSuite.assumeWanted();
+    Path program = Prometheus.programOrSkip();
+    return workshop
+        .use(
+            Prometheus.startAsReceiver(
+                workshop, program, "--enable-feature=native-histograms," + EXPERIMENTAL))
+        .http();
+  }
+
+  private void store(URI theirs, URI ours) throws Exception {
+    RandomDataWriter data = new RandomDataWriter(BEGIN_S * 1000);
+    RandomData.fill(DATA_SEED, data);
+    data.send(client, theirs);
+    data.send(client, ours);
   }
 
   private NodeProcess startNode(String name) throws Exception {
@@ -87,8 +128,7 @@ class PrometheusQueriesTest {
     return out;
   }
 
-  private void compare(String storage, URI theirs, URI ours) throws Exception {
-    int queries = Integer.getInteger("rafttsdb.queries", QUERIES);
+  private void compare(String storage, URI theirs, List<URI> ours, int queries) throws Exception {
     long first = Long.getLong("rafttsdb.queries.seed", 1);
     List<String> differences = new ArrayList<>();
     Map<Agreement.Known, Integer> known = new EnumMap<>(Agreement.Known.class);
@@ -99,7 +139,12 @@ class PrometheusQueriesTest {
       Question question = question(seed);
       for (Question each : List.of(question.tree(), question)) {
         ApiAnswer expected = each.ask(client, theirs);
-        ApiAnswer actual = each.ask(client, ours);
+        ApiAnswer actual = each.ask(client, ours.getFirst());
+        for (URI other : ours.subList(1, ours.size())) {
+          assertThat(each.ask(client, other))
+              .as("seed %d on %s: %s", seed, other, each)
+              .isEqualTo(actual);
+        }
         Agreement agreement = Agreement.of(question.query(), expected, actual);
         for (int again = 0; !agreement.agrees() && again < ASKED_AGAIN; again++) {
           agreement = Agreement.of(question.query(), each.ask(client, theirs), actual);

@@ -16,6 +16,7 @@ import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
@@ -25,6 +26,7 @@ import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongFunction;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +36,12 @@ import org.slf4j.LoggerFactory;
  * format_query} and {@code parse_query}.
  */
 record QueryEndpoint(
-    PromQl engine, RangeCache cache, Reads reads, SlowQueries slow, InstantSource clock) {
+    PromQl engine,
+    RangeCache cache,
+    PushDown pushDown,
+    Reads reads,
+    SlowQueries slow,
+    InstantSource clock) {
 
   /** Maximum points per series of a range query, minus one. */
   private static final long STEPS_MAX = 11_000;
@@ -191,19 +198,11 @@ record QueryEndpoint(
       throws ApiError {
     PooledBudget budget = read.budget();
     long beforeBytes = budget.memory().usedBytes();
-    LongFunction<QueryResult> evaluation =
-        startMs -> {
-          series.close(); // releases the selection of a discarded partial evaluation
-          QueryLimits left = query.within.withTimeout(read.left());
-          return query.stepMs == 0
-              ? engine.instant(query.expr, startMs, series, left, budget)
-              : engine.range(query.expr, startMs, query.endMs, query.stepMs, series, left, budget);
-        };
     try {
       RangeCache.Answer answer =
-          isCached
-              ? cache.evaluate(query, read.storage(), budget, evaluation)
-              : RangeCache.Answer.of(evaluation.apply(query.startMs));
+          pushDown.isOn(read.storage())
+              ? evaluateInShards(query, isCached, read, series)
+              : evaluateFrom(series, query, isCached, read, series);
       series.close();
       long resultBytes = answer.result().stats().resultBytes();
       budget.release(budget.memory().usedBytes() - beforeBytes - resultBytes);
@@ -216,6 +215,36 @@ record QueryEndpoint(
       }
       throw new ApiError(ApiError.Type.EXECUTION, size(query.steps(), series) + e.getMessage());
     }
+  }
+
+  /** A declined query bypasses the cache, whose sums were rounded in another order. */
+  private RangeCache.Answer evaluateInShards(
+      Query query, boolean isCached, Read read, Querier series) {
+    return pushDown
+        .attempt(
+            query.text,
+            series,
+            UnaryOperator.identity(),
+            read.budget(),
+            source -> evaluateFrom(source, query, isCached, read, series))
+        .orElseGet(() -> evaluateFrom(series, query, false, read, series));
+  }
+
+  /** {@code series} holds what the source selects. */
+  private RangeCache.Answer evaluateFrom(
+      SeriesSource source, Query query, boolean isCached, Read read, Querier series) {
+    PooledBudget budget = read.budget();
+    LongFunction<QueryResult> evaluation =
+        startMs -> {
+          series.close(); // releases the selection of a discarded partial evaluation
+          QueryLimits left = query.within.withTimeout(read.left());
+          return query.stepMs == 0
+              ? engine.instant(query.expr, startMs, source, left, budget)
+              : engine.range(query.expr, startMs, query.endMs, query.stepMs, source, left, budget);
+        };
+    return isCached
+        ? cache.evaluate(query, read.storage(), budget, evaluation)
+        : RangeCache.Answer.of(evaluation.apply(query.startMs));
   }
 
   /** The engine says it in Prometheus's words, which name neither the flag nor its value. */

@@ -72,8 +72,13 @@ final class RangeCache implements MetricSource {
     this.bytesMax = bytesMax;
   }
 
-  /** Shared by queries that differ only in their time range. */
-  private record Key(String query, long stepMs, long lookbackMs, @Nullable UserLabel label) {}
+  /** Shared by queries that differ only in their time range. Push-down rounds sums differently. */
+  private record Key(
+      String query,
+      long stepMs,
+      long lookbackMs,
+      @Nullable UserLabel label,
+      boolean isPushedDown) {}
 
   /**
    * The answer to a query.
@@ -145,7 +150,12 @@ final class RangeCache implements MetricSource {
       return Answer.of(evaluation.apply(query.startMs()));
     }
     Key key =
-        new Key(query.text(), query.stepMs(), query.within().lookback().toMillis(), query.label());
+        new Key(
+            query.text(),
+            query.stepMs(),
+            query.within().lookback().toMillis(),
+            query.label(),
+            PushDown.isNeeded(storage));
     Cached cached = find(key);
     if (cached != null) {
       storage.watchChanges(cached.marks, memory);

@@ -38,6 +38,7 @@ public final class ReadEndpoints implements MetricSource {
   private final QueryHelpers helpers = helpers(Runtime.getRuntime().availableProcessors() / 2);
   private final PromQl engine;
   private final RangeCache cache;
+  private final PushDown pushDown;
 
   /**
    * @param features optional PromQL features to enable
@@ -75,6 +76,7 @@ public final class ReadEndpoints implements MetricSource {
     this.clock = clock;
     this.engine = new PromQl(QueryLimits.DEFAULT, features, helpers);
     this.cache = new RangeCache(engine, cacheBytesMax);
+    this.pushDown = new PushDown(engine, reads.isRemoteShardsOnly());
     this.slow = new SlowQueries(slowThreshold);
   }
 
@@ -96,7 +98,7 @@ public final class ReadEndpoints implements MetricSource {
   }
 
   public void register(Router.Builder router) {
-    new QueryEndpoint(engine, cache, reads, slow, clock).register(router);
+    new QueryEndpoint(engine, cache, pushDown, reads, slow, clock).register(router);
     new LookupEndpoints(engine, reads).register(router);
     new SearchEndpoints(engine, reads, clock).register(router);
     new RemoteReadEndpoint(reads).register(router);
@@ -114,7 +116,12 @@ public final class ReadEndpoints implements MetricSource {
 
   private Map<String, ShardOperation.Decoder> operations() {
     return Map.of(
-        ListBlocks.NAME, _ -> new ListBlocks(), SummarizeHead.NAME, SummarizeHead::readRequest);
+        ListBlocks.NAME,
+        _ -> new ListBlocks(),
+        SummarizeHead.NAME,
+        SummarizeHead::readRequest,
+        AggregateSeries.NAME,
+        in -> AggregateSeries.readRequest(engine, in));
   }
 
   /** Answers with all values of a label that the request's user may see, in another API's JSON. */
@@ -130,7 +137,7 @@ public final class ReadEndpoints implements MetricSource {
 
   /** For the evaluation of rules. */
   public RuleQueries ofRules() {
-    return new RuleQueries(reads, engine);
+    return new RuleQueries(reads, engine, pushDown);
   }
 
   @Override
@@ -141,6 +148,7 @@ public final class ReadEndpoints implements MetricSource {
     collect(sink, reads.memory().numbers());
 
     cache.collect(sink);
+    pushDown.collect(sink);
     sink.counter(
         "raft_tsdb_slow_queries_total",
         "Queries that took longer than query.slow-log-threshold, and were logged.",

@@ -78,12 +78,14 @@ public final class Reads {
   private final Gate gate;
   private final MemoryPool pool;
   private final QueryLimits limits;
+  private final boolean isRemoteShardsOnly;
   private final Map<Kind, Permits> permits = new EnumMap<>(Kind.class);
 
   Reads(Gate gate, MemoryPool pool, QueryPolicy policy) {
     this.gate = gate;
     this.pool = pool;
     this.limits = policy.limits();
+    this.isRemoteShardsOnly = policy.isRemoteShardsOnly();
     int queries = (int) policy.concurrencyMax();
     permits.put(Kind.QUERY, new Permits("queries", queries, "--query.max-concurrency"));
     permits.put(Kind.LOOKUP, new Permits("lookups", LOOKUPS_MAX));
@@ -223,6 +225,10 @@ public final class Reads {
   /** This node's limits on its clients' reads; rules have their own. */
   QueryLimits limits() {
     return limits;
+  }
+
+  boolean isRemoteShardsOnly() {
+    return isRemoteShardsOnly;
   }
 
   /** The only way to the storage, so that a user's label always restricts what is seen. */

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -57,11 +58,13 @@ public final class RuleQueries {
 
   private final Reads reads;
   private final PromQl engine;
+  private final PushDown pushDown;
   private final QueryLimits limits;
 
-  RuleQueries(Reads reads, PromQl engine) {
+  RuleQueries(Reads reads, PromQl engine, PushDown pushDown) {
     this.reads = reads;
     this.engine = engine;
+    this.pushDown = pushDown;
     this.limits = reads.limits();
   }
 
@@ -262,14 +265,22 @@ public final class RuleQueries {
         UnaryOperator<SeriesSource> additions,
         RequestBudget holder)
         throws ApiError {
-      return read(
-          series ->
+      Function<SeriesSource, QueryResult> evaluation =
+          source ->
               engine.instant(
                   engine.parse(text, budget),
                   timeMs,
-                  additions.apply(series),
+                  source,
                   limits.withLookback(lookback),
-                  budget),
+                  budget);
+      return read(
+          series -> {
+            Optional<QueryResult> pushed =
+                pushDown.isOn(storage)
+                    ? pushDown.attempt(text, series, additions, group, evaluation)
+                    : Optional.empty();
+            return pushed.orElseGet(() -> evaluation.apply(additions.apply(series)));
+          },
           result -> result.stats().resultBytes(),
           holder);
     }
@@ -321,7 +332,9 @@ public final class RuleQueries {
 
     /** Releases all that a read has charged, and then charges the holder for its result. */
     private <T> T read(
-        Function<SeriesSource, T> read, ToLongFunction<T> resultBytes, RequestBudget holder)
+        Function<ShardedStorage.Querier, T> read,
+        ToLongFunction<T> resultBytes,
+        RequestBudget holder)
         throws ApiError {
       long beforeBytes = group.memory().usedBytes();
       try {

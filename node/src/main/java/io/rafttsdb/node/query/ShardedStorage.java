@@ -115,7 +115,7 @@ final class ShardedStorage {
         shards, new SelectSeries(selections, Querier.SERIES_MAX, withChunks), only, budget);
   }
 
-  private static int count(SelectedSeries selected) {
+  static int count(SelectedSeries selected) {
     return selected.series().stream().mapToInt(List::size).sum();
   }
 
