@@ -53,6 +53,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} entries behind in shard {{ $labels.shard }}"
           description: It can't keep up, or is cut off from the leader. Check its CPU, disk and network.
+      - alert: RaftTsdbReplicaDown
+        expr: raft_tsdb_replicas_lost + raft_tsdb_replicas_stopped > 0 unless on (job, instance) up{job="raft-tsdb"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} replicas that are lost or fail to start"
+          description: Their shards are short of a copy. The node's log names the shards and the reason.
       - alert: RaftTsdbWritesTurnedAway
         expr: |-
           sum by (instance) (rate(raft_tsdb_write_requests_total{status="503"}[1m])) > 0

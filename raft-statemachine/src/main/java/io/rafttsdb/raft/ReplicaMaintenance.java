@@ -135,17 +135,24 @@ final class ReplicaMaintenance implements AutoCloseable {
 
   /**
    * Ratis closes a division that fails and lives on; this process does not. It also closes one that
-   * asks for votes and is no member any more, which is no failure.
+   * asks for votes and is no member any more, and a leader that commits its own removal. Neither is
+   * a failure.
    */
   private void watchDivision() {
     LifeCycle.State state = raft.division().getInfo().getLifeCycleState();
-    if (state.isClosingOrClosed()
-        && !fatal.hasFailed()
-        && raft.division().getInfo().getCurrentRole() == RaftPeerRole.CANDIDATE) {
+    if (state.isClosingOrClosed() && !fatal.hasFailed() && hasLeftGroup()) {
       dismissed = true;
     } else if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
       fatal.fatal("the Raft group (Ratis division) stopped unexpectedly, state " + state, null);
     }
+  }
+
+  private boolean hasLeftGroup() {
+    RaftServer.Division division = raft.division();
+    RaftPeerRole role = division.getInfo().getCurrentRole();
+    return role == RaftPeerRole.CANDIDATE
+        || (role == RaftPeerRole.LEADER
+            && division.getRaftConf().getPeer(division.getId()) == null);
   }
 
   /** A failure only leaves files around for longer. */

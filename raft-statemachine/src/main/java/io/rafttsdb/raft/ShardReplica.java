@@ -284,6 +284,9 @@ public final class ShardReplica implements AutoCloseable {
       throws Unavailable, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
+      if (closed.get()) {
+        throw new Unavailable("this node's replica has stopped", Outcome.NOT_STORED);
+      }
       if (isDiverged()) {
         throw new Unavailable(DIVERGED, Outcome.NOT_STORED);
       }
@@ -306,7 +309,7 @@ public final class ShardReplica implements AutoCloseable {
                 ? unavailable
                 : new Unavailable("the read failed", Outcome.NOT_STORED, e);
       }
-      if (closed.get() || deadline - System.nanoTime() < BARRIER_RETRY.toNanos()) {
+      if (deadline - System.nanoTime() < BARRIER_RETRY.toNanos()) {
         throw failure;
       }
       TimeUnit.NANOSECONDS.sleep(BARRIER_RETRY.toNanos());

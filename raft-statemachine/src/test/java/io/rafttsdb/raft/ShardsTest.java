@@ -78,6 +78,40 @@ class ShardsTest {
   }
 
   @Test
+  void aReplicaRestartsWhileTheOthersKeepRunning() throws Exception {
+    startAll();
+    for (int shard = 0; shard < SHARDS; shard++) {
+      write(shard, 0);
+    }
+    RaftNode node = node(leaderOf(0));
+    List<ShardReplica> before = node.shards();
+
+    node.stop(0);
+    node.stop(2);
+    assertThat(before.get(1).prepared().share).isEqualTo(0.5);
+    assertThat(before.get(1).awaitReadable(PATIENCE)).isPositive();
+    // A request that began before the stop may still look at the replica.
+    assertThat(before.get(2).status().ready()).isFalse();
+    assertThat(
+            before.get(2).metrics().stream()
+                .mapToDouble(each -> each.value().getAsDouble())
+                .toArray())
+        .isNotEmpty();
+    assertThatThrownBy(() -> before.getFirst().awaitReadable(PATIENCE))
+        .isInstanceOf(ReplicaFailure.Unavailable.class);
+    assertThat(node.add(List.of(before.get(0).prepared().setup, before.get(2).prepared().setup)))
+        .isEmpty();
+
+    for (int shard = 0; shard < SHARDS; shard++) {
+      write(shard, 1);
+    }
+    assertEachShardHas(2);
+    assertThat(node.replica(1)).containsSame(before.get(1));
+    assertThat(before.get(1).prepared().share).isEqualTo(0.25);
+    assertThat(failures).isEmpty();
+  }
+
+  @Test
   void groupIdsAreDistinctAndTheFirstIsTheClusterId() {
     List<UUID> groups = new ArrayList<>();
     for (int shard = 0; shard < ReplicaConfig.SHARD_NUMBERS; shard++) {
@@ -166,7 +200,7 @@ class ShardsTest {
     if (node == null) {
       throw new IOException(member.name() + " is stopped");
     }
-    return node.shards().get(shard);
+    return node.replica(shard).orElseThrow(() -> new IOException("the replica is stopped"));
   }
 
   private void stop(int node) throws IOException {

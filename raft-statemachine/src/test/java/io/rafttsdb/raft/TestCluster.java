@@ -26,9 +26,11 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -53,6 +55,10 @@ final class TestCluster implements AutoCloseable {
   final Path root;
   final List<Member> members = new ArrayList<>();
   private final int founders;
+
+  /** Founders whose replica is now a copy, and so starts as a listener. */
+  final Set<Integer> copied = new HashSet<>();
+
   private final Map<Integer, String> listenAddresses = new HashMap<>();
   @Nullable ShardReplica[] replicas;
   final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
@@ -128,18 +134,19 @@ final class TestCluster implements AutoCloseable {
 
   ReplicaConfig config(int i) {
     Member self = members.get(i);
+    boolean isFounder = i < founders && !copied.contains(i);
     return new ReplicaConfig(
         clusterId,
         0,
         self,
         listenAddresses.getOrDefault(i, self.raftAddress()),
-        i < founders ? members.subList(0, founders) : List.of(self),
+        isFounder ? members.subList(0, founders) : List.of(self),
         directory(i),
         settings,
         configured,
         policy,
         limits,
-        i < founders ? FirstRole.VOTER : FirstRole.LISTENER);
+        isFounder ? FirstRole.VOTER : FirstRole.LISTENER);
   }
 
   Path directory(int i) {

@@ -305,11 +305,22 @@ final class Mutants {
               new SourceEdit(
                   REPLICA,
                   "io.rafttsdb.raft.RatisServer",
-                  "return request == null || request.getReplyId().equals(self.toByteString());",
-                  "return true;"),
+                  "request.getReplyId().equals(self.toByteString())",
+                  "true"),
               Detector.of(
                   "io.rafttsdb.raft.MembershipTest"
                       + "#aWipedVoterCountsForNothingUntilItsNewIncarnationIsAVoter")),
+          new Mutant(
+              "early-deletion",
+              "a node deletes a live replica because its own copy of the placement table is old",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.replica.ReplicaKeeper",
+                  "Optional.of(table.confirmed(CONFIRM_LIMIT))",
+                  "Optional.of(closed ? table.confirmed(CONFIRM_LIMIT) : table.current())"),
+              Detector.of(
+                  "io.rafttsdb.node.replica.ReplicaMoveTest"
+                      + "#aMovedReplicaSurvivesAnOldTableAndAnOutdatedOneIsReplaced")),
           new Mutant(
               "older-copy",
               "a node whose disk was put back to an older copy votes as if it remembered",

@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
@@ -28,11 +29,20 @@ public record HealthEndpoints(ShardTable table) {
 
   private HttpReply healthy() {
     return table.localReplicas().stream()
+        .filter(HealthEndpoints::isDead)
         .map(ShardReplica::status)
-        .filter(status -> status.logFailed() || DEAD.contains(status.lifecycle()))
         .findFirst()
         .map(HealthEndpoints::unhealthy)
         .orElseGet(() -> HttpReply.text(200, "raft-tsdb is Healthy."));
+  }
+
+  /**
+   * Ratis also closes a replica that has left its group; the node goes on unless it is shard 0's.
+   */
+  private static boolean isDead(ShardReplica replica) {
+    ReplicaStatus status = replica.status();
+    return status.logFailed()
+        || (replica.shard() == Placement.HOME_SHARD && DEAD.contains(status.lifecycle()));
   }
 
   private static HttpReply unhealthy(ReplicaStatus status) {

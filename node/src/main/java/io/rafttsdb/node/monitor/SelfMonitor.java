@@ -50,6 +50,7 @@ public final class SelfMonitor implements AutoCloseable {
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("self-monitor").daemon().factory());
+  private final DepartedShards departed = new DepartedShards();
   private long lastLogNanos = System.nanoTime() - LOG_EVERY_NANOS;
 
   /** The other voters as of the last round; empty if this node did not lead then. */
@@ -113,7 +114,9 @@ public final class SelfMonitor implements AutoCloseable {
       failure = e.toString();
     }
     count("raft_tsdb_self_monitoring_rounds_total", "Rounds of self-monitoring.");
-    if (!failure.isEmpty()) {
+    if (failure.isEmpty()) {
+      departed.stored();
+    } else {
       count(
           "raft_tsdb_self_monitoring_failures_total",
           "Rounds of self-monitoring in which not all samples were stored.");
@@ -142,6 +145,7 @@ public final class SelfMonitor implements AutoCloseable {
         series.add(series(instance, name, point.labels(), Sample.of(now, point.value())));
       }
     }
+    series.addAll(departed.markers(series, now));
     return RemoteWriteRequest.of(series);
   }
 

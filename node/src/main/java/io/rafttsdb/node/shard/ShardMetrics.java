@@ -6,37 +6,50 @@ import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
-import java.util.List;
+import java.util.regex.Pattern;
 
 /** The Raft, log and storage metrics of each replica. */
 public record ShardMetrics(ShardTable table, long headBytesMax) implements MetricSource {
 
   private static final String PREFIX = "raft_tsdb_";
   private static final double MS = 1e3;
+  private static final Pattern OF_BLOCKS =
+      Pattern.compile("(blocks|deletes|pending_deletes|retention).*");
 
   @Override
   public void collect(MetricSink sink) {
-    List<ShardReplica> shards = table.localReplicas();
+    ShardMap shards = table.current();
     boolean ready = table.isReady();
     sink.gauge(PREFIX + "ready", "Whether the node is ready to serve requests.", ready ? 1 : 0);
     sink.gauge(
         PREFIX + "head_bytes_max",
         "Memory limit for the Heads of all shards, above which writes are rejected.",
         headBytesMax);
-    for (ShardReplica replica : shards) {
+    for (ShardReplica replica : shards.localReplicas()) {
+      // After the switch, a parent's series and blocks are counted in its children.
+      boolean ownsSeries = shards.routes().pieceOf(replica.shard()).isPresent();
+      if (!ownsSeries && replica.shard() != Placement.HOME_SHARD) {
+        continue;
+      }
       MetricSink own = sink.with("shard", Integer.toString(replica.shard()));
       raft(own, replica.status());
       Membership present = replica.membership().present();
       own.gauge(PREFIX + "raft_voters", "Members that vote.", present.voters().size());
       own.gauge(
           PREFIX + "raft_listeners", "Members that do not vote yet.", present.listeners().size());
-      head(own, replica.storage().stats());
-      long memory = replica.storage().memoryBytes();
-      own.gauge(PREFIX + "head_bytes", "Memory used by the Head.", memory);
-      attachments(own, replica.storage().attachmentStats());
-      replica.metrics().forEach(metric -> own(own, metric));
+      ShardReader storage = replica.storage();
+      if (ownsSeries) {
+        head(own, storage.stats());
+        own.gauge(PREFIX + "head_bytes", "Memory used by the Head.", storage.memoryBytes());
+        exemplars(own, storage.attachmentStats());
+      }
+      metadata(own, storage.attachmentStats());
+      replica.metrics().stream()
+          .filter(metric -> ownsSeries || !OF_BLOCKS.matcher(metric.name()).matches())
+          .forEach(metric -> own(own, metric));
     }
   }
 
@@ -82,9 +95,12 @@ public record ShardMetrics(ShardTable table, long headBytesMax) implements Metri
     }
   }
 
-  private static void attachments(MetricSink sink, AttachmentStats stats) {
+  private static void exemplars(MetricSink sink, AttachmentStats stats) {
     sink.gauge(PREFIX + "exemplars", "Exemplars kept.", stats.exemplarCount());
     sink.gauge(PREFIX + "exemplars_bytes", "Memory used by exemplars.", stats.exemplarBytes());
+  }
+
+  private static void metadata(MetricSink sink, AttachmentStats stats) {
     sink.gauge(
         PREFIX + "metadata_families",
         "Metric families whose metadata is known.",

@@ -1,0 +1,135 @@
+package io.rafttsdb.node.replica;
+
+import static io.rafttsdb.node.NodesInProcess.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.node.NodeEnd;
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
+import io.rafttsdb.node.shard.PlacementFormat;
+import io.rafttsdb.node.shard.ReplicaReport.State;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.storage.api.Transaction;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One shard with three copies on four nodes, moved by hand. */
+@Slow
+class ReplicaMoveTest {
+  private static final int SHARD = 1;
+  private static final List<Integer> NODES = List.of(0, 1, 2, 3);
+
+  @TempDir Path root;
+
+  @Test
+  void aMovedReplicaSurvivesAnOldTableAndAnOutdatedOneIsReplaced() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(root, NODES.size(), "")) {
+      KeptReplicas kept = new KeptReplicas(nodes);
+      nodes.startAll();
+      kept.write(0);
+      nodes.startScaleOut("shards=1&replicas=3");
+      nodes.awaitScaleOut();
+      int receiver =
+          await()
+              .atMost(LIMIT)
+              .until(
+                  () ->
+                      NODES.stream()
+                          .filter(node -> Files.notExists(kept.directory(node, SHARD)))
+                          .findFirst(),
+                  Optional::isPresent)
+              .orElseThrow();
+      List<Integer> others = NODES.stream().filter(node -> node != receiver).toList();
+      int giver = others.getFirst();
+      String giverId = nodes.shards(giver).self().id();
+      String receiverId = nodes.shards(receiver).self().id();
+      nodes.stop(receiver);
+      copy(kept.directory(receiver, 0), root.resolve("old-table"));
+      nodes.start(receiver);
+      kept.awaitVoter(receiver, 0);
+
+      nodes.stop(giver);
+      move(nodes, giverId, receiverId);
+      assertThat(kept.awaitVoter(receiver, SHARD)).isEqualTo(KeptReplicas.SERIES);
+      await()
+          .atMost(LIMIT)
+          .until(() -> !nodes.shards(receiver).placement().isHolder(giverId, SHARD));
+      kept.write(receiver);
+
+      // The giver has slept through its removal, and is wanted again with its old directory.
+      int last = others.getLast();
+      move(nodes, nodes.shards(last).self().id(), giverId);
+      nodes.start(giver);
+      await().atMost(LIMIT).until(() -> Files.notExists(kept.directory(last, SHARD)));
+      assertThat(kept.awaitVoter(giver, SHARD)).isEqualTo(2 * KeptReplicas.SERIES);
+
+      restartWithOldTable(nodes, kept, receiver, others);
+      kept.awaitState(receiver, 0, State.RUNNING);
+      assertThat(nodes.shards(receiver).placement().isHolder(receiverId, SHARD)).isFalse();
+      assertThatThrownBy(() -> nodes.shards(receiver).home().awaitReadable(Duration.ofSeconds(4)))
+          .isInstanceOf(ReplicaFailure.Unavailable.class);
+      assertThat(kept.directory(receiver, SHARD)).exists();
+      assertThat(nodes.shards(receiver).replica(SHARD)).isPresent();
+    }
+  }
+
+  /** Two others answer the start exchange, but have no shard 0 that could confirm a table. */
+  private void restartWithOldTable(
+      NodesInProcess nodes, KeptReplicas kept, int receiver, List<Integer> others)
+      throws Exception {
+    for (int node : NODES) {
+      nodes.stop(node);
+      DurableFiles.delete(kept.directory(node, 0));
+    }
+    for (int node : others.subList(0, 2)) {
+      nodes.start(node);
+      NodeEnd end =
+          await().atMost(LIMIT).until(() -> nodes.endOf(node), Optional::isPresent).orElseThrow();
+      assertThat(end.toString()).contains("START_REFUSED", "shard-0 is missing");
+    }
+    Files.move(root.resolve("old-table"), kept.directory(receiver, 0));
+    nodes.start(receiver);
+  }
+
+  private static void move(NodesInProcess nodes, String from, String to) {
+    await()
+        .atMost(LIMIT)
+        .ignoreExceptions()
+        .until(() -> {
+          Member leader = Objects.requireNonNull(nodes.shards(nodes.leader()).home().leader());
+          ShardMap shards = nodes.shards(Integer.parseInt(leader.name().substring(1)));
+          ShardRow row = shards.placement().row(SHARD).orElseThrow();
+          ShardRow moved =
+              row.withNodes(
+                  row.wanted().stream().map(id -> id.equals(from) ? to : id).toList(),
+                  Stream.concat(row.holders().stream(), Stream.of(to)).toList());
+          return shards
+                  .home()
+                  .commit(PlacementFormat.update(shards.placement().withRow(moved)))
+                  .get()
+              instanceof Transaction.Outcome.Taken;
+        });
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
+    }
+  }
+}

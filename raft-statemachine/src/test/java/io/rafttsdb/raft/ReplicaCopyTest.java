@@ -1,0 +1,96 @@
+package io.rafttsdb.raft;
+
+import static io.rafttsdb.raft.TestCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.raft.log.DurableFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow
+class ReplicaCopyTest {
+  @TempDir Path root;
+
+  @Test
+  void aReturningReplicaGivesNoVoteToAMemberWithTheOldConfiguration() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3).startAll()) {
+      cluster.write(TestCluster.batch("a", 1, 1));
+      cluster.awaitReady();
+      int first = cluster.leaderIndex();
+      int returning = (first + 1) % 3;
+      int stale = (first + 2) % 3;
+      ShardReplica leader = cluster.replica(first);
+      Member back = cluster.members.get(returning);
+      ReplicaCopy.Offer beforeRemoval = awaitSnapshot(leader, "another-node");
+      assertThat(ReplicaCopy.offer(leader, back.id(), PATIENCE).isMember()).isTrue();
+      cluster.stop(stale);
+      change(leader, List.of(leader.self()), List.of());
+      cluster.stop(returning);
+      DurableFiles.delete(cluster.directory(returning));
+      Files.createDirectory(cluster.directory(returning));
+      cluster.copied.add(returning);
+      cluster.write(TestCluster.batch("a", 2, 2));
+
+      // What a cancelled move has left is not enough, nor is the leader's old snapshot.
+      pull(cluster.setup(returning), leader, beforeRemoval.index());
+      long removal = leader.membership().present().index();
+      assertThatThrownBy(() -> pull(cluster.setup(returning), leader, removal))
+          .hasMessageContaining("too old");
+      pull(cluster.setup(returning), leader, awaitSnapshot(leader, back.id()).index());
+
+      cluster.stop(first);
+      ShardReplica copy = cluster.start(returning);
+      ShardReplica cutOff = cluster.start(stale);
+      assertThat(copy.storage().publishedIndex()).isGreaterThanOrEqualTo(removal);
+      assertThat(cutOff.membership().present().isVoter(back)).isTrue();
+      assertThatThrownBy(() -> cutOff.awaitMembers(Duration.ofSeconds(4)))
+          .isInstanceOf(ReplicaFailure.Unavailable.class);
+      assertThat(cutOff.leader()).isNull();
+      assertThat(copy.status().role()).isEqualTo(ReplicaStatus.Role.LISTENER);
+
+      cluster.stop(stale);
+      cluster.start(first);
+      cluster.write(TestCluster.batch("a", 3, 3));
+      change(cluster.leader(), List.of(leader.self()), List.of(back));
+      long _ = copy.awaitReadable(PATIENCE);
+      assertThat(TestCluster.samples(copy)).isEqualTo(3);
+    }
+  }
+
+  /** A leaving voter hands over first, but may be elected again during the change. */
+  @Test
+  void aLeaderThatCommitsItsOwnRemovalIsDismissedAndDoesNotFail() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3).startAll()) {
+      cluster.awaitReady();
+      ShardReplica leader = cluster.leader();
+      change(
+          leader,
+          cluster.members.stream().filter(each -> !each.equals(leader.self())).toList(),
+          List.of());
+
+      await().atMost(PATIENCE).until(() -> leader.isDismissed() || !cluster.failures.isEmpty());
+      assertThat(cluster.failures).isEmpty();
+    }
+  }
+
+  private static ReplicaCopy.Offer awaitSnapshot(ShardReplica leader, String receiver) {
+    return await()
+        .atMost(PATIENCE)
+        .until(() -> ReplicaCopy.offer(leader, receiver, PATIENCE), ReplicaCopy.Offer::hasSnapshot);
+  }
+
+  private static void pull(ShardSetup target, ShardReplica leader, long index) throws Exception {
+    ReplicaCopy.pull(target, leader.self(), index, List.of(leader.self()), () -> 1 << 30);
+  }
+
+  private static void change(ShardReplica leader, List<Member> voters, List<Member> listeners)
+      throws Exception {
+    leader.membership().change(leader.membership().present(), voters, listeners, () -> true);
+  }
+}
