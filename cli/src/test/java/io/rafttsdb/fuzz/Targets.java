@@ -6,6 +6,7 @@ import io.rafttsdb.node.ingest.exposition.TextFormatsTarget;
 import io.rafttsdb.node.ingest.influx.LineProtocolTarget;
 import io.rafttsdb.node.ingest.otlp.OtlpJsonTarget;
 import io.rafttsdb.node.ingest.otlp.OtlpProtobufTarget;
+import io.rafttsdb.node.read.ShardReadTarget;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -25,6 +26,7 @@ final class Targets {
           Map.entry("remote-write-1", RemoteWrite1Target::new),
           Map.entry("remote-write-2", RemoteWrite2Target::new),
           Map.entry("retention-filter", RetentionFilterTarget::new),
+          Map.entry("shard-read", ShardReadTarget::new),
           Map.entry("snappy", SnappyTarget::new),
           Map.entry("template", TemplateTarget::new),
           Map.entry("text-formats", TextFormatsTarget::new));

@@ -503,6 +503,10 @@ public final class Node implements AutoCloseable {
     return table.current();
   }
 
+  ShardLocator locator() {
+    return locator;
+  }
+
   /** All routes, for the test that checks who may access each. */
   Set<String> routes() {
     return router.routes();

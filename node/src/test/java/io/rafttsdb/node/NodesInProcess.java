@@ -11,6 +11,8 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.read.Demand;
+import io.rafttsdb.node.read.ShardSet;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ShardReplica;
@@ -110,11 +112,16 @@ public final class NodesInProcess implements AutoCloseable {
   }
 
   public void start(int node) throws Exception {
+    startWith(node, "");
+  }
+
+  /** Starts a node with configuration that the others don't have. */
+  public void startWith(int node, String own) throws Exception {
     List<String> members = new ArrayList<>();
     for (int i = 0; i < size; i++) {
       members.add(member(i));
     }
-    start(node, dataOf(node), "members = [" + String.join(", ", members) + "]");
+    start(node, dataOf(node), "members = [" + String.join(", ", members) + "]\n" + own);
   }
 
   private String member(int node) {
@@ -294,6 +301,11 @@ public final class NodesInProcess implements AutoCloseable {
   /** A running node's placement table and replicas. */
   public ShardMap shards(int node) {
     return Objects.requireNonNull(nodes[node]).shards();
+  }
+
+  /** Begins a read on a running node: its local replicas have passed their barriers. */
+  public ShardSet openRead(int node, Demand demand, Duration timeout) throws Exception {
+    return Objects.requireNonNull(nodes[node]).locator().open(shards(node), demand, timeout);
   }
 
   private IntStream running() {

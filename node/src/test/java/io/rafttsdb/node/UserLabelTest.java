@@ -148,6 +148,7 @@ final class UserLabelTest {
           "/api/v1/cluster/members/{name}",
           "/api/v1/cluster/members/{name}/replace",
           "/api/v1/cluster/members/{name}/status",
+          "/api/v1/cluster/read",
           "/api/v1/cluster/restore",
           "/api/v1/cluster/scale-out",
           "/api/v1/cluster/placement",

@@ -7,7 +7,11 @@ import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.ingest.RawRequest;
+import io.rafttsdb.node.read.ShardReadServer;
+import io.rafttsdb.node.read.ShardReadTarget;
 import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.Selection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -40,6 +44,7 @@ final class RouteRows {
     table.lookups();
     table.parsers();
     table.remoteRead();
+    table.shardRead();
     table.bodies();
     table.fixedCosts();
     return table.rows;
@@ -180,6 +185,21 @@ final class RouteRows {
                 .inFamily("remote read"));
       }
     }
+  }
+
+  private void shardRead() {
+    String route = "POST " + ShardReadServer.PATH;
+    rows.add(
+        Row.of(route + ": many selectors", Setup.SERIES, RouteRows::shardReadOfAll)
+            .covering(route));
+  }
+
+  private static Request shardReadOfAll(Limits limits) {
+    Selection all =
+        new Selection(List.of(new Matcher(Matcher.Type.EQUAL, "__name__", "m")), 0, Long.MAX_VALUE);
+    byte[] body =
+        ShardReadTarget.selecting(Collections.nCopies(QueryRows.selectorCount(limits), all));
+    return Request.post(ShardReadServer.PATH, BINARY, body).withHeader("X-Raft-Tsdb-To", NODE_NAME);
   }
 
   private static Request remoteRead(int responseType, String metric, int queries) {

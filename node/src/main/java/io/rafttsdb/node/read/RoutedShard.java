@@ -13,6 +13,7 @@ import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,7 +95,7 @@ final class RoutedShard implements ShardSource {
         // Even after others have used up the time, each holder gets one real chance.
         Duration wait =
             round == 1
-                ? read.deadline.leftUpTo(BARRIER_WAIT)
+                ? waitUpTo(BARRIER_WAIT)
                 : patience.leftUpTo(BARRIER_WAIT.multipliedBy(round));
         try {
           return checked(askHolder(holder, question, wait));
@@ -122,7 +123,13 @@ final class RoutedShard implements ShardSource {
   }
 
   private Deadline newPatience() {
-    return Deadline.after(read.deadline.leftUpTo(ClusterRead.INDEX_WAIT_MAX));
+    return Deadline.after(waitUpTo(ClusterRead.INDEX_WAIT_MAX));
+  }
+
+  /** Waits end before the read's deadline, so that its error can name the shard. */
+  private Duration waitUpTo(Duration max) {
+    Duration left = read.deadline.left();
+    return Collections.min(List.of(max, left.minus(left.dividedBy(4))));
   }
 
   private List<Member> candidates() {
@@ -198,7 +205,7 @@ final class RoutedShard implements ShardSource {
   /** The shard may have moved or split without this node knowing. */
   private void catchUpOnTable() throws Retired, ApiError, InterruptedException {
     try {
-      follow(read.node.table.confirmed(read.deadline.leftUpTo(TABLE_WAIT)));
+      follow(read.node.table.confirmed(waitUpTo(TABLE_WAIT)));
     } catch (StoreUnavailable e) {
       follow(ReadyShards.of(read.node.table)); // reads go on while shard 0 has no majority
     }

@@ -11,7 +11,6 @@ import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.model.BudgetScope;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Objects;
@@ -53,7 +52,8 @@ final class ShardReadClient implements MetricSource {
           transport.post(
               node, ShardReadServer.PATH, request(target, question, connection), SILENCE_MAX);
       requireSuccess(body);
-      answer = read(body, question.operation(), charges, body::close);
+      FrameInput frames = new FrameInput(body, charges, receivedBytes);
+      answer = read(frames, question.operation(), charges, body::close);
       if (!question.operation().isStreamed()) {
         connection.close();
       }
@@ -117,10 +117,9 @@ final class ShardReadClient implements MetricSource {
     }
   }
 
-  <T> ShardAnswer<T> read(
-      InputStream body, ShardOperation<T> operation, Charges charges, Runnable disconnect)
+  static <T> ShardAnswer<T> read(
+      FrameInput frames, ShardOperation<T> operation, Charges charges, Runnable disconnect)
       throws IOException {
-    FrameInput frames = new FrameInput(body, charges, receivedBytes);
     WireReader in = new WireReader(frames, LENGTH_MAX, charges);
     ShardMoment moment =
         new ShardMoment(

@@ -2,6 +2,7 @@ package io.rafttsdb.node.read;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.HttpReply;
@@ -161,7 +162,11 @@ public final class ShardReadServer {
         type == ApiError.Type.UNAVAILABLE
             || type == ApiError.Type.CANCELED
             || type == ApiError.Type.INTERNAL;
-    if (!isOfThisNode || failure instanceof ApiError.Unchecked) {
+    if (!isOfThisNode && failure instanceof MemoryRefused) {
+      frames.fail(
+          new ApiError(
+              type, "on the node that read shard " + target.shard() + ", " + error.getMessage()));
+    } else if (!isOfThisNode || failure instanceof ApiError.Unchecked) {
       frames.fail(error);
     } else if (type == ApiError.Type.UNAVAILABLE && failure instanceof QueryFailure ofStorage) {
       frames.fail(ReplicaMiss.of(ofStorage));

@@ -39,7 +39,7 @@ public final class ShardSet {
     ShardReader await() throws ApiError, InterruptedException;
   }
 
-  private record FixedHome(ShardReader await) implements Home {
+  record FixedHome(ShardReader await) implements Home {
     @Override
     public @Nullable Settings settings() {
       return await.settings();

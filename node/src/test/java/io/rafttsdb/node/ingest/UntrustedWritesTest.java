@@ -153,7 +153,7 @@ final class UntrustedWritesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"restore", "blocks/enter", "blocks/stage"})
+  @ValueSource(strings = {"read", "restore", "blocks/enter", "blocks/stage"})
   void theHeadersOfANodeOpenNoRouteOfNodes(String route) throws Exception {
     HttpResponse<String> answer = nodes.post(0, "/api/v1/cluster/" + route, new byte[0], AS_NODE);
 

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.node.read;
+
+import org.jspecify.annotations.NullMarked;
