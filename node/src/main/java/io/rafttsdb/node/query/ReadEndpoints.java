@@ -193,7 +193,7 @@ public final class ReadEndpoints implements MetricSource {
         permits.waiting());
     sink.counter(
         "raft_tsdb_queries_refused_total",
-        "Read requests rejected with 503 after timing out in the queue.",
+        "Read requests rejected at the concurrency limit.",
         permits.refused());
   }
 }

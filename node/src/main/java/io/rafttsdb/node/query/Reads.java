@@ -20,20 +20,16 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
-import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -341,41 +337,5 @@ public final class Reads {
   /** Runs another node's read under a permit, without waiting for one. */
   void serve(boolean isStreamed, Runnable work) throws ApiError, InterruptedException {
     permits(isStreamed ? Kind.SHARD_STREAM : Kind.SHARD_READ).runNow(work);
-  }
-
-  @FunctionalInterface
-  interface ShardWork<T> {
-    T run(ShardReplica shard) throws ApiError, InterruptedException;
-  }
-
-  /**
-   * Runs work on the replicas concurrently, the first on the caller's thread. The first failure in
-   * shard order is thrown, and interrupts the rest.
-   *
-   * @param what names the work in an error
-   */
-  static <T> List<T> onEachShard(
-      List<ShardReplica> replicas, String threadPrefix, String what, ShardWork<T> work)
-      throws ApiError, InterruptedException {
-    List<FutureTask<T>> others = new ArrayList<>();
-    for (ShardReplica shard : replicas.subList(1, replicas.size())) {
-      others.add(new FutureTask<>(() -> work.run(shard)));
-      Thread.ofVirtual().name(threadPrefix + shard.shard()).start(others.getLast());
-    }
-    try {
-      List<T> results = new ArrayList<>();
-      results.add(work.run(replicas.getFirst()));
-      for (FutureTask<T> task : others) {
-        results.add(task.get());
-      }
-      return results;
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof ApiError refused) {
-        throw refused;
-      }
-      throw new IllegalStateException(what + " failed unexpectedly", e);
-    } finally {
-      others.forEach(task -> task.cancel(true));
-    }
   }
 }

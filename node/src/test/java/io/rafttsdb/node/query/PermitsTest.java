@@ -62,4 +62,16 @@ final class PermitsTest {
     assertThat(permits.call(Permits.WAIT_MAX, () -> Thread.currentThread().isInterrupted()))
         .isFalse();
   }
+
+  @Test
+  void workForAnotherNodeIsRefusedInsteadOfQueued() throws Exception {
+    Permits one = new Permits("shard reads", 1);
+
+    one.runNow(() ->
+        assertThatThrownBy(() -> one.runNow(() -> {}))
+            .hasMessage("1 shard reads are already running"));
+
+    assertThat(one.refused()).isOne();
+    assertThat(one.running()).isZero();
+  }
 }
