@@ -197,6 +197,45 @@ class MembershipTest {
   }
 
   @Test
+  @Slow
+  void lastingListenersKeepUpAfterAFailedJoinAndADeadOneFailsNoJoin() throws Exception {
+    cluster = new TestCluster(root, 1);
+    cluster.startAll().awaitReady();
+    int dead = addListener();
+    cluster.stop(dead);
+    int alive = addListener();
+    Membership before = cluster.leader().membership().present();
+    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getByName(TestCluster.HOST))) {
+      String address = TestCluster.HOST + ":" + mute.getLocalPort();
+      List<Member> listeners = new ArrayList<>(before.listeners());
+      listeners.add(new Member("stalled", "abc", address, address));
+      assertThatThrownBy(() -> change(before.voters(), listeners))
+          .hasMessageContaining("NOPROGRESS");
+    }
+    cluster.start(dead);
+    cluster.write(batch("afterwards", 0, 0));
+    long written = cluster.leader().storage().publishedIndex();
+    for (int place : List.of(alive, dead)) {
+      assertThat(cluster.replica(place).awaitReadable(PATIENCE)).isGreaterThanOrEqualTo(written);
+      await().atMost(PATIENCE).until(() -> cluster.replica(place).status().ready());
+    }
+    assertThat(cluster.leader().membership().present().listeners()).hasSize(2);
+  }
+
+  private int addListener() throws Exception {
+    int place = cluster.startStranger();
+    Membership now = cluster.leader().membership().present();
+    List<Member> listeners = new ArrayList<>(now.listeners());
+    listeners.add(cluster.members.get(place));
+    await()
+        .atMost(PATIENCE)
+        .ignoreException(Unavailable.class)
+        .untilAsserted(() -> change(now.voters(), listeners));
+    cluster.replica(place).awaitReadable(PATIENCE);
+    return place;
+  }
+
+  @Test
   void aNewMemberBeginsWithASnapshotWhereTheLogIsGone() throws Exception {
     cluster.limits = SnapshotTest.smallLimits();
     cluster.startAll().awaitReady();

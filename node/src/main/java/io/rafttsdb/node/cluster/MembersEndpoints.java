@@ -12,6 +12,7 @@ import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -167,6 +168,9 @@ public final class MembersEndpoints implements AutoCloseable {
     ShardReplica replica =
         (request.path().equals(LEADER_PATH) ? table.replica(request) : table.home()).orElse(null);
     ShardMap shards = table.current();
+    if (replica == null && shards.hasStoredPlacement()) {
+      return passToHolder(request, shards, wait);
+    }
     if (replica == null
         || shards.isEmpty()
         || !(bootstrap.identity() instanceof Identity.Joined joined)) {
@@ -175,7 +179,28 @@ public final class MembersEndpoints implements AutoCloseable {
     if (replica.isLeader()) {
       return reply(action.run(request, new LocalNode(joined, replica, shards), wait));
     }
-    Member leader = replica.leader();
+    return pass(request, shards, replica.leader(), wait);
+  }
+
+  /** For a shard of which this node has no replica. */
+  private @Nullable HttpReply passToHolder(HttpRequest request, ShardMap shards, Duration wait)
+      throws BadParameter, ConnectException, WrongNode, InterruptedException {
+    String name = ShardTable.SHARD_PARAMETER;
+    int shard =
+        request.parameter(name) == null
+            ? Placement.HOME_SHARD
+            : parsed(name, required(request, name), Integer::valueOf);
+    if (shard != Placement.HOME_SHARD && shards.placement().row(shard).isEmpty()) {
+      return HttpReply.text(
+          404,
+          "the cluster has no shard " + shard + "; its shards are " + shards.routes().shards());
+    }
+    return pass(request, shards, shards.leader(shard), wait);
+  }
+
+  private @Nullable HttpReply pass(
+      HttpRequest request, ShardMap shards, @Nullable Member leader, Duration wait)
+      throws ConnectException, WrongNode, InterruptedException {
     if (leader == null) {
       return null;
     }
@@ -183,7 +208,7 @@ public final class MembersEndpoints implements AutoCloseable {
       return HttpReply.unavailable("the leader is changing; try again");
     }
     try {
-      return proxy.pass(request, PeerAddress.of(replica.clusterId(), leader), wait.plus(GRACE));
+      return proxy.pass(request, PeerAddress.of(shards.clusterId(), leader), wait.plus(GRACE));
     } catch (ConnectException | WrongNode e) {
       throw e; // a stopped or wiped leader did nothing, so its successor can be asked
     } catch (IOException e) {

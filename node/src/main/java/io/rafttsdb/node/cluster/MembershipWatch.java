@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
@@ -61,12 +62,20 @@ public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardT
     for (String http : others(own)) {
       Optional<MembersReport> report = peers.members(identity.clusterId(), http);
       if (report.isPresent()
-          && report.get().settled()
+          && (report.get().settled() || isDrained())
           && report.get().leavesOut(identity.memberId(), identity.clusterId(), own.index())) {
         return true;
       }
     }
     return false;
+  }
+
+  /** Then no shard needs this node's vote, however long the moves of other nodes take. */
+  private boolean isDrained() {
+    ShardMap shards = table.current();
+    return shards.hasStoredPlacement()
+        && shards.placement().rows().stream()
+            .noneMatch(row -> row.holders().contains(identity.memberId()));
   }
 
   /** HTTP addresses of the other members, both current and from when this node joined. */

@@ -132,7 +132,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
       return false;
     }
     Membership own = home.membership().present();
-    for (Member member : own.all()) {
+    for (Member member : table.current().hasStoredPlacement() ? own.voters() : own.all()) {
       if (!member.id().equals(home.self().id())) {
         Optional<MembersReport> report = peers.members(home.clusterId(), member.httpAddress());
         if (report.isPresent()

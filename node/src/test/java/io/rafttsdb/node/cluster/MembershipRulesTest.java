@@ -107,4 +107,20 @@ final class MembershipRulesTest {
       assertThat(found.orElseThrow().reason()).contains(refusal);
     }
   }
+
+  @Test
+  void withAFixedNumberOfCopiesListenersCountAsMembers() {
+    List<Member> all = voters(48).voters();
+    MemberAddress node = node("new", "new:9090", "new:10090");
+    Membership full = new Membership(1, true, all.subList(0, 5), all.subList(5, 48));
+    Membership almost = new Membership(1, true, all.subList(0, 5), all.subList(5, 47));
+    assertThat(MembershipRules.addRefusal(almost, node, "b", false)).isEmpty();
+    assertThat(MembershipRules.addRefusal(full, node, "b", false).orElseThrow().reason())
+        .endsWith("the limit is 48");
+    assertThat(
+            MembershipRules.addRefusal(full, node("node9", "h9:9090", "h9:10090"), "b", false)
+                .orElseThrow()
+                .reason())
+        .contains("replace-node");
+  }
 }

@@ -12,9 +12,11 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -237,5 +239,21 @@ final class FullHeadTest {
             .raw(RawRequest.labels("__name__", "paired", "__replica__", replica, "cluster", "c"))
             .field(RawRequest.SAMPLE, RawRequest.sample(timestampMs, 1));
     return new RawRequest().field(RawRequest.SERIES, series.bytes());
+  }
+
+  @Test
+  void aLeaderObeysTheFullestVoter() {
+    HeadGauge head = new HeadGauge(List::of, 1000, System::nanoTime);
+    HeadGauge.Voter small = new HeadGauge.Voter("small", 100, Map.of(1, 10L));
+    head.update(
+        LongStream.empty(),
+        List.of(small, new HeadGauge.Voter("busy", 2000, Map.of(1, 10L, 9, 1790L))));
+    assertThat(head.room().level()).isEqualTo(HeadGauge.HeadRoom.Level.CLOSED);
+    try (HeadGauge.Reservation room = head.newReservation()) {
+      assertThat(room.admit(1)).as("one series a minute").isEmpty();
+      assertThat(room.admit(1).orElseThrow().reason()).contains("1800 of 2000", "on busy");
+    }
+    head.update(LongStream.empty(), List.of(small));
+    assertThat(head.room().level()).isEqualTo(HeadGauge.HeadRoom.Level.ROOM);
   }
 }
