@@ -280,7 +280,8 @@ final class MembersCommand implements Callable<Integer> {
       name = "remove-node",
       description = {
         "Permanently removes a member, running or not. A running node stops taking part"
-            + " and reports that; its data directory is kept."
+            + " and reports that; its data directory is kept. After a scale-out, its replicas"
+            + " are first moved to the other nodes and deleted."
       })
   static final class RemoveNode implements Callable<Integer> {
 
@@ -290,7 +291,8 @@ final class MembersCommand implements Callable<Integer> {
     @Option(
         names = "--force",
         description =
-            "Remove it even if no majority of the remaining members is running; writes then stop.")
+            "Remove it even if no majority of the remaining members is running; writes then stop."
+                + " Also if its replicas have nowhere to go.")
     private boolean force;
 
     @Mixin private ClusterOptions cluster;

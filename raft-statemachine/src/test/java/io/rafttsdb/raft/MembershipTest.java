@@ -197,7 +197,6 @@ class MembershipTest {
   }
 
   @Test
-  @Slow
   void lastingListenersKeepUpAfterAFailedJoinAndADeadOneFailsNoJoin() throws Exception {
     cluster = new TestCluster(root, 1);
     cluster.startAll().awaitReady();

@@ -28,7 +28,7 @@ class ObservationsTest {
   @ValueSource(
       strings = {
         "12:00Z WARN  ConsistencyCheck: the replicas are not compared now: no leader",
-        "12:00Z ERROR PeerMonitor$ClockComparison: clock UNFIT: 3599954 ms off the median",
+        "12:00Z ERROR ClockComparison: clock UNFIT: 3599954 ms off the median",
         "# HELP raft_tsdb_state_diverged 1 while it differs from the majority",
         "raft_tsdb_state_diverged{shard=\"0\"} 0",
         "raft_tsdb_state_checks_diverged_total{shard=\"1\"} 0.0",

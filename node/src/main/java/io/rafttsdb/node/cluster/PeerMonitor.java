@@ -102,11 +102,15 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     var _ = thread.scheduleWithFixedDelay(this::round, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
+  /** A sealed Head needs no reserve beside its children, which are about to replace it. */
   private long headBytes() {
     ShardMap shards = table.current();
     return shards.isEmpty()
         ? -1
-        : shards.localReplicas().stream().mapToLong(each -> each.storage().stats().bytes()).sum();
+        : shards.localReplicas().stream()
+            .filter(each -> each.storage().seal().isEmpty())
+            .mapToLong(each -> each.storage().stats().bytes())
+            .sum();
   }
 
   /** Catches exceptions, since an uncaught one would cancel the schedule. */
@@ -475,84 +479,6 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       answers.forEach((voter, last) ->
           sink.gauge(
               "raft_tsdb_member_answers", help, isSilent(voter, last) ? 0 : 1, "member", voter));
-    }
-  }
-
-  /** Compares this node's wall clock with those of the other voters. Not thread-safe. */
-  static final class ClockComparison {
-
-    private static final Logger log = LoggerFactory.getLogger(ClockComparison.class);
-
-    /** With a longer round trip, the time in an answer is too imprecise. */
-    static final Duration ROUND_TRIP_MAX = Duration.ofSeconds(2);
-
-    /** How long a reading stays valid. */
-    private static final Duration ANSWER_MAX_AGE = Duration.ofSeconds(10);
-
-    /** A peer's wall clock minus this node's monotonic clock, and when it was read. */
-    private record Reading(long wallLessSteadyMs, long seenNanos) {}
-
-    private final ClockGauge gauge;
-    private final Map<String, Reading> readings = new HashMap<>();
-
-    ClockComparison(ClockGauge gauge) {
-      this.gauge = gauge;
-    }
-
-    /** Judges this node's clock, and returns the peers whose clocks are good enough to lead. */
-    Set<String> judge(List<Member> voters, String self, Map<String, NodeState> answers) {
-      long now = System.nanoTime();
-      answers.forEach((name, state) -> record(name, state));
-      readings.values().removeIf(each -> now - each.seenNanos > ANSWER_MAX_AGE.toNanos());
-      Set<String> names = new HashSet<>();
-      voters.forEach(voter -> names.add(voter.name()));
-      names.remove(self);
-
-      long own = gauge.wallLessSteadyMs();
-      List<Long> ahead = new ArrayList<>();
-      readings.forEach((name, each) -> {
-        if (names.contains(name)) {
-          ahead.add(each.wallLessSteadyMs - own);
-        }
-      });
-      ClockVerdict before = gauge.verdict();
-      ClockVerdict verdict = ClockVerdict.of(before, voters.size(), ahead);
-      gauge.judged(verdict, own);
-      logChange(before, verdict);
-      return readings.entrySet().stream()
-          .filter(each -> verdict.isFit(each.getValue().wallLessSteadyMs - own))
-          .map(Map.Entry::getKey)
-          .collect(Collectors.toSet());
-    }
-
-    /** Assumes that the peer read its clock halfway through the round trip. */
-    private void record(String name, NodeState state) {
-      if (state.timeMs() == NodeState.NO_TIME || state.roundTrip().compareTo(ROUND_TRIP_MAX) > 0) {
-        return;
-      }
-      long middleNanos = state.arrivedNanos() - state.roundTrip().toNanos() / 2;
-      readings.put(
-          name,
-          new Reading(
-              state.timeMs() - TimeUnit.NANOSECONDS.toMillis(middleNanos), state.arrivedNanos()));
-    }
-
-    private static void logChange(ClockVerdict before, ClockVerdict verdict) {
-      if (before.kind() == verdict.kind()) {
-        return;
-      }
-      switch (verdict.kind()) {
-        case UNFIT, DISPUTED ->
-            log.error(
-                "clock status is {}: this node is {} ms off the median of the members' clocks",
-                verdict.kind(),
-                verdict.offsetMs());
-        case FIT, UNKNOWN ->
-            log.info(
-                "clock status is {}: this node is {} ms off the median of the members' clocks",
-                verdict.kind(),
-                verdict.offsetMs());
-      }
     }
   }
 }

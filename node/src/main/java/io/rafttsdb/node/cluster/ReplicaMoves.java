@@ -31,7 +31,19 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   @FunctionalInterface
   private interface Obstacle {
     /** What is left to wait for; empty if nothing. */
-    Optional<String> in(ShardMap shards) throws StoreUnavailable, InterruptedException;
+    Optional<String> in(ShardMap shards) throws Cancelled, StoreUnavailable, InterruptedException;
+  }
+
+  /**
+   * The opposite change was requested. Clients must stop repeating this one, or each would undo the
+   * other.
+   */
+  private static final class Cancelled extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    Cancelled(String message) {
+      super(message);
+    }
   }
 
   /** A split needs the members that it was planned with. It ends by itself, even if one is dead. */
@@ -75,8 +87,8 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         deadline,
         shards -> {
           Placement table = shards.placement();
-          if (table.draining().contains(node.id())) {
-            return Optional.of("it is being removed");
+          if (table.draining().contains(node.id()) || !shards.members().contains(node.id())) {
+            throw new Cancelled("adding " + node.name() + " was cancelled by remove-node");
           }
           return unfilled(survey(shards), node).or(() -> heldByFormer(node.name(), shards));
         });
@@ -147,7 +159,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         shards -> {
           if (!shards.placement().draining().contains(leaving.id())
               && shards.members().contains(leaving.id())) {
-            return Optional.of("another request has cancelled its drain");
+            throw new Cancelled("removing " + leaving.name() + " was cancelled by add-node");
           }
           List<Integer> held = shardsOf(leaving.id()::equals, shards);
           return held.isEmpty()
@@ -159,10 +171,8 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   private static boolean isHopeless(Survey survey, Member leaving) {
-    // With fewer nodes than copies, the planner drops the replicas without successors.
     return !survey.reports().containsKey(leaving.id())
-        || (survey.eligible().size() >= survey.table().replicas()
-            && Planner.drainRefusal(survey, leaving).isPresent());
+        || Planner.drainRefusal(survey, leaving).isPresent();
   }
 
   /**
@@ -230,6 +240,8 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         }
         Pause.of(PAUSE);
       }
+    } catch (Cancelled e) {
+      return new ChangeResult.Refused(String.valueOf(e.getMessage()));
     } catch (StoreUnavailable e) {
       return new ChangeResult.NotNow(doing + ": " + e.getMessage());
     }

@@ -170,7 +170,7 @@ public final class Planner {
   }
 
   private int copies() {
-    return Math.min(survey.table().replicas(), nodes.size());
+    return survey.table().replicas();
   }
 
   private void correctCopies(ShardRow row) {
@@ -253,7 +253,16 @@ public final class Planner {
       return Optional.empty();
     }
     Planner planner = new Planner(survey);
-    planner.nodes.remove(leaving.id());
+    if (planner.nodes.remove(leaving.id()) != null
+        && !table.draining().isEmpty()
+        && planner.nodes.size() < table.replicas()) {
+      return Refusal.because(
+          "each shard needs "
+              + table.replicas()
+              + " copies, and "
+              + table.draining()
+              + " are being removed already. Add a node first, or accept fewer copies with --force");
+    }
     for (ShardRow row : table.rows()) {
       if (!row.wanted().contains(leaving.id()) || row.wanted().size() > table.replicas()) {
         continue;

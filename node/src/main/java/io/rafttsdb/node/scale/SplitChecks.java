@@ -1,5 +1,7 @@
 package io.rafttsdb.node.scale;
 
+import static io.rafttsdb.node.placement.Planner.SHARDS_PER_NODE_MAX;
+
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
@@ -13,9 +15,6 @@ import java.util.Optional;
 
 /** What must hold before shards are split. */
 final class SplitChecks {
-
-  /** Each replica has its own threads, buffers and fsyncs. */
-  static final int SHARDS_PER_NODE_MAX = 16;
 
   /** A Raft group's id has eight bits for the shard. */
   private static final int SHARD_NUMBERS = 256;
@@ -35,6 +34,12 @@ final class SplitChecks {
     }
     if (goal.replicas() > view.members().all().size()) {
       return Refusal.because(goal.replicas() + " replicas need as many nodes: add nodes first");
+    }
+    if (goal.replicas() == Placement.ALL_NODES
+        && !placement.isOnAllNodes()
+        && !view.members().listeners().isEmpty()) {
+      return Refusal.because(
+          "a copy on every node needs all members to vote: remove the listeners first");
     }
     Map<String, Integer> perNode = new HashMap<>();
     int nextShard = placement.nextShard();
@@ -65,7 +70,8 @@ final class SplitChecks {
     boolean isJoining =
         view.placement().replicas() == Placement.ALL_NODES
             && view.members().all().size() != row.wanted().size();
-    if (!view.members().settled() || isJoining) {
+    boolean isLeaving = view.placement().draining().stream().anyMatch(row.holders()::contains);
+    if (!view.members().settled() || isJoining || isLeaving) {
       return Refusal.because("a node is joining or leaving the cluster");
     }
     if (!row.wanted().equals(row.holders())) {

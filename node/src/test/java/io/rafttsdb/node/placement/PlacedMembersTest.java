@@ -16,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,10 +83,24 @@ final class PlacedMembersTest {
     assertThat(refused.statusCode()).as(refused.body()).isEqualTo(409);
     assertThat(refused.body()).contains("has nowhere to go");
 
-    for (int node = 3; node < 6; node++) {
-      add(node);
-      assertThat(copies(node)).hasSize(1);
+    AtomicBoolean isGrowing = new AtomicBoolean(true);
+    FutureTask<Integer> writer =
+        new FutureTask<>(() -> {
+          while (isGrowing.get()) {
+            write(0);
+          }
+          return written;
+        });
+    Thread.startVirtualThread(writer);
+    try {
+      for (int node = 3; node < 6; node++) {
+        add(node);
+        assertThat(copies(node)).hasSize(1);
+      }
+    } finally {
+      isGrowing.set(false);
     }
+    var _ = writer.get();
     assertRowsHave(0, 3);
     nodes.stop(
         5); // a listener that dies in the term in which it joined must not fail the next join
@@ -119,6 +135,20 @@ final class PlacedMembersTest {
         .extracting(Member::name)
         .containsExactly("n0", "n1", "n2", "n3", "n6");
     assertHasEverything(6);
+  }
+
+  @Test
+  void aForcedRemovalOfARunningLeaderLeavesFewerCopies() throws Exception {
+    add(1);
+    add(2);
+    nodes.startScaleOut("shards=2&replicas=3");
+    nodes.awaitScaleOut();
+    done(() -> nodes.post(0, "/api/v1/cluster/leader?to=n2&shard=1", new byte[0]));
+    remove(0, "n2?force=true");
+    assertRowsHave(0, 2);
+    awaitRemoved(2);
+    write(1);
+    assertHasEverything(1);
   }
 
   private void add(int node) throws Exception {

@@ -93,6 +93,16 @@ final class PlannerTest {
   }
 
   @Test
+  void aDrainNeverCostsACopyButARemovedNodeIsDropped() {
+    cluster.table = cluster.table.withDraining(List.of(id(0)));
+    assertThat(cluster.plan()).isFalse();
+    cluster.members.remove(id(0));
+    cluster.settle();
+    assertThat(cluster.shardsOn(id(0))).isZero();
+    assertThat(cluster.table.draining()).isEmpty();
+  }
+
+  @Test
   void overlappingChangesEndEvenAndWithAllCopies() {
     for (int seed = 0; seed < 15; seed++) {
       int replicas = List.of(Placement.ALL_NODES, 3, 5).get(seed % 3);
