@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -63,7 +64,11 @@ final class PeerWatch {
     long now = System.nanoTime();
     List<Appender> appenders = quorum.appenders();
     for (Appender appender : appenders) {
-      Supplier<List<Member>> follower = () -> List.of(Member.of(appender.getFollower().getPeer()));
+      Supplier<List<Member>> follower =
+          () ->
+              lacksOnlyThisGroup(appender, now)
+                  ? List.of()
+                  : List.of(Member.of(appender.getFollower().getPeer()));
       check(appender.heartbeats, now, follower, "has not answered heartbeats");
       check(appender.entries, now, follower, "has not answered log entries");
     }
@@ -72,13 +77,36 @@ final class PeerWatch {
     checkAppenders(appenders, now);
   }
 
+  /**
+   * A node whose replica is not running is still reachable. Reconnecting would stall the other
+   * shards.
+   */
+  private boolean lacksOnlyThisGroup(Appender own, long now) {
+    return !own.heartbeats.isAnswering(now)
+        && appendersTo(own.getFollowerId()).anyMatch(each -> each.heartbeats.isAnswering(now));
+  }
+
+  /** Votes travel on the connection for entries, so it works if another shard's entries arrive. */
+  private List<Member> takingNoEntries(long now) {
+    return raft.otherMembers().stream()
+        .filter(peer -> appendersTo(peer.peerId()).noneMatch(each -> each.entries.isAnswering(now)))
+        .toList();
+  }
+
+  private Stream<Appender> appendersTo(RaftPeerId peer) {
+    return ReadIndexRpc.Quorums.appendersTo(division.getRaftServer(), peer);
+  }
+
   private void checkLeader(long now) {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
     if (leader == null && info.isAlive()) {
       election.asked(now);
       check(
-          election, now, raft::otherMembers, "has not completed a leader election with this node");
+          election,
+          now,
+          () -> takingNoEntries(now),
+          "has not completed a leader election with this node");
     } else {
       election.answered(now);
       Supplier<List<Member>> asked =

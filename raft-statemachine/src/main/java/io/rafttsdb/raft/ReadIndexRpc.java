@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -19,6 +20,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -56,6 +58,14 @@ public final class ReadIndexRpc implements RpcType {
 
     ReadIndexQuorum of(RaftGroupId group) {
       return groups.computeIfAbsent(group, each -> new ReadIndexQuorum());
+    }
+
+    /** Those of all groups that this server leads. They share their connections. */
+    static Stream<Appender> appendersTo(RaftServer server, RaftPeerId peer) {
+      return ((Factory) server.getFactory())
+          .quorums.groups.values().stream()
+              .flatMap(quorum -> quorum.appenders().stream())
+              .filter(appender -> appender.getFollowerId().equals(peer));
     }
 
     static void forget(RaftServer server, RaftGroupId group) {

@@ -15,6 +15,8 @@ final class Silence {
   // Guarded by this.
   private boolean isWaiting;
   private long sinceNanos;
+  private boolean hasAnswered;
+  private long answeredNanos;
   private int doublings;
   private int timeoutsInRow;
 
@@ -50,6 +52,13 @@ final class Silence {
     }
     isWaiting = false;
     timeoutsInRow = 0;
+    hasAnswered = true;
+    answeredNanos = nowNanos;
+  }
+
+  /** Whether a reply came so recently that its connection can't be what made others time out. */
+  synchronized boolean isAnswering(long nowNanos) {
+    return hasAnswered && nowNanos - answeredNanos < limitNanos / 3;
   }
 
   /** True once for each time-out; the next request starts a new wait. */

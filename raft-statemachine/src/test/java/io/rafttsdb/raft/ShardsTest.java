@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,6 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -109,6 +111,34 @@ class ShardsTest {
     assertThat(node.replica(1)).containsSame(before.get(1));
     assertThat(before.get(1).prepared().share).isEqualTo(0.25);
     assertThat(failures).isEmpty();
+  }
+
+  @Test
+  void anAbsentReplicaDoesNotCostOtherShardsTheirConnection() throws Exception {
+    startAll();
+    List<Integer> leaders = IntStream.range(0, SHARDS).mapToObj(this::leaderOf).toList();
+    int ofSeveral =
+        leaders.stream()
+            .filter(each -> Collections.frequency(leaders, each) > 1)
+            .findFirst()
+            .orElseThrow();
+    int shard = leaders.lastIndexOf(ofSeveral);
+    int follower = (ofSeveral + 1) % NODES;
+    ShardReplica leader = running(members.get(ofSeveral), shard);
+
+    node(follower).stop(shard);
+    write(shard, 1);
+    long limitMs = PeerWatch.silenceLimit(leader.raft().division()).plusSeconds(2).toMillis();
+    await()
+        .atMost(PATIENCE)
+        .until(() ->
+            leader.membership().contacts().values().stream()
+                .anyMatch(each -> each.silentMs() > limitMs));
+
+    assertThat(leader.metrics())
+        .filteredOn(each -> each.name().equals("raft_reconnects_total"))
+        .extracting(each -> each.value().getAsDouble())
+        .containsExactly(0.0);
   }
 
   @Test
