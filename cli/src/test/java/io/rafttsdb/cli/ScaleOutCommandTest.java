@@ -67,6 +67,7 @@ final class ScaleOutCommandTest {
                   .containsExactlyInAnyOrder(
                       "shard-0", "shard-5", "shard-6", "shard-7", "shard-8"));
 
+      run(nodes, ExitCode.OK, "verify");
       IntStream.range(0, 3).forEach(nodes::stop);
       nodes.startAll();
       writeAndCount(nodes);
