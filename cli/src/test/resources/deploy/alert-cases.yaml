@@ -9,7 +9,7 @@ RaftTsdbElections: { 'raft_tsdb_raft_term{shard="0"}': 1+1x7, 'raft_tsdb_raft_vo
 RaftTsdbFollowerLags:
   raft_tsdb_raft_commit_index{shard="0",instance="b"}: 20000+100x12
   raft_tsdb_raft_applied_index{shard="0"}: 5x12
-RaftTsdbReplicaDown: { raft_tsdb_replicas_lost: 0 1x12, raft_tsdb_replicas_stopped: 0x13 }
+RaftTsdbReplicaDown: { raft_tsdb_replicas_lost: 0 1x12, raft_tsdb_replicas_stopped: 0 0x12 }
 RaftTsdbWritesTurnedAway: { 'raft_tsdb_write_requests_total{status="503"}': 1+6x14 }
 RaftTsdbSamplesRefused: { 'raft_tsdb_samples_refused_total{shard="0"}': 0+1x34 }
 RaftTsdbCertificateEnds: { raft_tsdb_certificate_expiry_timestamp_seconds: 86400x2 }

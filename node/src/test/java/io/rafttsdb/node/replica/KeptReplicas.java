@@ -14,14 +14,19 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /** Looks at the replicas of a cluster in this process. */
 record KeptReplicas(NodesInProcess nodes) {
   static final int SERIES = 12;
 
   void write(int node) throws Exception {
+    write(node, Duration.ZERO);
+  }
+
+  void write(int node, Duration ago) throws Exception {
     for (int i = 0; i < SERIES; i++) {
-      assertThat(nodes.write(node, "m" + i, System.currentTimeMillis(), i, LIMIT))
+      assertThat(nodes.write(node, "m" + i, System.currentTimeMillis() - ago.toMillis(), i, LIMIT))
           .isInstanceOf(WriteOutcome.Acknowledged.class);
     }
   }

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
+import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.node.shard.ShardMap;
@@ -27,7 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One shard with three copies on four nodes, moved by hand. */
+/** Nodes that receive replicas. */
 @Slow
 class ReplicaMoveTest {
   private static final int SHARD = 1;
@@ -84,6 +85,33 @@ class ReplicaMoveTest {
           .isInstanceOf(ReplicaFailure.Unavailable.class);
       assertThat(kept.directory(receiver, SHARD)).exists();
       assertThat(nodes.shards(receiver).replica(SHARD)).isPresent();
+    }
+  }
+
+  @Test
+  void aJoiningNodeStartsNoRetiredShardAndCopiesTheOthersWithTheirBlocks() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(root, 2, "shards = 2")) {
+      KeptReplicas kept = new KeptReplicas(nodes);
+      nodes.start(0, nodes.dataOf(0), nodes.alone(0));
+      for (int hoursAgo = 4; hoursAgo >= 0; hoursAgo--) {
+        kept.write(0, Duration.ofHours(hoursAgo));
+      }
+      await().atMost(LIMIT).until(() -> kept.metricSum(0, "blocks") >= 2);
+      nodes.scaleOut(4);
+
+      nodes.start(1, nodes.dataOf(1), "join = true");
+      String add =
+          "/api/v1/cluster/members?name=n1&http=" + nodes.httpOf(1) + "&raft=" + nodes.raftOf(1);
+      assertThat(nodes.post(0, add, new byte[0]).statusCode()).isIn(200, 202);
+
+      for (int shard : nodes.shards(0).routes().shards()) {
+        kept.awaitVoter(1, shard);
+        assertThat(ReplicaOrigin.read(kept.directory(1, shard))).contains(ReplicaOrigin.COPY);
+      }
+      assertThat(DataDirectory.shardNumbers(nodes.dataOf(1))).containsExactly(0, 2, 3, 4, 5);
+      assertThat(kept.metricSum(1, "replicas_deleted_total")).isZero();
+      assertThat(kept.metricSum(1, "head_series")).isEqualTo(KeptReplicas.SERIES);
+      assertThat(kept.metricSum(1, "blocks_present")).isPositive();
     }
   }
 
