@@ -1,23 +1,32 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.api.ReadToken;
+import io.rafttsdb.node.http.JoinedReplies;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.shard.LeaderProxy.LeaderChanged;
 import io.rafttsdb.node.shard.LeaderSearch;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.wire.Snappy;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +59,9 @@ final class LeaderForwarder {
   /** Extra wait after the deadline, so that the leader can report the timeout itself. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
+  /** Labels compress well, so several messages of this length fit into a bundle. */
+  private static final int BUNDLED_MESSAGE_BYTES_MAX = 2 * WriteBundle.BYTES_MAX;
+
   private final PeerTransport client;
   private final Instruments instruments;
 
@@ -66,11 +78,120 @@ final class LeaderForwarder {
   /** Sends a write to the leader. Never blocks. */
   Forwarded forward(
       LeaderSearch search, Member member, String rules, RequestBody body, Duration left) {
+    Map<String, String> headers = headers(rules, body, left);
+    headers.put(SHARD_HEADER, Integer.toString(search.shard()));
+    return new Forwarded(
+        search,
+        member,
+        send(
+            search.addressOf(member),
+            headers,
+            body.compressed(),
+            left,
+            search.whileLeading(member)));
+  }
+
+  /**
+   * Sends those parts of a write that can share a {@link WriteBundle}, and returns them by shard.
+   * The budget stays charged with {@link Bundled#bytes}.
+   */
+  Bundled forwardInBundles(
+      ShardMap shards,
+      RequestBody whole,
+      List<ShardMessage> messages,
+      String rules,
+      RequestBudget budget,
+      Duration left) {
+    // Older members know no bundles, and the positions of one part may fill a reply.
+    if (!shards.hasStoredPlacement() || whole.wantsPositions() || !left.isPositive()) {
+      return Bundled.NONE;
+    }
+    Map<Member, List<ShardMessage>> byLeader = new HashMap<>();
+    for (ShardMessage each : messages) {
+      // Nothing may wait for shard 0, which can be unavailable on its own.
+      boolean fits =
+          each.shard() != Placement.HOME_SHARD
+              && each.message().length <= BUNDLED_MESSAGE_BYTES_MAX;
+      Member leader = fits ? shards.leader(each.shard()) : null;
+      if (leader != null && !leader.id().equals(shards.self().id())) {
+        byLeader.computeIfAbsent(leader, _ -> new ArrayList<>()).add(each);
+      }
+    }
+    byLeader.values().removeIf(parts -> parts.size() == 1);
+    long bytes =
+        byLeader.values().stream()
+            .flatMap(List::stream)
+            .mapToLong(each -> whole.derived(each.message()).compressingBytes())
+            .sum();
+    budget.charge(bytes);
+    Map<Integer, Forwarded> sent = new HashMap<>();
+    byLeader.forEach((leader, parts) -> {
+      for (WriteBundle bundle : bundles(parts)) {
+        forward(shards, leader, bundle, headers(rules, whole, left), left)
+            .forEach(each -> sent.put(each.search.shard(), each));
+      }
+    });
+    return new Bundled(sent, bytes);
+  }
+
+  record Bundled(Map<Integer, Forwarded> byShard, long bytes) {
+    static final Bundled NONE = new Bundled(Map.of(), 0);
+  }
+
+  private static List<WriteBundle> bundles(List<ShardMessage> messages) {
+    Snappy snappy = new Snappy();
+    List<WriteBundle> bundles = new ArrayList<>();
+    for (ShardMessage each : messages) {
+      WriteBundle.Part part =
+          new WriteBundle.Part(
+              each.shard(), snappy.compress(each.message(), each.message().length));
+      if (part.block().length > WriteBundle.BYTES_MAX) {
+        continue; // it is forwarded alone
+      }
+      if (bundles.isEmpty() || !bundles.getLast().hasRoom(part)) {
+        bundles.add(new WriteBundle());
+      }
+      bundles.getLast().add(part);
+    }
+    return bundles;
+  }
+
+  private List<Forwarded> forward(
+      ShardMap shards,
+      Member leader,
+      WriteBundle bundle,
+      Map<String, String> headers,
+      Duration left) {
+    List<LeaderSearch> searches =
+        bundle.parts().stream().map(part -> new LeaderSearch(shards, part.shard())).toList();
+    List<PeerRequest.Watch> watches =
+        searches.stream().map(each -> each.whileLeading(leader)).toList();
+    PeerRequest.Watch whileLeadingAll =
+        () -> {
+          for (PeerRequest.Watch each : watches) {
+            each.check();
+          }
+        };
+    headers.put(WriteBundle.HEADER, bundle.header());
+    CompletableFuture<List<PeerReply>> replies =
+        send(searches.getFirst().addressOf(leader), headers, bundle.body(), left, whileLeadingAll)
+            .thenApply(reply -> {
+              try {
+                return JoinedReplies.split(reply, searches.size());
+              } catch (IOException e) {
+                throw new CompletionException(e);
+              }
+            });
+    return IntStream.range(0, searches.size())
+        .mapToObj(i -> new Forwarded(searches.get(i), leader, replies.thenApply(all -> all.get(i))))
+        .toList();
+  }
+
+  private static Map<String, String> headers(String rules, RequestBody body, Duration left) {
     Map<String, String> headers = new HashMap<>();
     headers.put("Content-Type", WriteEndpoint.PROTOBUF);
     headers.put("Content-Encoding", "snappy");
     headers.put(LEFT_HEADER, Long.toString(left.toMillis()));
-    headers.put(SHARD_HEADER, Integer.toString(search.shard()));
     headers.put(RULES_HEADER, checksum(rules));
     if (body.wantsPositions()) {
       headers.put(RefusedPositions.HEADER, RefusedPositions.WANTED);
@@ -78,20 +199,21 @@ final class LeaderForwarder {
     if (body.urgency() == Urgency.MAY_WAIT) {
       headers.put(MAY_WAIT_HEADER, "true");
     }
-    PeerAddress leader = search.addressOf(member);
+    return headers;
+  }
+
+  private CompletableFuture<PeerReply> send(
+      PeerAddress leader,
+      Map<String, String> headers,
+      byte[] body,
+      Duration left,
+      PeerRequest.Watch watch) {
     PeerRequest request =
-        new PeerRequest(
-            leader,
-            "POST",
-            WriteEndpoint.PATH,
-            headers,
-            body.compressed(),
-            left.plus(GRACE),
-            search.whileLeading(member));
+        new PeerRequest(leader, "POST", WriteEndpoint.PATH, headers, body, left.plus(GRACE), watch);
     instruments
         .counter("raft_tsdb_write_forwarded_total", "Write requests forwarded to the leader.")
         .inc();
-    return new Forwarded(search, member, client.startCall(request));
+    return client.startCall(request);
   }
 
   /** A write that is on its way to the leader. */

@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -444,7 +445,6 @@ public final class ShardWriter {
     return present;
   }
 
-  /** Writes all shard messages concurrently, the first one on this thread. */
   private WriteReply writeToShards(
       RequestBody whole,
       List<ShardMessage> messages,
@@ -453,29 +453,44 @@ public final class ShardWriter {
       RequestBudget budget,
       long deadlineNanos)
       throws InterruptedException {
-    List<FutureTask<WriteReply>> tasks = new ArrayList<>();
+    Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+    LeaderForwarder.Bundled bundled =
+        forwarder.forwardInBundles(shards, whole, messages, rules, budget, left);
+    // A message that this node built may be only a part of a request with samples.
+    boolean isHomeOptional =
+        !hasSeriesAtHome(shards) && (messages.size() > 1 || !whole.isCompressed());
+    List<Callable<WriteReply>> writes = new ArrayList<>();
     for (ShardMessage each : messages) {
       Write write =
           Write.of(whole.derived(each.message()), each.shard(), rules, budget, deadlineNanos);
-      // A message that this node built may be only a part of a request with samples.
-      boolean isOptional =
-          each.shard() == HOME_SHARD
-              && !hasSeriesAtHome(shards)
-              && (messages.size() > 1 || !whole.isCompressed());
-      tasks.add(
-          new FutureTask<>(() ->
-              isOptional
-                  ? optionalMetadata.write(
-                      deadlineNanos, nanos -> appendOrForward(write.until(nanos)))
-                  : appendOrForward(write)));
+      LeaderForwarder.Forwarded sent = bundled.byShard().get(each.shard());
+      if (sent != null) {
+        writes.add(() -> finish(sent, write));
+      } else if (each.shard() == HOME_SHARD && isHomeOptional) {
+        writes.add(() ->
+            optionalMetadata.write(deadlineNanos, nanos -> appendOrForward(write.until(nanos))));
+      } else {
+        writes.add(() -> appendOrForward(write));
+      }
     }
+    List<WriteReply> replies = concurrently(writes);
+    budget.release(bundled.bytes());
+    for (int i = 0; i < messages.size(); i++) {
+      traceBack(replies.get(i), messages.get(i).origins());
+    }
+    return WriteReply.joined(shards.clusterId(), replies);
+  }
+
+  /** Runs the first write on this thread, and each other on its own. */
+  static List<WriteReply> concurrently(List<Callable<WriteReply>> writes)
+      throws InterruptedException {
+    List<FutureTask<WriteReply>> tasks = writes.stream().map(FutureTask::new).toList();
     tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-shard")::start);
     tasks.getFirst().run();
     List<WriteReply> replies = new ArrayList<>();
     try {
-      for (int i = 0; i < messages.size(); i++) {
-        replies.add(tasks.get(i).get());
-        traceBack(replies.get(i), messages.get(i).origins());
+      for (FutureTask<WriteReply> task : tasks) {
+        replies.add(task.get());
       }
     } catch (ExecutionException e) {
       if (e.getCause() instanceof Exceeded exceeded) {
@@ -485,7 +500,7 @@ public final class ShardWriter {
     } finally {
       tasks.forEach(task -> task.cancel(true));
     }
-    return WriteReply.joined(shards.clusterId(), replies);
+    return replies;
   }
 
   private static void traceBack(WriteReply reply, @Nullable SampleOrigins origins) {

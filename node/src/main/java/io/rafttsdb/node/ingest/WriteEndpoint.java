@@ -5,6 +5,7 @@ import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.JoinedReplies;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.Router;
@@ -16,12 +17,14 @@ import io.rafttsdb.raft.Urgency;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -99,7 +102,7 @@ public final class WriteEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::relay, request -> counted(answer(request)));
+    router.postData(PATH, this::relay, this::answer);
   }
 
   public ShardWriter writer() {
@@ -152,24 +155,42 @@ public final class WriteEndpoint {
       String left = request.header(LeaderForwarder.LEFT_HEADER);
       // With TLS, PeerFilter has removed this header unless the sender has a node's certificate.
       if (left != null && user == null) {
-        long leftMs = Math.clamp(number(left), 0, DEADLINE.toMillis());
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leftMs);
-        String shard = request.header(LeaderForwarder.SHARD_HEADER);
-        int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
-        String rules = request.header(LeaderForwarder.RULES_HEADER);
-        boolean mayWait = request.header(LeaderForwarder.MAY_WAIT_HEADER) != null;
-        RequestBody body = body(request).with(mayWait ? Urgency.MAY_WAIT : Urgency.AT_ONCE);
-        return writer.writeForwarded(body, to, rules, deadlineNanos).withPositions().counted();
+        return answerForwarded(request, left);
       }
-      return isVersion2
-          ? writeVersion2(request, deadlineNanos()).counted()
-          : writer
-              .writeRequest(body(request).sentBy(request.client()), user, deadlineNanos())
-              .withPositions()
-              .plain();
+      return counted(
+          isVersion2
+              ? writeVersion2(request, deadlineNanos()).counted()
+              : writer
+                  .writeRequest(body(request).sentBy(request.client()), user, deadlineNanos())
+                  .withPositions()
+                  .plain());
     } catch (BadRequest e) {
-      return WriteReply.of(e).counted();
+      return counted(WriteReply.of(e).counted());
     }
+  }
+
+  private HttpReply answerForwarded(HttpRequest request, String left)
+      throws BadRequest, InterruptedException {
+    long leftMs = Math.clamp(number(left), 0, DEADLINE.toMillis());
+    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leftMs);
+    String rules = request.header(LeaderForwarder.RULES_HEADER);
+    boolean mayWait = request.header(LeaderForwarder.MAY_WAIT_HEADER) != null;
+    Urgency urgency = mayWait ? Urgency.MAY_WAIT : Urgency.AT_ONCE;
+    String parts = request.header(WriteBundle.HEADER);
+    if (parts == null) {
+      String shard = request.header(LeaderForwarder.SHARD_HEADER);
+      int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
+      RequestBody body = body(request).with(urgency);
+      return counted(
+          writer.writeForwarded(body, to, rules, deadlineNanos).withPositions().counted());
+    }
+    List<Callable<WriteReply>> writes = new ArrayList<>();
+    for (WriteBundle.Part part : WriteBundle.parse(parts, request.body()).parts()) {
+      RequestBody body = RequestBody.snappy(part.block()).with(urgency);
+      writes.add(() -> writer.writeForwarded(body, part.shard(), rules, deadlineNanos));
+    }
+    return JoinedReplies.join(
+        ShardWriter.concurrently(writes).stream().map(each -> counted(each.counted())).toList());
   }
 
   /** Parses a header that only nodes send; -1 if it is not a number. */

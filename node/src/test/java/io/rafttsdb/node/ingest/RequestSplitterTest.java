@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.Routes;
+import io.rafttsdb.node.shard.ScaleGoal;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -16,6 +20,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class RequestSplitterTest {
@@ -40,6 +45,24 @@ class RequestSplitterTest {
         Destinations.initial(SHARDS),
         RequestDecoderTest.NOBODY,
         RequestBudget.UNLIMITED);
+  }
+
+  @Test
+  void shardNumbersMayHaveGapsAndUseAllEightBits() throws MalformedMessage {
+    ShardRow only = new ShardRow(255, Piece.WHOLE, List.of(), List.of(), "");
+    Routes routes =
+        Routes.of(new Placement(new UUID(1, 2), 1, 3, 256, List.of(only), null, ScaleGoal.NONE));
+    byte[] message =
+        new RawRequest().field(RawRequest.SERIES, UP).field(RawRequest.SERIES, TWICE).bytes();
+    List<ShardMessage> parts =
+        splitter.splitWithOrigins(
+            message,
+            message.length,
+            new Destinations(routes, null),
+            RequestDecoderTest.NOBODY,
+            RequestBudget.UNLIMITED);
+    assertThat(parts).extracting(ShardMessage::shard).containsExactly(255);
+    assertThat(parts.getFirst().message()).isEqualTo(message);
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.shard.LeaderHints;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
@@ -16,6 +17,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class WritesAcrossSplitTest {
 
   private static final int NODES = 3;
-  private static final int SERIES = 20;
+  private static final int SERIES = 40;
   private static final byte[] NO_BODY = {};
   private static final String ADMIN = "/api/v1/admin/tsdb/";
   private static final long BEGIN_MS = System.currentTimeMillis();
@@ -52,7 +54,7 @@ final class WritesAcrossSplitTest {
     assertStatus(delete(1, "deleted_before"), 204);
     eventually(() -> {
       ShardReplica leader = nodes.replica(nodes.leader()).orElseThrow();
-      var _ = leader.seal(new Seal(Piece.WHOLE, List.of(1, 2))).get();
+      var _ = leader.seal(new Seal(Piece.WHOLE, List.of(1, 2, 3, 4))).get();
       assertThat(leader.storage().seal()).isPresent();
     });
   }
@@ -100,7 +102,7 @@ final class WritesAcrossSplitTest {
     requests.forEach(Thread::startVirtualThread);
     assertCount("deleted_during", SERIES);
 
-    nodes.scaleOut(2);
+    nodes.scaleOut(4);
 
     for (var request : requests) {
       assertStatus(request.get(), 204);
@@ -159,13 +161,48 @@ final class WritesAcrossSplitTest {
     });
     eventually(() ->
         assertThat(write(1, request).headers().firstValue("X-Raft-Tsdb-Token").orElse(""))
-            .matches(".*;1:\\d+,2:\\d+"));
+            .matches(".*;1:\\d+,2:\\d+,3:\\d+,4:\\d+"));
     assertCount("described", SERIES);
   }
 
   @Test
   void aSeriesWithInvalidLabelsIsStillRefusedForGood() {
     eventually(() -> assertStatus(write(0, series("twice", BEGIN_MS, "a", "1", "a", "2")), 400));
+  }
+
+  /** With four shards on three nodes, some node leads several. */
+  @Test
+  void partsForOneLeaderTravelTogetherAndKeepTheirRefusals() {
+    IntStream.range(0, NODES)
+        .forEach(node ->
+            eventually(() -> {
+              ShardMap shards = nodes.shards(node);
+              long otherLeaders =
+                  shards.routes().shards().stream()
+                      .map(shards::leader)
+                      .filter(leader -> !shards.self().equals(leader))
+                      .distinct()
+                      .count();
+              double before = forwarded(node);
+              assertStatus(write(node, series("bundled_" + node, BEGIN_MS)), 204);
+              assertThat(forwarded(node) - before).isEqualTo((double) otherLeaders);
+              assertCount("bundled_" + node, SERIES);
+
+              HttpResponse<String> refused = write(node, series("future", 2 * BEGIN_MS));
+              assertStatus(refused, 400);
+              assertThat(refused.body())
+                  .contains("and " + (SERIES - Refusals.MESSAGES_MAX) + " more");
+            }));
+  }
+
+  private static double forwarded(int node) throws Exception {
+    return nodes
+        .get(node, "/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith("raft_tsdb_write_forwarded_total"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .sum();
   }
 
   private static RawRequest ofSender(String sender, long timeMs) {

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -25,7 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One node with two shards, of which shard 0 is sealed. Its clock moves only when told to. */
+/**
+ * One node with two shards, of which shard 0 is sealed. Its wall clock moves only when told to, so
+ * that a slow split is no outage; rules may run a few seconds ahead of it.
+ */
 @Slow
 final class RulesAcrossSplitTest {
 
@@ -55,10 +59,12 @@ final class RulesAcrossSplitTest {
   @Test
   void slotsThatAreStoredBeforeASplitAreDeliveredAfterIt() throws Exception {
     seal();
-    String untilSoon = "input and on() vector(time()) < " + (nowMs + 1500) / 1000.0;
+    long soonMs = nowMs + 4000;
+    String untilSoon = "input and on() vector(time()) < " + soonMs / 1000.0;
     load("g", "1s", "{record: copy, expr: input}", "{record: brief, expr: " + untilSoon + "}");
+    long firstMs = slotMs("g");
     load("hourly", "1h", "{record: rare, expr: input}");
-    for (int slot = 0; slot < 3; slot++) {
+    while (slotMs("g") <= soonMs) {
       advance("g", 1000);
     }
     assertThat(value("count(copy)"))
@@ -70,12 +76,21 @@ final class RulesAcrossSplitTest {
 
     nodes.scaleOut(4);
 
-    awaitValue("sum(count_over_time(copy[5m]))", 5 * SERIES);
+    awaitEverySlot("copy", firstMs, 1000, SERIES);
     awaitValue("count(rare)", SERIES);
     awaitValue("count(last_over_time(brief[5m]))", SERIES);
     assertThat(value("count(brief)")).as("after their stale markers").isNaN();
     advance("g", 1000);
-    awaitValue("sum(count_over_time(copy[5m]))", 6 * SERIES);
+    awaitEverySlot("copy", firstMs, 1000, SERIES);
+
+    nowMs = slotMs("g") + Duration.ofSeconds(50).toMillis(); // an outage
+    AtomicInteger series = new AtomicInteger(); // a repeated sample is no backlog
+    until(
+        "the backlog is published for nodes without series",
+        () -> {
+          write("buffered", series.incrementAndGet(), "");
+          return !stored("rule-backlog").isEmpty();
+        });
   }
 
   @Test
@@ -83,14 +98,15 @@ final class RulesAcrossSplitTest {
     int series = 240; // each shard's half fits into a value, but not both, and not two slots
     write("wide", series, "x".repeat(10_000));
     seal();
-    load("g", "1s", "{record: copy, expr: wide}");
+    load("g", "7s", "{record: copy, expr: wide}");
+    long firstMs = slotMs("g");
     assertThat(stored("rule-samples/")).isNotEmpty();
-    advance("g", 1000);
+    advance("g", 7000);
     assertThat(stored("rule-slots/")).contains("gapFirstMs");
 
     nodes.scaleOut(4);
 
-    awaitValue("sum(count_over_time(copy[5m]))", 2 * series);
+    awaitEverySlot("copy", firstMs, 7000, series);
   }
 
   @Test
@@ -103,8 +119,8 @@ final class RulesAcrossSplitTest {
         "{alert: New, expr: vector(time()) > " + (beginMs / 1000 + 200) + "}");
     until("the old alert", () -> !alertmanager.sent("Old").isEmpty());
     seal();
-    int slots = 1;
-    for (; nowMs - beginMs < Duration.ofMinutes(5).toMillis(); slots++) {
+    long firstMs = slotMs("g");
+    while (nowMs - beginMs < Duration.ofMinutes(5).toMillis()) {
       advance("g", 30_000);
       assertThat(alertmanager.sent("Old").getLast().endsMs()).isGreaterThan(nowMs);
     }
@@ -112,7 +128,7 @@ final class RulesAcrossSplitTest {
 
     var _ = home().unseal(SEAL).get();
 
-    awaitValue("sum(count_over_time(ALERTS{alertname='Old'}[10m]))", slots * SERIES);
+    awaitEverySlot("ALERTS{alertname='Old'}", firstMs, 30_000, SERIES);
   }
 
   private ShardReplica home() {
@@ -130,19 +146,23 @@ final class RulesAcrossSplitTest {
         .collect(Collectors.joining());
   }
 
-  /** The time of a group's last slot, once that has written all it can; otherwise 0. */
-  private long slotMs(String group) throws Exception {
-    String json = stored(new GroupKey("ns", group).slotKey());
-    GroupStatus status =
-        json.isEmpty() ? null : JsonObject.parse(json.getBytes(UTF_8), GroupStatus::of);
-    return status == null || status.carryover().isWriting() ? 0 : status.slotMs();
+  /** Waits until a group's last slot has written all it can, and returns its time. */
+  private long slotMs(String group) {
+    String key = new GroupKey("ns", group).slotKey();
+    until("the first slot", () -> !stored(key).isEmpty());
+    return await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(
+            () -> JsonObject.parse(stored(key).getBytes(UTF_8), GroupStatus::of),
+            status -> !status.carryover().isWriting())
+        .slotMs();
   }
 
   /** Moves the clock just past the group's next slot, and waits for that. */
-  private void advance(String group, long intervalMs) throws Exception {
+  private void advance(String group, long intervalMs) {
     long nextMs = slotMs(group) + intervalMs;
     nowMs = nextMs + 100;
-    until("the next slot", () -> slotMs(group) == nextMs);
+    until("the next slot", () -> slotMs(group) >= nextMs);
   }
 
   private void write(String metric, int count, String padding) {
@@ -158,7 +178,7 @@ final class RulesAcrossSplitTest {
         "/config/v1/rules/ns",
         "{name: %s, interval: %s, query_offset: 0s, rules: [%s]}"
             .formatted(group, interval, String.join(", ", rules)));
-    until("the first slot", () -> slotMs(group) > 0);
+    var _ = slotMs(group);
   }
 
   private void post(String path, String body) {
@@ -170,7 +190,15 @@ final class RulesAcrossSplitTest {
         });
   }
 
-  private void awaitValue(String expr, int expected) {
+  private void awaitEverySlot(String selector, long firstMs, long intervalMs, int series) {
+    long lastMs = slotMs("g");
+    awaitValue(
+        "sum(count_over_time(%s[%dms] @ %s))"
+            .formatted(selector, lastMs - firstMs + 100, (lastMs + 50) / 1000.0),
+        series * ((lastMs - firstMs) / intervalMs + 1));
+  }
+
+  private void awaitValue(String expr, long expected) {
     await(expr).atMost(NodesInProcess.LIMIT).until(() -> value(expr), found -> found == expected);
   }
 
