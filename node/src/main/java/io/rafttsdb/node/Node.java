@@ -63,6 +63,7 @@ import io.rafttsdb.node.read.ShardLocator;
 import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.replica.ReplicaReports;
 import io.rafttsdb.node.rules.Rules;
+import io.rafttsdb.node.scale.ConfiguredScale;
 import io.rafttsdb.node.scale.PlacementEndpoint;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
 import io.rafttsdb.node.scale.SplitCoordinator;
@@ -250,7 +251,12 @@ public final class Node implements AutoCloseable {
         new MembersEndpoints(bootstrap, store, peers, monitor, new LeaderProxy(transport));
     this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
     this.planner = new PlannerLoop(store, monitor);
-    this.splits = new SplitCoordinator(table, store, peers);
+    this.splits =
+        new SplitCoordinator(
+            table,
+            store,
+            peers,
+            new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts));
     this.replicaReports = new ReplicaReports(table, disk, head);
     this.metrics = metrics();
 

@@ -8,6 +8,7 @@ import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
@@ -84,8 +85,39 @@ public final class Bootstrap {
       if (disagreement.isPresent()) {
         throw new ConfigError(disagreement.get().reason());
       }
+    } else if (!config.join()) {
+      // The numbers may be those of a cluster that has grown, and that this node is to join.
+      Optional<Refusal> impossible = config.firstCounts().refusal(config.members().size());
+      if (impossible.isPresent() && !bootstrap.findsCluster()) {
+        throw new ConfigError(
+            "configuration: "
+                + impossible.get().reason()
+                + ". If the cluster exists already, set join = true");
+      }
     }
     return bootstrap;
+  }
+
+  private boolean findsCluster() {
+    try {
+      for (MemberAddress peer : plan.others()) {
+        if (identityIfReachable(peer) instanceof Identity.Joined) {
+          return true;
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return false;
+  }
+
+  /**
+   * The shards and replicas that the cluster was created with; empty unless this node is a member.
+   */
+  public Optional<ShardCounts> foundedCounts() {
+    return identity instanceof Identity.Joined joined
+        ? Optional.of(joined.shape().counts())
+        : Optional.empty();
   }
 
   String name() {
@@ -401,12 +433,15 @@ public final class Bootstrap {
       members = List.copyOf(members);
     }
 
+    /** A node whose shards and replicas no new cluster can have only joins, and needs no shape. */
     static BootstrapPlan of(NodeConfig config) {
+      boolean joins =
+          config.join() || config.firstCounts().refusal(config.members().size()).isPresent();
       return new BootstrapPlan(
           config.name(),
           config.members(),
-          ClusterShape.of(config),
-          config.join(),
+          joins ? new ClusterShape(config.firstBlockRangeMs(), 1) : ClusterShape.of(config),
+          joins,
           config.security() == null ? "http" : "https");
     }
 
@@ -475,7 +510,7 @@ public final class Bootstrap {
       }
       MemberAddress known = joined.self().address();
       MemberAddress own = own(known);
-      if (!joins && !own.equals(known)) {
+      if (!config.join() && !own.equals(known)) {
         return Refusal.because(
             "the configuration has the member "
                 + shown(List.of(own))

@@ -6,6 +6,7 @@ import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
@@ -272,33 +273,51 @@ public sealed interface Identity {
     }
   }
 
-  /** The settings that are fixed when a cluster is created. */
-  public record ClusterShape(long blockRangeMs, int shards) {
+  /** What the founders of a cluster agreed on. */
+  public record ClusterShape(long blockRangeMs, ShardCounts counts) {
 
     private static final String BLOCK_RANGE = "block-range-ms";
     private static final String SHARDS = "shards";
+    private static final String SPLIT_INTO = "split-into";
+    private static final String REPLICAS = "replicas";
 
     public ClusterShape {
-      if (shards < 1 || shards > ReplicaConfig.SHARDS_MAX) {
+      if (counts.isOnAllNodes() && counts.shards() > ReplicaConfig.SHARDS_MAX) {
         throw new IllegalArgumentException(
-            shards + " shards, expected 1 to " + ReplicaConfig.SHARDS_MAX);
+            counts.shards() + " shards, expected 1 to " + ReplicaConfig.SHARDS_MAX);
       }
+    }
+
+    public ClusterShape(long blockRangeMs, int shards) {
+      this(blockRangeMs, new ShardCounts(shards, ShardCounts.ALL_NODES));
+    }
+
+    /** The shards of the bootstrap. Those that are not on every node come from a split. */
+    public int shards() {
+      return counts.isOnAllNodes() ? counts.shards() : 1;
     }
 
     /** The configured shape, with the defaults for a new cluster. */
     static ClusterShape of(NodeConfig config) {
-      Integer shards = config.shards();
-      return new ClusterShape(config.firstBlockRangeMs(), shards == null ? 1 : shards);
+      return new ClusterShape(config.firstBlockRangeMs(), config.firstCounts());
     }
 
     CheckedText in(CheckedText text) {
-      return text.with(BLOCK_RANGE, blockRangeMs).with(SHARDS, shards);
+      text.with(BLOCK_RANGE, blockRangeMs).with(SHARDS, shards());
+      return counts.isOnAllNodes()
+          ? text
+          : text.with(SPLIT_INTO, counts.shards()).with(REPLICAS, counts.replicas());
     }
 
     static ClusterShape from(CheckedText text) throws Malformed {
       try {
-        return new ClusterShape(
-            Long.parseLong(text.one(BLOCK_RANGE)), Integer.parseInt(text.one(SHARDS)));
+        long rangeMs = Long.parseLong(text.one(BLOCK_RANGE));
+        return text.all(REPLICAS).isEmpty()
+            ? new ClusterShape(rangeMs, Integer.parseInt(text.one(SHARDS)))
+            : new ClusterShape(
+                rangeMs,
+                new ShardCounts(
+                    Integer.parseInt(text.one(SPLIT_INTO)), Integer.parseInt(text.one(REPLICAS))));
       } catch (IllegalArgumentException e) {
         throw new Malformed("has an invalid block range or shard count: " + e.getMessage(), e);
       }
@@ -314,13 +333,21 @@ public sealed interface Identity {
                 + shown(coordinators.blockRangeMs)
                 + "; make it equal on every node");
       }
-      return coordinators.shards == shards
+      if (coordinators.counts.replicas() != counts.replicas()) {
+        return Refusal.because(
+            "its configuration has replicas = "
+                + ShardCounts.replicasText(counts.replicas())
+                + ", the coordinator's "
+                + ShardCounts.replicasText(coordinators.counts.replicas())
+                + "; make it equal on every node");
+      }
+      return coordinators.counts.shards() == counts.shards()
           ? Optional.empty()
           : Refusal.because(
               "its configuration has "
-                  + shards
+                  + counts.shards()
                   + " shards, the coordinator's "
-                  + coordinators.shards
+                  + coordinators.counts.shards()
                   + "; make it equal on every node");
     }
 
@@ -335,15 +362,16 @@ public sealed interface Identity {
                 + shown(blockRangeMs)
                 + ", which cannot be changed; remove the setting or use that value");
       }
+      // A larger number may be the result of a scale-out.
       Integer asked = config.shards();
-      return asked == null || asked == shards
+      return asked == null || asked >= shards()
           ? Optional.empty()
           : Refusal.because(
               "shards is "
                   + asked
                   + ", but the cluster was created with "
-                  + shards
-                  + ", which cannot be changed; remove the setting or use that value");
+                  + shards()
+                  + ", which cannot be reduced; remove the setting or use that value");
     }
 
     private static String shown(long rangeMs) {

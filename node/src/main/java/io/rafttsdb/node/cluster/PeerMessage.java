@@ -12,6 +12,7 @@ import io.rafttsdb.node.cluster.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.StartHistory.StartMessage;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.text.JsonObject;
@@ -265,11 +266,21 @@ public record PeerMessage<T>(
     }
 
     private static JsonObject with(ClusterShape shape, JsonObject json) {
-      return json.with("blockRangeMs", shape.blockRangeMs()).with("shards", shape.shards());
+      ShardCounts counts = shape.counts();
+      JsonObject plain =
+          json.with("blockRangeMs", shape.blockRangeMs()).with("shards", shape.shards());
+      return counts.isOnAllNodes()
+          ? plain
+          : plain.with("splitInto", counts.shards()).with("replicas", counts.replicas());
     }
 
     private static ClusterShape shape(JsonObject json) throws IOException {
-      return new ClusterShape(json.number("blockRangeMs"), (int) json.number("shards"));
+      long rangeMs = json.number("blockRangeMs");
+      return json.has("replicas")
+          ? new ClusterShape(
+              rangeMs,
+              new ShardCounts((int) json.number("splitInto"), (int) json.number("replicas")))
+          : new ClusterShape(rangeMs, (int) json.number("shards"));
     }
 
     static JsonObject of(Identity identity) {

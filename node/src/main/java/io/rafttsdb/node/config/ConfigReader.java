@@ -144,6 +144,7 @@ public final class ConfigReader {
           value("storage.path", ConfigReader::path),
           optional("storage.min-block-duration", PrometheusDuration::parse),
           optional("shards", Integer::valueOf),
+          optional("replicas", ShardCounts::parseReplicas),
           settings(),
           blockPolicy(),
           headBytesMax(),

@@ -36,6 +36,7 @@ public final class ConfigText {
     values.put("raft-address", config.raftBind());
     values.put("join", config.join());
     values.put("shards", config.shards());
+    values.put("replicas", map(config.replicas(), ShardCounts::replicasText));
     values.put("admin-api", config.adminApi());
     values.put("group-commit-wait-max", config.groupCommitWaitMax());
     values.put("leader-priority", config.leaderPriority());

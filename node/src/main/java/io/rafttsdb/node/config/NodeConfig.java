@@ -2,8 +2,8 @@ package io.rafttsdb.node.config;
 
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.parse.Feature;
-import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.nio.file.Path;
@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param members with the addresses at which other nodes reach them; the first coordinates the
  *     bootstrap. A node that waits to be added lists only itself
  * @param blockRange null: the cluster's value, two hours in a new cluster
- * @param shards null: the cluster's value, one in a new cluster
+ * @param shards of a new cluster; null: one
+ * @param replicas of a new cluster, see {@link ShardCounts}; null: all
  * @param leaderLease has no effect; accepted for compatibility with earlier releases
  * @param groupCommitWaitMax zero: no write waits for others
  * @param selfMonitoringInterval null: no self-monitoring
@@ -38,6 +39,7 @@ public record NodeConfig(
     Path storagePath,
     @Nullable Duration blockRange,
     @Nullable Integer shards,
+    @Nullable Integer replicas,
     SettingsChange settings,
     BlockPolicy blockPolicy,
     long headBytesMax,
@@ -85,8 +87,8 @@ public record NodeConfig(
           "http-address and raft-address are both " + httpBind + ", expected two ports");
     }
     Settings _ = settings.over(new Settings(blockRangeMs(blockRange), 0));
-    if (shards != null && (shards < 1 || shards > ReplicaConfig.SHARDS_MAX)) {
-      throw wrong("shards", shards, "1 to " + ReplicaConfig.SHARDS_MAX);
+    if (shards != null && (shards < 1 || shards > Piece.COUNT_MAX)) {
+      throw wrong("shards", shards, "1 to " + Piece.COUNT_MAX);
     }
     if (leaderPriority < 0 || leaderPriority > LEADER_PRIORITY_MAX) {
       throw wrong("leader-priority", leaderPriority, "0 to " + LEADER_PRIORITY_MAX);
@@ -128,7 +130,12 @@ public record NodeConfig(
 
   private static void checkMembers(String name, List<MemberAddress> members) {
     if (members.isEmpty() || members.size() > MEMBERS_MAX) {
-      throw new IllegalArgumentException(members.size() + " members, expected 1 to " + MEMBERS_MAX);
+      throw new IllegalArgumentException(
+          members.size()
+              + " members, expected 1 to "
+              + MEMBERS_MAX
+              + ". For a larger cluster, set replicas = 3, start the other nodes with join = true,"
+              + " and add them with raft-tsdb add-node");
     }
     Set<String> names = new HashSet<>();
     Set<Address> addresses = new HashSet<>();
@@ -154,6 +161,12 @@ public record NodeConfig(
       throw new IllegalArgumentException(
           "this node's name, " + name + ", is not among members " + names);
     }
+  }
+
+  /** The shards and replicas of a new cluster. */
+  public ShardCounts firstCounts() {
+    return new ShardCounts(
+        shards == null ? 1 : shards, replicas == null ? ShardCounts.ALL_NODES : replicas);
   }
 
   /** The block range of a new cluster. */

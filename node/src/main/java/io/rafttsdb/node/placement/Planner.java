@@ -69,7 +69,7 @@ public final class Planner {
       restingRows().forEach(row -> vacate(row, node -> !survey.members().contains(node)));
       restingRows().forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
       restingRows().forEach(this::correctCopies);
-      if (table.split() == null) {
+      if (table.split() == null && !table.goal().isInLastRound()) {
         restingRows().stream()
             .filter(this::mayBalance)
             .sorted(Comparator.comparingInt(row -> -fullest(row).shards()))

@@ -6,12 +6,15 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +37,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
   private final ShardTable table;
   private final ClusterStore store;
   private final PeerClient peers;
+  private final ConfiguredScale configured;
   private final SealDuty seals;
   private final Rounds thread = new Rounds("splits", this::round);
 
@@ -41,11 +45,14 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
   private @Nullable ShardSplit seen;
   private long seenNanos = System.nanoTime() - BETWEEN_SPLITS.toNanos();
   private String logged = "";
+  private boolean isCompared;
 
-  public SplitCoordinator(ShardTable table, ClusterStore store, PeerClient peers) {
+  public SplitCoordinator(
+      ShardTable table, ClusterStore store, PeerClient peers, ConfiguredScale configured) {
     this.table = table;
     this.store = store;
     this.peers = peers;
+    this.configured = configured;
     this.seals = new SealDuty(table);
   }
 
@@ -56,6 +63,21 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
   private Duration round() {
     try {
       ShardMap shards = table.current();
+      if (shards.isEmpty()) {
+        return REST_PAUSE;
+      }
+      Optional<ScaleGoal> first =
+          shards.hasStoredPlacement() || isCompared
+              ? Optional.empty()
+              : configured.firstGoal(shards.members().all().size());
+      if (first.isPresent()) {
+        begin(shards, first.get());
+        return ACTIVE_PAUSE;
+      }
+      if (!isCompared && table.isReady()) {
+        isCompared = true;
+        configured.warning(table.current().placement()).ifPresent(log::warn);
+      }
       if (!shards.hasStoredPlacement()) {
         return REST_PAUSE;
       }
@@ -79,17 +101,37 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
     return REST_PAUSE;
   }
 
+  /** Succeeds once in a cluster's life, since only the first table replaces none. */
+  private void begin(ShardMap shards, ScaleGoal goal)
+      throws StoreUnavailable, InterruptedException {
+    if (shards.home().takesWrites()
+        && shards.clusterVersion() >= ClusterVersions.SCALE_OUT
+        && store.update(shards.placement().withGoal(goal))) {
+      note(
+          "the new cluster gets "
+              + goal.shards()
+              + " shards with "
+              + goal.replicas()
+              + " replicas");
+    }
+  }
+
   /** Needs no barrier: a step that was planned from an outdated table is not stored. */
   private boolean advance(ShardMap shards) throws StoreUnavailable, InterruptedException {
     Duration inStep = Duration.ofNanos(System.nanoTime() - seenNanos);
-    SplitPlanner.Step step = SplitPlanner.next(ClusterView.collect(shards, peers), inStep);
+    ClusterView view = ClusterView.collect(shards, peers);
+    SplitPlanner.Step step = SplitPlanner.next(view, inStep);
     Placement changed = step.changed();
     if (changed == null) {
       note(step.text());
       return false;
     }
+    ShardSplit next = changed.split();
     boolean isEarly =
-        seen == null && changed.split() != null && inStep.compareTo(BETWEEN_SPLITS) < 0;
+        seen == null
+            && next != null
+            && view.series(next.parent().shard()) > 0
+            && inStep.compareTo(BETWEEN_SPLITS) < 0;
     if (isEarly || !store.update(changed)) {
       return false;
     }

@@ -61,8 +61,11 @@ final class SplitPlanner {
 
   private static Step plan(ClusterView view) {
     Placement placement = view.placement();
-    ScaleGoal goal = placement.goal();
+    ScaleGoal goal = placement.goal().round();
     ShardRow parent = placement.rows().stream().filter(goal::splits).findFirst().orElse(null);
+    if (parent == null && !placement.goal().isInLastRound()) {
+      return spread(view);
+    }
     if (parent == null) {
       return new Step(
           placement.withReplicas(goal.replicas()).withGoal(ScaleGoal.NONE), "all shards are split");
@@ -83,6 +86,24 @@ final class SplitPlanner {
     return new Step(
         placement.withSplit(split),
         "splitting shard " + parent.shard() + " into " + childrenText(split));
+  }
+
+  /** Between two rounds, lets the planner drop copies until the nodes have room for the next. */
+  private static Step spread(ClusterView view) {
+    Placement placement = view.placement();
+    ScaleGoal goal = placement.goal();
+    String text = "spreading " + goal.firstRound() + " shards before they are split again";
+    if (placement.replicas() != goal.replicas()) {
+      return new Step(placement.withReplicas(goal.replicas()), text);
+    }
+    if (placement.rows().stream().anyMatch(row -> row.holders().size() > goal.replicas())) {
+      return Step.waiting(text);
+    }
+    return SplitChecks.ofGoal(goal, view)
+        .map(full -> Step.waiting(text + "; for now " + full.reason()))
+        .orElseGet(() ->
+            new Step(
+                placement.withGoal(goal.withFirstRound(goal.shards())), "the shards are spread"));
   }
 
   private static Step switchOrAbort(ClusterView view, ShardSplit split, Duration inStep) {

@@ -60,7 +60,8 @@ public final class PlacementFormat {
         .with("shards", goal.shards())
         .with("replicas", goal.replicas())
         .with("pauseMaxMs", goal.pauseMax().toMillis())
-        .with("failure", goal.failure());
+        .with("failure", goal.failure())
+        .with("firstRound", goal.firstRound());
   }
 
   /** Only nodes write the table, so one that can't be read is a bug. */
@@ -104,6 +105,7 @@ public final class PlacementFormat {
         (int) json.number("shards"),
         (int) json.number("replicas"),
         Duration.ofMillis(json.number("pauseMaxMs")),
-        json.text("failure"));
+        json.text("failure"),
+        (int) json.number("firstRound"));
   }
 }

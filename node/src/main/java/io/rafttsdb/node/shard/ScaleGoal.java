@@ -10,12 +10,34 @@ import java.time.Duration;
  *     split while it moves
  * @param pauseMax after which a split that has not switched is aborted
  * @param failure why the cluster has given up, or empty
+ * @param firstRound if below {@code shards}, the cluster first splits into this many and spreads
+ *     them, since a node can't hold all
  */
-public record ScaleGoal(int shards, int replicas, Duration pauseMax, String failure) {
+public record ScaleGoal(
+    int shards, int replicas, Duration pauseMax, String failure, int firstRound) {
 
   public static final Duration PAUSE_MAX_DEFAULT = Duration.ofMinutes(5);
 
   public static final ScaleGoal NONE = new ScaleGoal(0, Placement.ALL_NODES, PAUSE_MAX_DEFAULT, "");
+
+  /** A goal that takes one round. */
+  public ScaleGoal(int shards, int replicas, Duration pauseMax, String failure) {
+    this(shards, replicas, pauseMax, failure, shards);
+  }
+
+  public ScaleGoal withFirstRound(int changed) {
+    return new ScaleGoal(shards, replicas, pauseMax, failure, changed);
+  }
+
+  /** What the splits of the present round lead to. */
+  public ScaleGoal round() {
+    return new ScaleGoal(firstRound, replicas, pauseMax, failure);
+  }
+
+  /** Meanwhile shards differ in size, so balancing their numbers could overfill a node. */
+  public boolean isInLastRound() {
+    return isPending() && firstRound == shards;
+  }
 
   public boolean isPending() {
     return shards > 0 && failure.isEmpty();

@@ -7,6 +7,7 @@ import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -36,9 +37,10 @@ final class ClusterShapeTest {
   void theShapeCannotChangeAfterBootstrap() throws Exception {
     assertThat(SHAPE.refusal(config(""))).isEmpty();
     assertThat(SHAPE.refusal(config("shards = 4"))).isEmpty();
+    assertThat(SHAPE.refusal(config("shards = 24"))).as("after a scale-out").isEmpty();
     assertThat(SHAPE.refusal(config("shards = 2")).orElseThrow().reason())
         .isEqualTo(
-            "shards is 2, but the cluster was created with 4, which cannot be changed;"
+            "shards is 2, but the cluster was created with 4, which cannot be reduced;"
                 + " remove the setting or use that value");
     assertThat(SHAPE.refusal(config("storage.min-block-duration = 1h")).orElseThrow().reason())
         .contains("min-block-duration is 1h");
@@ -56,10 +58,22 @@ final class ClusterShapeTest {
 
   @Test
   void invalidShapesAreRejected() {
-    for (String shards : new String[] {"0", "17", "many"}) {
+    for (String shards : new String[] {"0", "97", "many"}) {
       assertThatThrownBy(() -> config("shards = " + shards))
           .isInstanceOf(ConfigError.class)
           .hasMessageContaining("shards");
     }
+  }
+
+  @Test
+  void aClusterWithFewerCopiesIsCreatedWithOneShardAndRemembersItsGoal() throws Exception {
+    ClusterShape shape = ClusterShape.of(config("shards = 24, replicas = 3"));
+
+    assertThat(shape.shards()).isEqualTo(1);
+    assertThat(ClusterShape.from(shape.in(new CheckedText("identity"))).counts())
+        .isEqualTo(new ShardCounts(24, 3));
+    assertThat(SHAPE.disagreement(shape).orElseThrow().reason())
+        .contains("replicas = all, the coordinator's 3");
+    assertThat(ClusterShape.of(config("shards = 4, replicas = all"))).isEqualTo(SHAPE);
   }
 }
