@@ -257,7 +257,7 @@ public final class Node implements AutoCloseable {
             store,
             peers,
             new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts));
-    this.replicaReports = new ReplicaReports(table, disk, head);
+    this.replicaReports = new ReplicaReports(table, disk, head, config.zone());
     this.metrics = metrics();
 
     this.raft =

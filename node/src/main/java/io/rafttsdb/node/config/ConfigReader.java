@@ -154,6 +154,7 @@ public final class ConfigReader {
           value("enable-feature", ConfigReader::features),
           bool("leader-lease"),
           value("leader-priority", Integer::parseInt),
+          value("zone", text -> text),
           value(
               "group-commit-wait-max",
               text -> text.equals("0") ? Duration.ZERO : PrometheusDuration.parse(text)),

@@ -40,6 +40,7 @@ public final class ConfigText {
     values.put("admin-api", config.adminApi());
     values.put("group-commit-wait-max", config.groupCommitWaitMax());
     values.put("leader-priority", config.leaderPriority());
+    values.put("zone", config.zone());
     values.put("leader-lease", config.leaderLease());
     values.put("host-metrics", config.hostMetrics());
     values.put(

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param shards of a new cluster; null: one
  * @param replicas of a new cluster, see {@link ShardCounts}; null: all
  * @param leaderLease has no effect; accepted for compatibility with earlier releases
+ * @param zone empty: none
  * @param groupCommitWaitMax zero: no write waits for others
  * @param selfMonitoringInterval null: no self-monitoring
  * @param slowQueryThreshold zero: no query is logged
@@ -49,6 +50,7 @@ public record NodeConfig(
     Set<Feature> features,
     boolean leaderLease,
     int leaderPriority,
+    String zone,
     Duration groupCommitWaitMax,
     @Nullable Duration selfMonitoringInterval,
     boolean hostMetrics,
@@ -92,6 +94,9 @@ public record NodeConfig(
     }
     if (leaderPriority < 0 || leaderPriority > LEADER_PRIORITY_MAX) {
       throw wrong("leader-priority", leaderPriority, "0 to " + LEADER_PRIORITY_MAX);
+    }
+    if (!zone.matches("[A-Za-z0-9._-]{0,63}")) {
+      throw wrong("zone", zone, "at most 63 letters, digits, dots, hyphens and underscores");
     }
     if (groupCommitWaitMax.compareTo(GROUP_COMMIT_WAIT_LIMIT) > 0) {
       throw wrong("group-commit-wait-max", groupCommitWaitMax, "0 to 500ms");

@@ -34,6 +34,7 @@ public final class ReplicaReports implements MetricSource {
   private final ShardTable table;
   private final DiskGauge disk;
   private final HeadGauge head;
+  private final String zone;
   private volatile Round last = new Round(KeyValue.ABSENT, List.of());
 
   final LongAdder deleted = new LongAdder();
@@ -44,10 +45,11 @@ public final class ReplicaReports implements MetricSource {
 
   record Entry(int shard, State state, String forkHash, String problem, Path temporary) {}
 
-  public ReplicaReports(ShardTable table, DiskGauge disk, HeadGauge head) {
+  public ReplicaReports(ShardTable table, DiskGauge disk, HeadGauge head, String zone) {
     this.table = table;
     this.disk = disk;
     this.head = head;
+    this.zone = zone;
   }
 
   public void register(Router.Builder router, PeerTransport transport) {
@@ -70,7 +72,12 @@ public final class ReplicaReports implements MetricSource {
         round.entries.stream().map(entry -> report(entry, shards)).toList();
     return HttpReply.json(
         new NodeReport(
-                shards.self().id(), round.revision, disk.bytes(), head.ownLimitBytes(), replicas)
+                shards.self().id(),
+                round.revision,
+                disk.bytes(),
+                head.ownLimitBytes(),
+                replicas,
+                zone)
             .toJson());
   }
 

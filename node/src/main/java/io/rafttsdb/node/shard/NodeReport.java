@@ -10,18 +10,30 @@ import java.util.Optional;
  *
  * @param revision of the newest placement table that the node has acted on
  * @param spareDiskBytes free space beyond the node's reserve
+ * @param zone from the node's configuration; empty for none
  */
 public record NodeReport(
     String memberId,
     long revision,
     long spareDiskBytes,
     long headLimitBytes,
-    List<ReplicaReport> replicas) {
+    List<ReplicaReport> replicas,
+    String zone) {
 
   public static final String PATH = "/api/v1/cluster/report";
 
   public NodeReport {
     replicas = List.copyOf(replicas);
+  }
+
+  /** The report of a node without a zone. */
+  public NodeReport(
+      String memberId,
+      long revision,
+      long spareDiskBytes,
+      long headLimitBytes,
+      List<ReplicaReport> replicas) {
+    this(memberId, revision, spareDiskBytes, headLimitBytes, replicas, "");
   }
 
   public Optional<ReplicaReport> replica(int shard) {
@@ -31,6 +43,7 @@ public record NodeReport(
   public JsonObject toJson() {
     return new JsonObject()
         .with("member", memberId)
+        .with("zone", zone)
         .with("revision", revision)
         .with("spareDiskBytes", spareDiskBytes)
         .with("headLimitBytes", headLimitBytes)
@@ -43,6 +56,7 @@ public record NodeReport(
         json.number("revision"),
         json.number("spareDiskBytes"),
         json.number("headLimitBytes"),
-        json.list("replicas", ReplicaReport::of));
+        json.list("replicas", ReplicaReport::of),
+        json.text("zone"));
   }
 }

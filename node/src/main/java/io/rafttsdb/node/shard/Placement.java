@@ -6,6 +6,7 @@ import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Piece;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param rows the shards that own series, in the order of their pieces. Shard 0 is among them only
  *     until its first split
  * @param draining the members whose replicas are being moved away, and that get no new ones
+ * @param zones by member id, of the members that name one
  */
 public record Placement(
     UUID clusterId,
@@ -31,7 +33,9 @@ public record Placement(
     List<ShardRow> rows,
     @Nullable ShardSplit split,
     ScaleGoal goal,
-    List<String> draining) {
+    List<String> draining,
+    Map<String, String> zones,
+    MovePolicy policy) {
 
   /** The shard with the members, settings, rules, metadata and this table. Every node has it. */
   public static final int HOME_SHARD = 0;
@@ -39,6 +43,7 @@ public record Placement(
   public static final int ALL_NODES = 0;
 
   public Placement {
+    zones = Map.copyOf(zones);
     draining = draining.stream().distinct().sorted().toList();
     rows = rows.stream().sorted(Comparator.comparing(ShardRow::piece)).toList();
     if (!Piece.areComplete(rows.stream().map(ShardRow::piece).toList())) {
@@ -46,7 +51,7 @@ public record Placement(
     }
   }
 
-  /** A table in which no node is draining. */
+  /** A table with the default policy, in which no node is draining or has a zone. */
   public Placement(
       UUID clusterId,
       long revision,
@@ -55,7 +60,17 @@ public record Placement(
       List<ShardRow> rows,
       @Nullable ShardSplit split,
       ScaleGoal goal) {
-    this(clusterId, revision, replicas, nextShard, rows, split, goal, List.of());
+    this(
+        clusterId,
+        revision,
+        replicas,
+        nextShard,
+        rows,
+        split,
+        goal,
+        List.of(),
+        Map.of(),
+        MovePolicy.DEFAULT);
   }
 
   /** The shards of the bootstrap, each on all members. */
@@ -99,24 +114,44 @@ public record Placement(
   }
 
   public Placement withRows(List<ShardRow> changed) {
-    return new Placement(clusterId, revision, replicas, nextShard, changed, split, goal, draining);
+    return new Placement(
+        clusterId, revision, replicas, nextShard, changed, split, goal, draining, zones, policy);
   }
 
   /** The numbers of the split's children count as used from now on. */
   public Placement withSplit(@Nullable ShardSplit changed) {
     int next = changed == null ? nextShard : Math.max(nextShard, changed.children().getLast() + 1);
-    return new Placement(clusterId, revision, replicas, next, rows, changed, goal, draining);
+    return new Placement(
+        clusterId, revision, replicas, next, rows, changed, goal, draining, zones, policy);
   }
 
   public Placement withGoal(ScaleGoal changed) {
-    return new Placement(clusterId, revision, replicas, nextShard, rows, split, changed, draining);
+    return new Placement(
+        clusterId, revision, replicas, nextShard, rows, split, changed, draining, zones, policy);
   }
 
   public Placement withReplicas(int changed) {
-    return new Placement(clusterId, revision, changed, nextShard, rows, split, goal, draining);
+    return new Placement(
+        clusterId, revision, changed, nextShard, rows, split, goal, draining, zones, policy);
   }
 
   public Placement withDraining(List<String> changed) {
-    return new Placement(clusterId, revision, replicas, nextShard, rows, split, goal, changed);
+    return new Placement(
+        clusterId, revision, replicas, nextShard, rows, split, goal, changed, zones, policy);
+  }
+
+  public Placement withZones(Map<String, String> changed) {
+    return new Placement(
+        clusterId, revision, replicas, nextShard, rows, split, goal, draining, changed, policy);
+  }
+
+  public Placement withPolicy(MovePolicy changed) {
+    return new Placement(
+        clusterId, revision, replicas, nextShard, rows, split, goal, draining, zones, changed);
+  }
+
+  /** Empty if the member names none. All such members count as one zone. */
+  public String zoneOf(String memberId) {
+    return zones.getOrDefault(memberId, "");
   }
 }

@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** Stores a {@link Placement} as a key-value; see docs/format/placement.md. */
 public final class PlacementFormat {
@@ -35,6 +37,11 @@ public final class PlacementFormat {
         .with("split", split == null ? null : writeSplit(split))
         .with("goal", writeGoal(placement.goal()))
         .with("draining", placement.draining())
+        .with(
+            "zones",
+            placement.zones().keySet().stream().sorted().toList(),
+            id -> new JsonObject().with("member", id).with("zone", placement.zoneOf(id)))
+        .with("policy", writePolicy(placement.policy()))
         .toLine();
   }
 
@@ -64,6 +71,14 @@ public final class PlacementFormat {
         .with("firstRound", goal.firstRound());
   }
 
+  private static JsonObject writePolicy(MovePolicy policy) {
+    Duration replaceAfter = policy.replaceAfter();
+    return new JsonObject()
+        .with("balance", policy.balance())
+        .with("replaceAfterMs", replaceAfter == null ? 0 : replaceAfter.toMillis())
+        .with("moveBytesPerSecond", policy.moveBytesPerSecond());
+  }
+
   /** Only nodes write the table, so one that can't be read is a bug. */
   public static Placement read(KeyValue stored) {
     try {
@@ -78,10 +93,25 @@ public final class PlacementFormat {
                   json.list("shards", PlacementFormat::readRow),
                   json.has("split") ? readSplit(json.object("split")) : null,
                   readGoal(json.object("goal")),
-                  json.texts("draining")));
+                  json.texts("draining"),
+                  readZones(json),
+                  readPolicy(json.object("policy"))));
     } catch (IOException e) {
       throw new UncheckedIOException("the placement table is invalid: " + e.getMessage(), e);
     }
+  }
+
+  private static Map<String, String> readZones(JsonObject json) throws IOException {
+    return json.list("zones", each -> Map.entry(each.text("member"), each.text("zone"))).stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  private static MovePolicy readPolicy(JsonObject json) throws IOException {
+    long replaceAfterMs = json.number("replaceAfterMs");
+    return new MovePolicy(
+        json.bool("balance"),
+        replaceAfterMs == 0 ? null : Duration.ofMillis(replaceAfterMs),
+        json.number("moveBytesPerSecond"));
   }
 
   private static ShardRow readRow(JsonObject json) throws IOException {

@@ -27,7 +27,7 @@ class ReplicaPlanTest {
   private static final ShardRow RIGHT = new ShardRow(3, new Piece(1, 2), ALL, ALL, "right");
 
   private static final Placement BEFORE =
-      new Placement(CLUSTER, 7, 3, 2, List.of(PARENT), null, ScaleGoal.NONE, List.of());
+      new Placement(CLUSTER, 7, 3, 2, List.of(PARENT), null, ScaleGoal.NONE);
   private static final Placement PLANNED =
       BEFORE.withSplit(new ShardSplit(PARENT, CHILDREN, false));
   private static final Placement SWITCHED =
