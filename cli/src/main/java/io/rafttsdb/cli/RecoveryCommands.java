@@ -23,8 +23,10 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -141,10 +143,11 @@ final class RecoveryCommands {
         out.println("The log is intact: nothing to do.");
         return ExitCode.OK;
       }
-      for (int shard = 0; shard < shards.size(); shard++) {
-        DamageReport report = shards.get(shard).report();
+      for (ShardRepair shard : shards) {
+        DamageReport report = shard.report();
         if (shards.size() > 1) {
-          out.println("Shard " + shard + (report.isIntact() ? ": The log is intact." : ":"));
+          out.println(
+              "Shard " + shard.shard() + (report.isIntact() ? ": The log is intact." : ":"));
         }
         if (!report.isIntact()) {
           report.lines().forEach(out::println);
@@ -169,8 +172,8 @@ final class RecoveryCommands {
   @Command(
       name = "recover",
       description = {
-        "Creates a new single-node cluster from one member's data directory, after a"
-            + " majority has been lost for good. The old directory is only read. Never use it"
+        "Creates a new single-node cluster from the survivors' data directories, after a"
+            + " majority has been lost for good. The old directories are only read. Never use it"
             + " if another member might come back: there would be two clusters."
       },
       footer = "  raft-tsdb recover --from /data/old --config node.conf",
@@ -187,8 +190,9 @@ final class RecoveryCommands {
         names = "--from",
         required = true,
         paramLabel = "DIR",
-        description = "Data directory of the surviving member, which must be stopped.")
-    private Path from;
+        description =
+            "Data directory of a surviving member, which must be stopped. Repeat it for several: each shard comes from the most advanced one.")
+    private List<Path> from;
 
     @Mixin private OfflineOptions options;
 
@@ -211,27 +215,40 @@ final class RecoveryCommands {
     /** If the new directory has no non-root owner yet, it goes to the owner of the old one. */
     private Recovered recover(NodeConfig config, PrintWriter err)
         throws IOException, StartRefused, DirectoryRefused {
-      DirectoryOwner ofOld = DirectoryOwner.of(from);
+      SequencedMap<Path, DirectoryOwner> owners = new LinkedHashMap<>();
+      for (Path each : from) {
+        owners.put(each, DirectoryOwner.of(each));
+      }
+      DirectoryOwner ofOld = owners.firstEntry().getValue();
       DirectoryOwner ofNew = DirectoryOwner.of(config.storagePath());
       try {
         return Recovery.run(
-            from, config, options.acceptLoss, ServerCommand.secureRandom(), progress(err));
+            List.copyOf(owners.keySet()),
+            config,
+            options.acceptLoss,
+            ServerCommand.secureRandom(),
+            progress(err));
       } finally {
-        ofOld.takeNew(from);
+        for (Map.Entry<Path, DirectoryOwner> each : owners.entrySet()) {
+          each.getValue().takeNew(each.getKey());
+        }
         (ofNew.isServedByRoot() ? ofNew : ofOld).takeNew(config.storagePath());
       }
     }
 
-    private static void print(PrintWriter out, Recovered recovered, NodeConfig config) {
+    private void print(PrintWriter out, Recovered recovered, NodeConfig config) {
       List<Report> shards = recovered.shards();
       out.println("Recovered the cluster " + recovered.oldClusterId());
       out.println("as the cluster        " + recovered.clusterId());
       out.println("in                    " + config.storagePath().toAbsolutePath());
-      for (int shard = 0; shard < shards.size(); shard++) {
+      for (Report shard : shards) {
         if (shards.size() > 1) {
-          out.println("Shard " + shard + ":");
+          out.println("Shard " + shard.shard() + ":");
         }
-        print(out, shards.get(shard));
+        if (from.size() > 1 && shard.source() != null) {
+          out.println("taken from            " + shard.source());
+        }
+        print(out, shard);
       }
       out.println();
       out.println(

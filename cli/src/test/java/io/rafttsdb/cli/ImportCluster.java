@@ -50,6 +50,31 @@ final class ImportCluster implements AutoCloseable {
             .toList());
   }
 
+  /** Writes a file with one old sample each for some series, whose values count from 0. */
+  String series(String metric, int count) throws IOException {
+    return file(lines(metric, count, time(0).toEpochMilli()));
+  }
+
+  /** Writes such samples to the Head. */
+  void write(String metric, int count) throws Exception {
+    byte[] body =
+        (String.join("\n", lines(metric, count, System.currentTimeMillis())) + "\n")
+            .getBytes(UTF_8);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() -> {
+          var answer =
+              nodes.post(0, "/api/v1/import/prometheus", body, "Content-Type", "text/plain");
+          assertThat(answer.statusCode()).as(answer.body()).isEqualTo(204);
+        });
+  }
+
+  private static List<String> lines(String metric, int count, long timeMs) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> metric + "{i=\"" + i + "\"} " + i + " " + timeMs)
+        .toList();
+  }
+
   String file(List<String> lines) throws IOException {
     return Files.write(Files.createTempFile(directory, "samples", ".prom"), lines).toString();
   }

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -92,6 +93,36 @@ record OfflineReplica(
     return snapshots.stream()
         .sorted(refusal.isEmpty() ? intact.thenComparing(furthest) : furthest.thenComparing(intact))
         .toList();
+  }
+
+  /**
+   * The most advanced of a shard's replicas, as an election would choose it, among those that can
+   * replay all entries known to be committed. If none can, the one that gets furthest.
+   */
+  static OfflineReplica mostAdvanced(List<OfflineReplica> replicas) {
+    long committed = committedIndex(replicas);
+    return Collections.max(
+        replicas,
+        Comparator.comparingLong((OfflineReplica each) -> Math.min(each.endIndex(), committed))
+            .thenComparingLong(OfflineReplica::lastEntryTerm)
+            .thenComparingLong(OfflineReplica::endIndex)
+            .thenComparing(each -> each.refusal.isEmpty()));
+  }
+
+  static long committedIndex(List<OfflineReplica> replicas) {
+    return replicas.stream()
+        .mapToLong(each -> each.mark == null ? -1 : each.mark.index())
+        .max()
+        .orElse(-1);
+  }
+
+  /** Without relying on a damaged snapshot, which may turn out to be unreadable. */
+  private long endIndex() {
+    return endFrom(storage.start().position());
+  }
+
+  private long lastEntryTerm() {
+    return Math.max(log.lastTerm(), storage.start().position().term());
   }
 
   /** The last entry that can be replayed after a snapshot. */

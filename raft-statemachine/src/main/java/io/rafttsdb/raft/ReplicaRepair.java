@@ -1,5 +1,7 @@
 package io.rafttsdb.raft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
@@ -10,14 +12,20 @@ import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.LogContents;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -42,20 +50,34 @@ public final class ReplicaRepair implements Closeable {
   /**
    * The node to repair.
    *
-   * @param directories of its shards, in order
+   * @param directories of its shards, by number
    * @param self null if it was removed from its cluster
    * @param foundedAlone whether it created the cluster as its only member
    * @param configured the settings of a new cluster, in case none are left
    */
   public record StoppedNode(
       UUID clusterId,
-      List<Path> directories,
+      SortedMap<Integer, Path> directories,
       @Nullable Member self,
       boolean foundedAlone,
-      Settings configured) {
+      Settings configured,
+      Layout layout) {
     public StoppedNode {
-      directories = List.copyOf(directories);
+      directories = Collections.unmodifiableSortedMap(new TreeMap<>(directories));
     }
+  }
+
+  /** Compares the directories of a cluster's only member with what is left of its shard 0. */
+  @FunctionalInterface
+  public interface Layout {
+
+    /**
+     * Returns the pieces of the shards that were made by splits.
+     *
+     * @param damage of all shards, a line each
+     * @throws DirectoryRefused if repairing each shard by itself would not make a whole cluster
+     */
+    Map<Integer, Piece> check(ShardReader home, List<String> damage) throws DirectoryRefused;
   }
 
   private ReplicaRepair() {}
@@ -69,11 +91,12 @@ public final class ReplicaRepair implements Closeable {
       throws IOException, DirectoryRefused {
     ReplicaRepair repair = new ReplicaRepair();
     try {
-      List<SalvagedShard> rebuilt = new ArrayList<>();
-      for (int shard = 0; shard < node.directories.size(); shard++) {
+      SortedMap<Integer, SalvagedShard> rebuilt = new TreeMap<>();
+      for (int shard : node.directories.keySet()) {
         repair.shards.add(repair.examine(node, shard, rebuilt, progress));
       }
-      SalvagedShard.restoreSettings(rebuilt, node.configured);
+      restorePieces(node.layout, rebuilt);
+      SalvagedShard.restoreSettings(List.copyOf(rebuilt.values()), node.configured);
       return repair;
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
       repair.close();
@@ -81,10 +104,26 @@ public final class ReplicaRepair implements Closeable {
     }
   }
 
+  private static void restorePieces(Layout layout, Map<Integer, SalvagedShard> rebuilt)
+      throws DirectoryRefused {
+    SalvagedShard home = rebuilt.get(0);
+    if (home == null) {
+      return;
+    }
+    List<String> damage = new ArrayList<>();
+    for (SalvagedShard each : rebuilt.values()) {
+      damage.addAll(each.report().damage());
+      each.report().lost().forEach(lost -> damage.add(lost.toString()));
+    }
+    Map<Integer, Piece> pieces = layout.check(home.storage.shard(), damage);
+    rebuilt.forEach(
+        (shard, each) -> Optional.ofNullable(pieces.get(shard)).ifPresent(each::restorePiece));
+  }
+
   private ShardRepair examine(
-      StoppedNode node, int shard, List<SalvagedShard> rebuilt, Consumer<String> progress)
+      StoppedNode node, int shard, Map<Integer, SalvagedShard> rebuilt, Consumer<String> progress)
       throws IOException, DirectoryRefused {
-    Path directory = node.directories.get(shard);
+    Path directory = requireNonNull(node.directories.get(shard));
     UUID group = ReplicaConfig.groupId(node.clusterId, shard);
     resources.add(DirectoryLock.take(directory));
     FileAccess.check(directory, group);
@@ -94,22 +133,25 @@ public final class ReplicaRepair implements Closeable {
     progress.accept("reading the log and the snapshots in " + directory);
     OfflineReplica replica = OfflineReplica.of(directory, group);
     Member self = node.self;
-    if (self != null
-        && replica.members().map(each -> isOnly(self, each)).orElse(node.foundedAlone)) {
+    // A fork or a copy that has not run yet names no members.
+    boolean seemsAlone = shard == 0 ? node.foundedAlone : rebuilt.containsKey(0);
+    if (self != null && replica.members().map(each -> isOnly(self, each)).orElse(seemsAlone)) {
       SalvagedShard salvaged =
           resources.add(SalvagedShard.replay(replica, work, Long.MAX_VALUE, progress));
+      salvaged.storage.searchAlso(List.copyOf(node.directories.values()));
       salvaged.keepBlocks();
-      rebuilt.add(salvaged);
-      return new ShardRepair(salvaged, aside -> rebuild(salvaged, self, aside));
+      rebuilt.put(shard, salvaged);
+      return new ShardRepair(shard, salvaged, aside -> rebuild(salvaged, self, aside));
     }
     if (replica.refusal().isEmpty()) {
-      return new ShardRepair(null, _ -> {});
+      return new ShardRepair(shard, null, _ -> {});
     }
     LogContents kept = truncatable(replica);
     SalvagedShard salvaged =
         resources.add(SalvagedShard.replay(replica, work, kept.lastIndex(), progress));
     salvaged.noteLostEntries();
     return new ShardRepair(
+        shard,
         salvaged,
         aside -> {
           kept.truncate(replica.logDirectory(), aside);
@@ -177,12 +219,18 @@ public final class ReplicaRepair implements Closeable {
 
   /** What was found in one shard, and its cure. */
   public static final class ShardRepair {
+    private final int shard;
     private final @Nullable SalvagedShard salvaged;
     private final Change change;
 
-    private ShardRepair(@Nullable SalvagedShard salvaged, Change change) {
+    private ShardRepair(int shard, @Nullable SalvagedShard salvaged, Change change) {
+      this.shard = shard;
       this.salvaged = salvaged;
       this.change = change;
+    }
+
+    public int shard() {
+      return shard;
     }
 
     public DamageReport report() {

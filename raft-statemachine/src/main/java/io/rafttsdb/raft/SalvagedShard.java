@@ -11,6 +11,7 @@ import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.LostSamples;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
@@ -76,6 +77,7 @@ final class SalvagedShard implements Closeable {
   private long laterSettingsIndex;
 
   private boolean hasAdoptedBlocks;
+  private boolean hasLostState;
 
   private SalvagedShard(
       OfflineReplica replica, ShardRecovery storage, long upToIndex, Consumer<String> progress) {
@@ -177,8 +179,71 @@ final class SalvagedShard implements Closeable {
     return !isAsAStartHasIt() && (replica.mark() == null || lastIndex < replica.knownIndex());
   }
 
+  /** In place of {@link #keepBlocks} for shard 0, if its children have its series. */
+  void keepNoSeries() {
+    if (lacksEntries()) {
+      warnings.add(
+          (shard.settings() == null
+                  ? "all rules and metric metadata are lost"
+                  : "changes of rules, metadata and settings after entry "
+                      + lastIndex
+                      + " are undone")
+              + ": load the rules again, and check these settings in particular: "
+              + RULE_SETTINGS);
+      hasLostState = true;
+    }
+  }
+
+  /** Whether going on needs the operator's consent. */
+  boolean hasLosses() {
+    return hasLostState || !lost.isEmpty();
+  }
+
+  void noteLoss(String cause) {
+    lost.add(LostSamples.ofAnyTime(cause));
+  }
+
+  void warn(String warning) {
+    warnings.add(warning);
+  }
+
+  /** What a parent lacks, the child that was just made of it lacks too. */
+  void inheritFindings(SalvagedShard parent) {
+    lost.addAll(parent.lost);
+    warnings.addAll(parent.warnings);
+    hasAdoptedBlocks |= parent.hasAdoptedBlocks;
+  }
+
+  /** For a child of a split, after {@link #keepBlocks}. Its piece is known unless no image was. */
+  void restorePiece(Piece piece) {
+    if (shard.settings() == null) {
+      raiseVersion(ClusterVersions.SCALE_OUT);
+      storage.restrictTo(piece);
+    }
+  }
+
+  void unseal() {
+    shard
+        .seal()
+        .ifPresent(seal -> {
+          var _ = shard.unseal(seal);
+          shard.publish(shard.publishedIndex() + 1);
+        });
+  }
+
+  void raiseVersion(int version) {
+    while (shard.clusterVersion() < version) {
+      boolean _ = shard.raiseClusterVersion(shard.clusterVersion() + 1);
+      shard.publish(shard.publishedIndex() + 1);
+    }
+  }
+
   /** Brings over the blocks, and notes all losses. */
   void keepBlocks() throws IOException {
+    if (shard.isReleased()) {
+      keepNoSeries();
+      return;
+    }
     Settings own = shard.settings();
     HeadStats head = shard.stats();
     ShardRecovery.Outcome outcome =
@@ -352,15 +417,12 @@ final class SalvagedShard implements Closeable {
     return NO_RETENTION.over(last);
   }
 
-  private void configure(Settings settings) {
+  void configure(Settings settings) {
     if (shard.settings() == null
         || !settings.ingest().protocols().equals(ProtocolSettings.LEGACY)
         || !settings.history().equals(HistorySettings.DEFAULT)) {
       // The only member runs this release, and an earlier version could not hold all settings.
-      while (shard.clusterVersion() < ClusterVersions.KNOWN) {
-        boolean _ = shard.raiseClusterVersion(shard.clusterVersion() + 1);
-        shard.publish(shard.publishedIndex() + 1);
-      }
+      raiseVersion(ClusterVersions.KNOWN);
     }
     boolean _ = shard.configure(settings.knownAt(shard.clusterVersion()));
     shard.publish(shard.publishedIndex() + 1);
@@ -376,7 +438,8 @@ final class SalvagedShard implements Closeable {
   CommitMark writeSnapshot(UUID group, Member self) throws IOException {
     long oldIndex = Math.max(replica.knownIndex(), replica.log().lastIndex());
     CommitMark written =
-        new CommitMark(replica.lastTerm(), Math.max(oldIndex, shard.publishedIndex()) + 1);
+        new CommitMark(
+            Math.max(1, replica.lastTerm()), Math.max(oldIndex, shard.publishedIndex()) + 1);
     shard.publish(written.index());
     storage.writeSnapshot(group, written.term(), List.of(self.description()));
     return written;

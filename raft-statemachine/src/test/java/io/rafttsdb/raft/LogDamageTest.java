@@ -22,7 +22,9 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -428,7 +430,13 @@ class LogDamageTest {
   private static ReplicaRepair examine(Path node, Role role) throws Exception {
     Member self = role == Role.ONLY_MEMBER ? cluster.members.getFirst() : null;
     return ReplicaRepair.examine(
-        new StoppedNode(cluster.clusterId, List.of(node), self, true, TestCluster.SETTINGS),
+        new StoppedNode(
+            cluster.clusterId,
+            new TreeMap<>(Map.of(0, node)),
+            self,
+            true,
+            TestCluster.SETTINGS,
+            (_, _) -> Map.of()),
         _ -> {});
   }
 

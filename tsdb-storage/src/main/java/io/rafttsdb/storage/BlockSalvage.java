@@ -47,6 +47,11 @@ final class BlockSalvage {
     this.store = store;
     this.disk = store.directory().disk();
     this.staging = staging;
+    search(roots);
+  }
+
+  /** Adds the copies in more directories, after those found so far. */
+  void search(List<Path> roots) throws IOException {
     for (Path root : roots) {
       for (Path copy : BlockFiles.listIfExists(root)) {
         String name = String.valueOf(copy.getFileName()).split("-", 2)[0];

@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 
 /**
  * Writes the first snapshots of a sealed shard's children. Each has the same state hash on every
@@ -35,7 +36,7 @@ public final class ShardFork implements Closeable {
   /** A child is a new Raft group, so its terms need not continue the parent's. */
   private static final long FIRST_TERM = 1;
 
-  private final ShardDirectory parent;
+  private final Predicate<IOException> isOutOfFiles;
   private final Disk disk;
   private final HeadFork head;
   private final PartStore.Hold blocks;
@@ -47,19 +48,29 @@ public final class ShardFork implements Closeable {
   private final Set<String> verified = new HashSet<>();
 
   ShardFork(ShardDirectory parent, Seal seal) throws IOException {
-    this.parent = parent;
-    this.disk = parent.state.disk();
-    this.head = HeadFork.of(parent.state.head(), seal);
+    this(parent.state, parent.store, parent.keeper::isVerified, parent.setup.isOutOfFiles(), seal);
+  }
+
+  ShardFork(
+      ShardState parent,
+      PartStore store,
+      Predicate<ManifestPart> isVerified,
+      Predicate<IOException> isOutOfFiles,
+      Seal seal)
+      throws IOException {
+    this.isOutOfFiles = isOutOfFiles;
+    this.disk = parent.disk();
+    this.head = HeadFork.of(parent.head(), seal);
     List<Ulid> lacking =
         head.manifest().parts().stream()
-            .filter(part -> !parent.keeper.isVerified(part))
+            .filter(isVerified.negate())
             .map(ManifestPart::ulid)
             .toList();
     if (!lacking.isEmpty()) {
       head.close();
       throw new IOException("this node has yet to build, fetch or verify the blocks " + lacking);
     }
-    this.blocks = parent.store.hold();
+    this.blocks = store.hold();
   }
 
   /** The entry that the children's logs follow. */
@@ -80,8 +91,7 @@ public final class ShardFork implements Closeable {
         new SnapshotWriter(head.child(child), disk, blocks, FIRST_TERM, head.index(), members);
     disk.createIfMissing(directory);
     SnapshotDirectory snapshots =
-        SnapshotDirectory.open(
-            directory.resolve(ShardDirectory.SNAPSHOTS), id, disk, parent.setup.isOutOfFiles());
+        SnapshotDirectory.open(directory.resolve(ShardDirectory.SNAPSHOTS), id, disk, isOutOfFiles);
     SnapshotManifest manifest = writer.writeTo(snapshots, head::link, written);
     written.add(snapshots);
     String loaded = hashOfLoaded(snapshots.pathOf(manifest), directory);

@@ -5,6 +5,9 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.LostSamples;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.Intervals;
@@ -177,6 +180,42 @@ public final class ShardRecovery implements Closeable {
     Manifest manifest = shard.manifest();
     named.addAll(manifest.blocks());
     manifest.compactions().forEach(ordered -> named.add(ordered.result()));
+  }
+
+  /** Takes blocks that are missing or damaged from these other shard directories. */
+  public void searchAlso(List<Path> shards) throws IOException {
+    blocks.search(
+        shards.stream()
+            .filter(other -> !other.equals(from))
+            .map(other -> other.resolve(ShardDirectory.BLOCKS))
+            .toList());
+  }
+
+  /**
+   * Gives a child of a split its piece back, which was lost with its snapshots. Any block that was
+   * kept may be inherited, and have the series of other shards too.
+   */
+  public void restrictTo(Piece piece) {
+    loaded.state.head().setManifest(shard.manifest().forChild(piece, piece.count()));
+    publish();
+  }
+
+  /** Seals the open shard, whose blocks have been brought over, in order to write children. */
+  public ShardFork fork(Seal seal) throws IOException {
+    Optional<Refusal> refusal = shard.applySeal(seal, shard.publishedIndex() + 1);
+    if (refusal.isPresent()) {
+      throw new IOException(refusal.get().reason());
+    }
+    publish();
+    return new ShardFork(loaded.state, store, part -> store.has(part.ulid()), _ -> false, seal);
+  }
+
+  /** Drops the series, which children have by now, even if the log ends before the seal. */
+  public void release() {
+    if (!shard.isReleased()) {
+      loaded.state.release();
+      publish();
+    }
   }
 
   /** Brings over the blocks of the manifest, and drops those of which nothing is left. */

@@ -21,6 +21,9 @@ import java.util.stream.Stream;
 /** A node's data directory with its {@code identity} file, locked by this process while open. */
 public final class DataDirectory implements IdentityStore, AutoCloseable {
 
+  /** Lists the shards that have run here; it exists once the cluster has scaled out. */
+  public static final String REPLICAS_FILE = "replicas";
+
   private static final String SHARD_PREFIX = "shard-";
   private static final String IDENTITY = "identity";
   private static final String IDENTITY_TMP = "identity.tmp";

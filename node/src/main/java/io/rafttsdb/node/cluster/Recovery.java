@@ -3,18 +3,36 @@ package io.rafttsdb.node.cluster;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.PlacementFormat;
+import io.rafttsdb.node.shard.Routes;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.raft.CheckedShard;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaRecovery;
 import io.rafttsdb.raft.ReplicaRepair.StoppedNode;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Seal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,34 +49,65 @@ public final class Recovery {
     }
   }
 
-  /** No process may be using the old directory. Only its lock files are touched. */
+  /** No process may be using the old directories. Only their lock files are touched. */
   public static Recovered run(
-      Path from,
+      List<Path> from,
       NodeConfig config,
       boolean acceptLoss,
       RandomGenerator random,
       Consumer<String> progress)
       throws IOException, StartRefused, DirectoryRefused {
     OldMember old = OldMember.of(from, config);
-    for (int shard = 0; shard < old.shards(); shard++) {
-      Path directory = DataDirectory.shard(from, shard);
-      if (!Files.isDirectory(directory)) {
+    Map<Integer, List<Path>> found = new TreeMap<>();
+    for (Path each : from) {
+      shardsOf(each)
+          .forEach((shard, path) -> found.computeIfAbsent(shard, _ -> new ArrayList<>()).add(path));
+    }
+    boolean hasScaledOut = from.stream().anyMatch(old::hasScaledOut);
+    for (int shard = 0; shard < (hasScaledOut ? 1 : old.shards()); shard++) {
+      if (!found.containsKey(shard)) {
         throw new StartRefused(
-            directory.toAbsolutePath()
+            DataDirectory.shard(from.getFirst(), shard).toAbsolutePath()
                 + " does not exist; check the path of the old data directory");
       }
     }
+    if (old.isShapeKnown()) {
+      requireShards(config, old.shards());
+    }
+    List<DirectoryLock> locks = new ArrayList<>();
+    try {
+      for (Path each : from) {
+        locks.add(DirectoryLock.take(each));
+      }
+      return recover(old, found, config, acceptLoss, random, progress);
+    } finally {
+      for (DirectoryLock lock : locks) {
+        lock.close();
+      }
+    }
+  }
+
+  private static void requireShards(NodeConfig config, int initialShards) throws StartRefused {
     Integer asked = config.shards();
-    if (asked != null && asked != old.shards()) {
+    if (asked != null && asked != initialShards) {
       throw new StartRefused(
           "shards is "
               + asked
               + " in the configuration, the lost cluster had "
-              + old.shards()
-              + ": a recovered cluster must have the same number");
+              + initialShards
+              + ": a recovered cluster must have the same number. It is the number from before any scale-out");
     }
-    try (DirectoryLock _ = DirectoryLock.take(from);
-        DataDirectory directory = DataDirectory.open(config.storagePath(), config.name())) {
+  }
+
+  private static Recovered recover(
+      OldMember old,
+      Map<Integer, List<Path>> found,
+      NodeConfig config,
+      boolean acceptLoss,
+      RandomGenerator random,
+      Consumer<String> progress)
+      throws IOException, StartRefused, DirectoryRefused {
+    try (DataDirectory directory = DataDirectory.open(config.storagePath(), config.name())) {
       if (!(directory.load() instanceof Identity.Empty)) {
         throw new StartRefused(
             "data directory "
@@ -67,31 +116,125 @@ public final class Recovery {
       }
       UUID clusterId = Identity.newClusterId(random);
       ClusterMember self = new ClusterMember(config.self(), Identity.newIncarnation(random));
-      List<ReplicaRecovery.Report> reports =
-          ReplicaRecovery.run(
-              old.clusterId(),
-              shardsOf(from, old.shards()),
-              new ReplicaRecovery.NewNode(
-                  clusterId,
-                  shardsOf(directory.path(), old.shards()),
-                  self.inRaft(),
-                  config.firstSettings(old.blockRangeMs())),
-              acceptLoss,
-              progress);
+      ReplicaRecovery.NewNode node =
+          new ReplicaRecovery.NewNode(
+              clusterId,
+              shard -> DataDirectory.shard(directory.path(), shard),
+              self.inRaft(),
+              config.firstSettings(old.blockRangeMs()));
+      int initialShards;
+      List<ReplicaRecovery.Report> reports;
+      try (ReplicaRecovery replicas = new ReplicaRecovery(old.clusterId(), found, node, progress)) {
+        initialShards =
+            old.isShapeKnown()
+                ? old.shards()
+                : initialShards(replicas, found.keySet(), old, config);
+        requireShards(config, initialShards);
+        reports =
+            replicas.finish(choose(replicas, found.keySet(), initialShards, node), acceptLoss);
+      }
       directory.save(
           new Identity.Joined(
               clusterId,
               self.name(),
-              new ClusterShape(reports.getFirst().settings().blockRangeMs(), old.shards()),
+              new ClusterShape(reports.getFirst().settings().blockRangeMs(), initialShards),
               List.of(self)));
       return new Recovered(old.clusterId(), clusterId, reports);
     }
   }
 
-  private static List<Path> shardsOf(Path directory, int shards) {
-    return IntStream.range(0, shards)
-        .mapToObj(shard -> DataDirectory.shard(directory, shard))
-        .toList();
+  /** Has the shards kept, and returns the new placement table; null if none is needed. */
+  private static @Nullable String choose(
+      ReplicaRecovery replicas, Set<Integer> found, int initialShards, ReplicaRecovery.NewNode node)
+      throws IOException, DirectoryRefused {
+    Placement table = tableIn(replicas.read(Placement.HOME_SHARD), initialShards);
+    if (table.isStored() || !found.equals(Set.copyOf(Routes.of(table).shards()))) {
+      return PlacementFormat.write(
+          new SplitRecovery(replicas, found, initialShards, table)
+              .run(node.clusterId(), node.self()));
+    }
+    for (int shard : found) {
+      replicas.keep(shard);
+    }
+    return null;
+  }
+
+  /** The stored table, or else the shards of the bootstrap, without cluster and holders. */
+  private static Placement tableIn(ShardReader home, int initialShards) {
+    Membership nobody = new Membership(Membership.NO_ENTRY, true, List.of(), List.of());
+    return home.keyValues(KeyValue.PLACEMENT_KEY).stream()
+        .filter(each -> each.key().equals(KeyValue.PLACEMENT_KEY))
+        .findFirst()
+        .map(PlacementFormat::read)
+        .orElseGet(() -> Placement.initial(new UUID(0, 0), initialShards, nobody));
+  }
+
+  /**
+   * Without an identity, the shards of the bootstrap show their number; they name no piece. Once
+   * all of them are split it no longer matters, as long as no child counts as one.
+   */
+  private static int initialShards(
+      ReplicaRecovery replicas, Set<Integer> found, OldMember old, NodeConfig config)
+      throws IOException, DirectoryRefused {
+    Placement table = tableIn(replicas.read(Placement.HOME_SHARD), 1);
+    int last = 0;
+    for (int shard : found) {
+      ShardReader state = replicas.read(shard);
+      if (state.manifest().piece().isPresent()) {
+        return Math.clamp(Objects.requireNonNullElse(config.shards(), 1), last + 1, shard);
+      }
+      if (state.settings() != null) {
+        Optional<Piece> piece =
+            state
+                .seal()
+                .map(Seal::piece)
+                .or(() -> table.row(shard).filter(_ -> table.isStored()).map(ShardRow::piece));
+        if (piece.isPresent()) {
+          return piece.get().count();
+        }
+        last = shard;
+      }
+    }
+    return table.isStored() ? last + 1 : Math.max(last + 1, old.shards());
+  }
+
+  /** A blank directory is what a node takes for a missing one. */
+  private static SortedMap<Integer, Path> shardsOf(Path directory) {
+    SortedMap<Integer, Path> shards = new TreeMap<>();
+    DataDirectory.shardNumbers(directory)
+        .forEach(shard -> shards.put(shard, DataDirectory.shard(directory, shard)));
+    shards.tailMap(Placement.HOME_SHARD + 1).values().removeIf(CheckedShard::isBlank);
+    return shards;
+  }
+
+  /**
+   * A repair does not rewrite the table. With one that lacks a split, the node would go back to the
+   * parent, and delete the children with their samples.
+   */
+  private static Map<Integer, Piece> checkLayout(
+      Placement table, Set<Integer> found, int initialShards, List<String> damage)
+      throws LossNotAccepted {
+    List<String> problems = new ArrayList<>();
+    if (table.split() == null) {
+      table.rows().stream()
+          .filter(row -> !found.contains(row.shard()))
+          .forEach(row -> problems.add("shard-" + row.shard() + " is missing"));
+    } else if (!damage.isEmpty()) {
+      problems.add("the readable log of shard 0 ends during a split");
+    }
+    found.stream()
+        .filter(shard -> shard >= table.nextShard())
+        .forEach(shard ->
+            problems.add("the readable log of shard 0 ends before shard " + shard + " was made"));
+    if (!problems.isEmpty()) {
+      problems.addAll(damage);
+      throw new LossNotAccepted(
+          "This can't be repaired in place, since the list of shards has to be rewritten. raft-tsdb recover makes a new data directory of what is intact. Damaged",
+          problems);
+    }
+    return table.rows().stream()
+        .filter(row -> row.shard() >= initialShards)
+        .collect(Collectors.toMap(ShardRow::shard, ShardRow::piece));
   }
 
   /** Identifies the configured node for a repair. */
@@ -103,17 +246,50 @@ public final class Recovery {
     if (joined != null) {
       var _ = StartsFile.read(directory); // refuses as a start does
     }
+    SortedMap<Integer, Path> shards = shardsOf(directory);
+    for (int shard = 0; shard < (member.hasScaledOut(directory) ? 1 : member.shards()); shard++) {
+      shards.put(shard, DataDirectory.shard(directory, shard));
+    }
     return new StoppedNode(
         member.clusterId(),
-        shardsOf(directory, member.shards()),
+        shards,
         joined == null ? null : joined.self().inRaft(),
         joined != null
             && joined.origin() == Identity.Origin.FOUNDED
             && joined.members().size() == 1,
-        config.firstSettings(member.blockRangeMs()));
+        config.firstSettings(member.blockRangeMs()),
+        (home, damage) ->
+            checkLayout(tableIn(home, member.shards()), shards.keySet(), member.shards(), damage));
   }
 
-  private record OldMember(UUID clusterId, int shards, long blockRangeMs) {
+  /** {@code shards} is the number at the bootstrap; a guess unless {@code isShapeKnown}. */
+  private record OldMember(UUID clusterId, int shards, long blockRangeMs, boolean isShapeKnown) {
+
+    boolean hasScaledOut(Path directory) {
+      return Files.exists(directory.resolve(DataDirectory.REPLICAS_FILE))
+          || DataDirectory.shardNumbers(directory).stream().anyMatch(shard -> shard >= shards);
+    }
+
+    static OldMember of(List<Path> directories, NodeConfig config)
+        throws IOException, StartRefused {
+      OldMember best = of(directories.getFirst(), config);
+      for (Path directory : directories) {
+        OldMember other = of(directory, config);
+        if (!other.clusterId.equals(best.clusterId)) {
+          throw new StartRefused(
+              directory.toAbsolutePath()
+                  + " belongs to cluster "
+                  + other.clusterId
+                  + ", but "
+                  + directories.getFirst().toAbsolutePath()
+                  + " to "
+                  + best.clusterId
+                  + "; give only directories of one cluster");
+        }
+        best = other.isShapeKnown ? other : best;
+      }
+      return best;
+    }
 
     /** Reads the directory without changing it. A recovery can do without the identity file. */
     static OldMember of(Path directory, NodeConfig config) throws IOException, StartRefused {
@@ -123,7 +299,7 @@ public final class Recovery {
         UUID clusterId =
             ReplicaRecovery.groupIn(DataDirectory.shard(directory, 0)).orElseThrow(() -> e);
         return new OldMember(
-            clusterId, DataDirectory.shardsIn(directory), config.firstBlockRangeMs());
+            clusterId, DataDirectory.shardsIn(directory), config.firstBlockRangeMs(), false);
       }
     }
 
@@ -132,12 +308,13 @@ public final class Recovery {
       return switch (identity) {
         case Identity.Joined joined ->
             new OldMember(
-                joined.clusterId(), joined.shape().shards(), joined.shape().blockRangeMs());
+                joined.clusterId(), joined.shape().shards(), joined.shape().blockRangeMs(), true);
         case Identity.Removed removed ->
             new OldMember(
                 removed.clusterId(),
                 Math.max(1, DataDirectory.shardsIn(directory)),
-                config.firstBlockRangeMs());
+                config.firstBlockRangeMs(),
+                false);
         case null, default ->
             throw new StartRefused(
                 directory.toAbsolutePath()

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * at a time.
  */
 public final class ReplicaDirectories {
-  private static final String STARTED_FILE = "replicas";
+  private static final String STARTED_FILE = DataDirectory.REPLICAS_FILE;
 
   private final Path root;
   private final Set<Integer> present = new TreeSet<>();

@@ -46,6 +46,12 @@ public record Piece(int index, int count) implements Comparable<Piece> {
         && (other.index + 1) * count <= (index + 1) * other.count;
   }
 
+  /** Whether a series can be in both pieces. */
+  public boolean intersects(Piece other) {
+    return index * other.count < (other.index + 1) * count
+        && other.index * count < (index + 1) * other.count;
+  }
+
   /** The pieces of a shard's children, in order. */
   public List<Piece> split(int children) {
     return IntStream.range(0, children)
