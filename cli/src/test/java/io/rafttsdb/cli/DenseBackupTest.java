@@ -5,7 +5,6 @@ import static io.rafttsdb.storage.api.BlockEncoding.PROMETHEUS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
@@ -258,31 +257,8 @@ final class DenseBackupTest {
   }
 
   private String dump(Path backup) throws Exception {
-    Path home = Path.of(System.getenv().getOrDefault("PROMETHEUS_HOME", ""));
-    Path promtool =
-        Stream.of("promtool", "bin/promtool")
-            .map(home::resolve)
-            .filter(Files::isExecutable)
-            .findFirst()
-            .orElseGet(() -> {
-              String reason = "skipped: no promtool in PROMETHEUS_HOME";
-              System.out.println(reason);
-              return abort(reason);
-            });
-    Path copy = copyOf(backup);
-    Files.createDirectory(copy.resolve("wal"));
-    Path out = copy.resolveSibling("dump");
-    Process process =
-        new ProcessBuilder(promtool.toString(), "tsdb", "dump", copy.toString())
-            .redirectErrorStream(true)
-            .redirectOutput(out.toFile())
-            .start();
-    try {
-      assertThat(process.waitFor(NodesInProcess.LIMIT)).isTrue();
-    } finally {
-      process.destroyForcibly();
-    }
-    return Files.readString(out);
+
+    return Promtool.dump(copyOf(backup));
   }
 
   @Test

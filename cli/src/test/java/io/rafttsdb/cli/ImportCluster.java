@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Nodes in this process, and what tests of imports do with them. Commands go to the first. */
+/**
+ * Nodes in this process, and what tests of imports do with them. Commands go to the first, or the
+ * one {@link #asked}.
+ */
 final class ImportCluster implements AutoCloseable {
 
   static final long HOUR_MS = Duration.ofHours(1).toMillis();
@@ -26,6 +29,7 @@ final class ImportCluster implements AutoCloseable {
       (System.currentTimeMillis() / HOUR_MS / 32 - 7) * 32 * HOUR_MS;
 
   final NodesInProcess nodes;
+  int asked;
   private final Path directory;
   private final int size;
 
@@ -80,7 +84,7 @@ final class ImportCluster implements AutoCloseable {
   }
 
   Program.Run run(String... arguments) {
-    Stream<String> url = Stream.of("--url", nodes.uri(0, "").toString());
+    Stream<String> url = Stream.of("--url", nodes.uri(asked, "").toString());
     return Program.run(Stream.concat(Stream.of(arguments), url).toArray(String[]::new));
   }
 

@@ -17,8 +17,10 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Ulid;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -281,5 +283,52 @@ final class SplitRecoveryTest {
     assertHas("block", 1, 2);
     assertHas("head", 1);
     assertTakesWrites();
+  }
+
+  @Test
+  void anEmptiedDirectoryIsNoEmptyShard() throws Exception {
+    Path released = assemble("after", "after");
+    Files.createDirectory(released.resolve("shard-2"));
+    assertThat(refusal("--from=" + released)).contains("shard-2 has missing or damaged data");
+
+    Path withParent = assemble("switched", "after");
+    Files.createDirectory(withParent.resolve("shard-2"));
+    assertThat(recover("--from=" + withParent, "--accept-loss")).contains("only shard-2 has");
+    assertWholeWithLaterWritesOf(1);
+  }
+
+  /** Starts children that have lost their inherited block, and returns the parent's copy. */
+  private Path loseInheritedBlock() throws Exception {
+    Path data = directory.resolve("new");
+    run(ExitCode.OK, "recover", data, "--from=" + assemble("switched", "forks", "forks"));
+    List<Path> copies;
+    try (Stream<Path> all = Files.walk(data)) {
+      copies = all.filter(path -> Ulid.isUlid("" + path.getFileName())).toList();
+    }
+    for (Path copy : copies) {
+      Path chunks = copy.resolve("chunks/000001");
+      Files.write(chunks, new byte[(int) Files.size(chunks)], StandardOpenOption.WRITE);
+    }
+    start(data);
+    return root.resolve("before/shard-0/blocks").resolve(copies.getFirst().getFileName());
+  }
+
+  @Test
+  void aLostInheritedBlockIsDroppedFromAllChildren() throws Exception {
+    String block = "" + loseInheritedBlock().getFileName();
+    assertThat(cluster.failed("drop-block", block)).contains("(shards 1, 2)");
+    assertThat(cluster.failed("drop-block")).containsOnlyOnce(block);
+
+    cluster.ran("drop-block", block, "--accept-loss");
+
+    assertHas("block");
+    assertHas("head", 1, 2);
+  }
+
+  @Test
+  void aLostInheritedBlockIsRepairedInAllChildren() throws Exception {
+    assertThat(cluster.ran("import", "" + loseInheritedBlock())).contains("repaired");
+
+    assertHas("block", 1, 2);
   }
 }

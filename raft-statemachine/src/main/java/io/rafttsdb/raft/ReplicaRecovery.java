@@ -129,6 +129,9 @@ public final class ReplicaRecovery implements Closeable {
       replicas.add(OfflineReplica.of(directory, ReplicaConfig.groupId(oldCluster, shard)));
     }
     SalvagedShard best = replay(shard, OfflineReplica.mostAdvanced(replicas));
+    if (from.size() > 1) {
+      best.expectState();
+    }
     long committed = OfflineReplica.committedIndex(replicas);
     if (committed > Math.max(best.lastIndex, best.replica.knownIndex())) {
       best.noteLoss(

@@ -78,6 +78,7 @@ final class SalvagedShard implements Closeable {
 
   private boolean hasAdoptedBlocks;
   private boolean hasLostState;
+  private boolean isWiped;
 
   private SalvagedShard(
       OfflineReplica replica, ShardRecovery storage, long upToIndex, Consumer<String> progress) {
@@ -176,7 +177,13 @@ final class SalvagedShard implements Closeable {
 
   /** Whether entries that were, or may have been, acknowledged are not in the state. */
   private boolean lacksEntries() {
-    return !isAsAStartHasIt() && (replica.mark() == null || lastIndex < replica.knownIndex());
+    return isWiped
+        || (!isAsAStartHasIt() && (replica.mark() == null || lastIndex < replica.knownIndex()));
+  }
+
+  /** Takes a directory without any state for a wiped one; a start would take it for a new one. */
+  void expectState() {
+    isWiped = shard.settings() == null;
   }
 
   /** In place of {@link #keepBlocks} for shard 0, if its children have its series. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
@@ -26,8 +27,10 @@ import io.rafttsdb.storage.shard.ExpiryScan;
 import io.rafttsdb.storage.shard.StoredParts;
 import io.rafttsdb.storage.shard.TombstoneCounts;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -347,6 +350,40 @@ class InheritedBlocksTest {
         List.of(inherited, rewritten, ofOnlyChild, rewritten.forChild(new Piece(4, 6), 3))) {
       assertThat(ManifestCodec.decode(ManifestCodec.encode(each, ClusterVersions.SCALE_OUT)))
           .isEqualTo(each);
+    }
+  }
+
+  private List<BackupBlock> backUp(BlockShard shard, String name) throws Exception {
+    RateLimiter fast = new RateLimiter(1L << 40, System::nanoTime);
+    try (ShardSnapshot snapshot = shard.tsdb().snapshotForBackup()) {
+      return snapshot
+          .writeBackup(1, Files.createDirectories(root.resolve(name)), Optional.empty(), fast, fast)
+          .blocks();
+    }
+  }
+
+  @Test
+  void siblingsBackUpTheirOwnSeriesUnderNamesThatChangeOnlyWithTheContent() throws Exception {
+    Set<Ulid> used = new HashSet<>(List.of(ulid(0), ulid(1), ulid(2)));
+    for (Piece piece : Piece.WHOLE.split(2)) {
+      BlockShard shard = child(piece);
+      List<BackupBlock> first = backUp(shard, "first");
+      assertThat(first).hasSize(BLOCKS);
+      for (BackupBlock each : first) {
+        assertThat(used.add(each.ulid())).isTrue();
+        try (Block block = Block.open(root.resolve("first/" + each.ulid()))) {
+          assertThat(BlockReader.stream(block.series()).map(series -> series.labels()))
+              .containsExactlyElementsOf(seriesOf(piece));
+        }
+      }
+
+      shard.apply(t -> t.delete(only(seriesOf(piece).getFirst()), 0, 0));
+      List<BackupBlock> second = backUp(shard, "second");
+
+      assertThat(second.getFirst().ulid()).isNotIn(used);
+      assertThat(second.getFirst().facts().samples())
+          .isEqualTo(first.getFirst().facts().samples() - 1);
+      assertThat(second.subList(1, BLOCKS)).isEqualTo(first.subList(1, BLOCKS));
     }
   }
 }

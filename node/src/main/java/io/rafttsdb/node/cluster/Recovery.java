@@ -198,12 +198,11 @@ public final class Recovery {
     return table.isStored() ? last + 1 : Math.max(last + 1, old.shards());
   }
 
-  /** A blank directory is what a node takes for a missing one. */
   private static SortedMap<Integer, Path> shardsOf(Path directory) {
     SortedMap<Integer, Path> shards = new TreeMap<>();
     DataDirectory.shardNumbers(directory)
         .forEach(shard -> shards.put(shard, DataDirectory.shard(directory, shard)));
-    shards.tailMap(Placement.HOME_SHARD + 1).values().removeIf(CheckedShard::isBlank);
+
     return shards;
   }
 
@@ -247,6 +246,7 @@ public final class Recovery {
       var _ = StartsFile.read(directory); // refuses as a start does
     }
     SortedMap<Integer, Path> shards = shardsOf(directory);
+    shards.values().removeIf(CheckedShard::isBlank); // a start takes these for missing
     for (int shard = 0; shard < (member.hasScaledOut(directory) ? 1 : member.shards()); shard++) {
       shards.put(shard, DataDirectory.shard(directory, shard));
     }

@@ -59,12 +59,12 @@ final class SplitRecovery {
         continue;
       }
       Piece piece = pieceOf(shard).orElse(null);
-      if (piece == null) {
+      if (piece == null || isBetterForkedAgain(shard)) {
         replicas.noteLoss(
             Placement.HOME_SHARD,
             "any that only shard-"
                 + shard
-                + " has: it has no readable snapshot, and the placement table does not list it. Import its blocks directory afterwards");
+                + " has: it has no readable snapshot, and is left out. Import its blocks directory afterwards");
       } else if (shard < initialShards || rowOf(shard).isPresent() || replicas.hasRun(shard)) {
         take(shard, piece);
       } else {
@@ -88,6 +88,21 @@ final class SplitRecovery {
     chosen.forEach((shard, piece) -> rows.add(new ShardRow(shard, piece, holders, holders, "")));
     int copies = chosen.containsKey(Placement.HOME_SHARD) ? Placement.ALL_NODES : old.replicas();
     return new Placement(clusterId, KeyValue.ABSENT, copies, nextShard, rows, null, ScaleGoal.NONE);
+  }
+
+  /** Of a child without an image only blocks are left, while its parent has the Head too. */
+  private boolean isBetterForkedAgain(int shard) throws IOException, DirectoryRefused {
+    ShardSplit split = old.split();
+    return split != null
+        && split.children().contains(shard)
+        && found.contains(split.parent().shard())
+        && !hasState(shard)
+        && hasState(split.parent().shard());
+  }
+
+  private boolean hasState(int shard) throws IOException, DirectoryRefused {
+    ShardReader state = replicas.read(shard);
+    return state.settings() != null && !state.isReleased();
   }
 
   private Optional<ShardRow> rowOf(int shard) {
@@ -129,7 +144,7 @@ final class SplitRecovery {
 
   private void forkRest(int parent, Piece piece) throws IOException, DirectoryRefused {
     List<Piece> parts = partsOf(piece);
-    if (parts.stream().noneMatch(this::isFree) || replicas.read(parent).settings() == null) {
+    if (parts.stream().noneMatch(this::isFree) || !hasState(parent)) {
       return;
     }
     List<Integer> all = new ArrayList<>();
