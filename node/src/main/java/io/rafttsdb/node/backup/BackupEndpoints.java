@@ -104,6 +104,7 @@ public final class BackupEndpoints {
     jobs.offer(Imports.KNOWN_JOB, asAdmin(Imports::answerKnown));
     jobs.offer(Imports.RESTORE_JOB, asAdmin(imports::answerRestore));
     jobs.offer(Imports.IMPORT_JOB, asAdmin(imports::answerImport));
+    jobs.offer(Imports.DISCARD_JOB, (_, order) -> imports.answerDiscard(order));
   }
 
   private JobEndpoint.Job asAdmin(JobEndpoint.Job job) {

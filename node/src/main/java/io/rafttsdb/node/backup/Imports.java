@@ -44,6 +44,7 @@ final class Imports {
   static final String KNOWN_JOB = "known";
   static final String RESTORE_JOB = "restore";
   static final String IMPORT_JOB = "import";
+  static final String DISCARD_JOB = "discard";
 
   private final ShardJobs jobs;
   private final Uploads uploads;
@@ -266,23 +267,47 @@ final class Imports {
     Ulid content =
         ShardFiles.importId(directory, BlockLabels.NONE)
             .derived((self.id() + holder.shards()).getBytes(UTF_8));
-    Uploads.send(directory, new Uploads.Upload(ulid, content), holder);
-    JsonObject answer =
-        holder.run(
-            IMPORT_JOB,
-            new JsonObject()
-                .with("block", ulid)
-                .with("content", content)
-                .with("labels", options.extraLabels())
-                .with("checksSize", options.checksSize()));
-    return new Done(ulid, Result.valueOf(answer.text("result")), answer.number("conflicts"));
+    JsonObject order =
+        new JsonObject()
+            .with("block", ulid)
+            .with("content", content)
+            .with("labels", options.extraLabels())
+            .with("checksSize", options.checksSize());
+    try {
+      Uploads.send(directory, new Uploads.Upload(ulid, content), holder);
+      JsonObject answer = holder.run(IMPORT_JOB, order);
+      return new Done(ulid, Result.valueOf(answer.text("result")), answer.number("conflicts"));
+    } catch (BackupFailure e) {
+      discard(holder, order); // the job may not have started, as when a replica is not running yet
+      throw e;
+    }
+  }
+
+  private static void discard(ShardHolder holder, JsonObject order) throws InterruptedException {
+    try {
+      var _ = holder.withoutShards().run(DISCARD_JOB, order);
+    } catch (BackupFailure | IOException e) {
+      log.warn(
+          "failed to delete an upload on {}; a restart removes it: {}",
+          holder.node().name(),
+          e.toString());
+    }
+  }
+
+  JsonObject answerDiscard(JsonObject order) throws IOException {
+    uploads.delete(uploadOf(order));
+    return new JsonObject();
+  }
+
+  private static Uploads.Upload uploadOf(JsonObject order) throws IOException {
+    return new Uploads.Upload(Ulid.parse(order.text("block")), Ulid.parse(order.text("content")));
   }
 
   /** Imports a block that another node has uploaded, and deletes the upload. */
   JsonObject answerImport(List<LocalShard> shards, JsonObject order)
       throws BackupFailure, IOException, InterruptedException {
-    Ulid ulid = Ulid.parse(order.text("block"));
-    Uploads.Upload upload = new Uploads.Upload(ulid, Ulid.parse(order.text("content")));
+    Uploads.Upload upload = uploadOf(order);
+    Ulid ulid = upload.block();
     Options options = new Options(order.object("labels").texts(), order.bool("checksSize"));
     Path directory = uploads.of(upload);
     try {

@@ -25,6 +25,10 @@ record ShardHolder(PeerTransport peers, ShardMap cluster, Member node, List<Inte
   /** A piece of a file, or the description of some 20,000 blocks. */
   private static final int ANSWER_BYTES_MAX = 16 << 20;
 
+  ShardHolder withoutShards() {
+    return new ShardHolder(peers, cluster, node, List.of());
+  }
+
   /** Starts a job of its {@link JobEndpoint}, and polls until it is done. */
   JsonObject run(String job, JsonObject arguments)
       throws BackupFailure, IOException, InterruptedException {

@@ -61,7 +61,10 @@ public final class ShardJobs {
     return endpoint;
   }
 
-  /** Repeats an attempt that has failed because of a split, with the shards that there are then. */
+  /**
+   * Repeats an attempt that has failed because of a split or a move, with the shards that there are
+   * then.
+   */
   <T> T acrossSplits(Attempt<T> attempt) throws BackupFailure, IOException, InterruptedException {
     long waitedNanos = 0;
     for (boolean isRepeat = false; ; isRepeat = true) {
@@ -73,19 +76,25 @@ public final class ShardJobs {
       try {
         return attempt.run(shards);
       } catch (BackupFailure | IOException | RuntimeException e) {
-        // A parent that is deleted under the attempt can fail it in any way.
+        // A replica that is deleted under the attempt can fail it in any way.
         boolean mayPass =
             e instanceof BackupFailure failure
                 && failure.kind() == Kind.NOT_NOW
                 && (isSplitting(shards) || isSplitting(table.current()));
-        if (!haveChanged(shards) && !(mayPass && waitedNanos < SPLIT_WAIT_MAX.toNanos())) {
+        if (!haveChanged(shards)
+            && !((mayPass || haveMoved(shards)) && waitedNanos < SPLIT_WAIT_MAX.toNanos())) {
           throw e;
         }
-        log.debug("retrying because a shard is being split", e);
+        log.debug("retrying because a shard is being split or has moved", e);
       }
       Pause.of(PAUSE);
       waitedNanos += isRepeat ? System.nanoTime() - startNanos : 0;
     }
+  }
+
+  private boolean haveMoved(ShardMap before) {
+    ShardMap now = table.current();
+    return now.hasStoredPlacement() && !now.placement().rows().equals(before.placement().rows());
   }
 
   private static boolean isSplitting(ShardMap shards) {
