@@ -104,20 +104,6 @@ public final class ShardMap {
     return Optional.ofNullable(shard >= 0 && shard < byShard.length ? byShard[shard] : null);
   }
 
-  /** For work that can't be done without a local replica of the shard. */
-  public ShardReplica requireReplica(int shard) {
-    return replica(shard)
-        .orElseThrow(() -> new IllegalStateException("this node has no replica of shard " + shard));
-  }
-
-  /** The replicas of all shards that own series, in the order of their pieces. */
-  public List<ShardReplica> requireAllReplicas() {
-    if (isEmpty()) {
-      throw new IllegalStateException("this node has no replicas");
-    }
-    return routes.shards().stream().map(this::requireReplica).toList();
-  }
-
   /** The members that may have a replica of a shard, which may include this node. */
   public List<Member> holders(int shard) {
     Placement placement = placement();
@@ -157,7 +143,8 @@ public final class ShardMap {
 
   /** The replica of the shard that holds members and settings. The map must not be empty. */
   public ShardReplica home() {
-    return requireReplica(Placement.HOME_SHARD);
+    return replica(Placement.HOME_SHARD)
+        .orElseThrow(() -> new IllegalStateException("this node has no replica of shard 0"));
   }
 
   /** The cluster's settings as applied on this node; null until it knows them. */
