@@ -125,6 +125,9 @@ final class MembersCommand implements Callable<Integer> {
       if (!report.change().isEmpty()) {
         out.println(report.change());
       }
+      if (own.containsKey("scaledOut")) {
+        printShards(out);
+      }
       if (report.members().size() == 1) {
         out.flush();
         command
@@ -136,6 +139,19 @@ final class MembersCommand implements Callable<Integer> {
                     + " add-node --help");
       }
       return allServe ? ExitCode.OK : ExitCode.NOT_DONE;
+    }
+
+    private void printShards(PrintWriter out) throws InterruptedException {
+      out.println();
+      out.println(
+          "ROLE to BEHIND describe shard 0; SERIES and BLOCKS count each node's own shards. See also "
+              + RaftTsdb.calledAs()
+              + " placement.");
+      try {
+        new PlacementOutput(PlacementCommand.details(cluster)).printSummary(out);
+      } catch (IOException e) {
+        out.println("Failed to get the state of the shards: " + e.getMessage());
+      }
     }
 
     private List<String> row(Line line, Map<String, String> own) throws InterruptedException {

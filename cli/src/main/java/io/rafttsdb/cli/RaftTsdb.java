@@ -48,6 +48,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       MembersCommand.ReplaceNode.class,
       MembersCommand.MoveLeader.class,
       ScaleOutCommand.class,
+      PlacementCommand.class,
       SettingsCommand.class,
       HaCommand.class,
       RulesCommand.class,

@@ -77,7 +77,30 @@ final class ScaleOutCommandTest {
       assertThat(status.number("series")).isEqualTo(SERIES);
       assertThat(status.list("shards", shard -> shard.has("piece") ? shard.text("piece") : "-"))
           .containsExactly("-", "-", "-", "-", "-", "0/4", "1/4", "2/4", "3/4");
+      placementFollowsTheLossOfNodes(nodes);
     }
+  }
+
+  private static void placementFollowsTheLossOfNodes(NodesInProcess nodes) {
+    awaitOutput(nodes, ExitCode.OK, "status", "Every shard has a leader and all its copies");
+    awaitOutput(nodes, ExitCode.OK, "placement --json", "\"shards\":[5,6,7,8]");
+
+    nodes.stop(2);
+    awaitOutput(nodes, ExitCode.NOT_DONE, "placement", "Shards 5, 6, 7, 8: 2 of 3 copies");
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() ->
+            assertThat(nodes.get(0, "/metrics").body() + nodes.get(1, "/metrics").body())
+                .contains("placement_missing_copies 4", "placement_missing_copies 0"));
+
+    nodes.stop(1);
+    awaitOutput(nodes, ExitCode.NOT_DONE, "placement", "Shards 5, 6, 7, 8: no leader");
+  }
+
+  private static void awaitOutput(NodesInProcess nodes, int exitCode, String line, String text) {
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() -> assertThat(run(nodes, exitCode, line).out()).contains(text));
   }
 
   private static Run run(NodesInProcess nodes, int exitCode, String line) {

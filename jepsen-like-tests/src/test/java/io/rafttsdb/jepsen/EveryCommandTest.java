@@ -34,6 +34,7 @@ class EveryCommandTest {
     String url = node.http().toString();
 
     assertThat(launcher.run(0, "status", "--url", url).lines()).hasSize(4);
+    assertThat(launcher.run(0, "placement", "--url", url)).contains("Every shard has a leader");
     assertThat(launcher.run(0, "completion")).contains("replace-node");
     samplesComeAndGo(url);
     Path backup = aBackupIsMade(node, url);

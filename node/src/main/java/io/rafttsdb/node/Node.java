@@ -65,6 +65,7 @@ import io.rafttsdb.node.replica.ReplicaReports;
 import io.rafttsdb.node.rules.Rules;
 import io.rafttsdb.node.scale.ConfiguredScale;
 import io.rafttsdb.node.scale.PlacementEndpoint;
+import io.rafttsdb.node.scale.PlacementMetrics;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
 import io.rafttsdb.node.scale.SplitCoordinator;
 import io.rafttsdb.node.schedule.Rounds;
@@ -144,6 +145,7 @@ public final class Node implements AutoCloseable {
   private final BackupSchedule backupSchedule;
   private final MembersEndpoints members;
   private final ShardMembershipReconciler shardMembers;
+  private final PlacementMetrics placementMetrics;
   private final PlannerLoop planner;
   private final SplitCoordinator splits;
   private final Router router;
@@ -250,7 +252,8 @@ public final class Node implements AutoCloseable {
     this.members =
         new MembersEndpoints(bootstrap, store, peers, monitor, new LeaderProxy(transport));
     this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
-    this.planner = new PlannerLoop(store, monitor);
+    this.placementMetrics = new PlacementMetrics(table);
+    this.planner = new PlannerLoop(store, monitor, placementMetrics::observe);
     this.splits =
         new SplitCoordinator(
             table,
@@ -308,6 +311,7 @@ public final class Node implements AutoCloseable {
             backupSchedule,
             shardJobs.endpoint(),
             splits,
+            placementMetrics,
             new JvmMetrics(),
             new ProcessMetrics(PROC),
             new DiskSize(directory.path()),
@@ -431,7 +435,7 @@ public final class Node implements AutoCloseable {
     store.register(router);
     replicas.register(router);
     members.register(router);
-    new PlacementEndpoint(table).register(router);
+    new PlacementEndpoint(table, peers).register(router);
     new ScaleOutEndpoint(table, store, peers).register(router);
 
     new BootstrapEndpoints(bootstrap).register(router);

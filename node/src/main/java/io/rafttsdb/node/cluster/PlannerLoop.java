@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,7 @@ public final class PlannerLoop implements AutoCloseable {
 
   private final ClusterStore store;
   private final PeerMonitor monitor;
+  private final Consumer<Survey> observer;
   private final Rounds thread = new Rounds("planner", this::round);
 
   // owned by the thread
@@ -47,9 +49,10 @@ public final class PlannerLoop implements AutoCloseable {
   /** What can be watched without a request. */
   private record Inputs(long revision, long membersIndex, Set<String> answering) {}
 
-  public PlannerLoop(ClusterStore store, PeerMonitor monitor) {
+  public PlannerLoop(ClusterStore store, PeerMonitor monitor, Consumer<Survey> observer) {
     this.store = store;
     this.monitor = monitor;
+    this.observer = observer;
   }
 
   public void start() {
@@ -99,6 +102,7 @@ public final class PlannerLoop implements AutoCloseable {
     Map<String, NodeReport> reports = monitor.reports(shards, _ -> true);
     surveyedNanos = System.nanoTime();
     Survey survey = new Survey(table, members, reports, silence(members, reports.keySet()));
+    observer.accept(survey);
     Placement next = Planner.next(survey);
     if (!next.equals(table) && store.update(next)) {
       for (ShardRow row : next.rows()) {

@@ -19,9 +19,13 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -95,7 +99,7 @@ public record StatusEndpoint(
           .with("clusterVersion", replica.storage().clusterVersion())
           .with("series", sum(shards, HeadStats::seriesCount))
           .with("samples", sum(shards, HeadStats::sampleCount))
-          .with("blocks", blocks(shards))
+          .with("blocks", blocks(shards).size())
           .with("bytesPerSample", bytesPerSample(shards))
           .with("agreedIndex", replica.agreedIndex())
           .with("warning", warning(shards));
@@ -121,6 +125,9 @@ public record StatusEndpoint(
         .with("cpuWait", Math.round(wait.share() * 100) / 100.0)
         .with("shards", shards(shards))
         .with("members", replica == null ? members(identity) : members(replica));
+    if (shards.hasStoredPlacement()) {
+      status.with("scaledOut", true);
+    }
     return HttpReply.json(status);
   }
 
@@ -162,15 +169,24 @@ public record StatusEndpoint(
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  private static long blocks(ShardMap shards) {
-    return owners(shards).mapToLong(shard -> shard.storage().manifest().parts().size()).sum();
+  /** The children of a split share the blocks that they inherited, so those count once. */
+  private static List<ManifestPart> blocks(ShardMap shards) {
+    List<ManifestPart> blocks = new ArrayList<>();
+    Set<String> inherited = new HashSet<>();
+    for (ShardReplica shard : owners(shards).toList()) {
+      Manifest manifest = shard.storage().manifest();
+      for (ManifestPart part : manifest.parts()) {
+        if (manifest.sharers(part) == 1 || inherited.add(part.ulid().toString())) {
+          blocks.add(part);
+        }
+      }
+    }
+    return blocks;
   }
 
   /** Rounded to three decimals; null until a block is built. */
   private static @Nullable Double bytesPerSample(ShardMap shards) {
-    List<ManifestPart> parts =
-        owners(shards).flatMap(shard -> shard.storage().manifest().parts().stream()).toList();
-    double bytes = ManifestPart.bytesPerSample(parts);
+    double bytes = ManifestPart.bytesPerSample(blocks(shards));
     return bytes == 0 ? null : Math.round(bytes * 1000) / 1000.0;
   }
 

@@ -117,7 +117,8 @@ public final class ReplicaReports implements MetricSource {
         blocks.stream().mapToLong(ManifestPart::sizeBytes).sum(),
         blocks.stream().mapToLong(ManifestPart::sizeBytes).max().orElse(0),
         manifest.inheritedBlocks().size(),
-        blocks.stream().filter(block -> !replica.hasBlock(block.ulid())).count());
+        blocks.stream().filter(block -> !replica.hasBlock(block.ulid())).count(),
+        manifest.share(facts -> facts.sizeBytes()));
   }
 
   /** Files may vanish meanwhile. Snapshots only link to what is counted elsewhere. */

@@ -7,6 +7,7 @@ import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -34,6 +35,15 @@ record ClusterView(Placement placement, Membership members, Map<String, NodeRepo
 
   Stream<ReplicaReport> replicas(int shard) {
     return reports.values().stream().flatMap(report -> report.replica(shard).stream());
+  }
+
+  /** The member that leads a shard; the furthest one if a deposed leader still claims to. */
+  Optional<String> leader(int shard) {
+    return reports.keySet().stream()
+        .filter(id -> replica(id, shard).filter(each -> each.group().isLeader()).isPresent())
+        .max(
+            Comparator.comparingLong(
+                id -> replica(id, shard).orElseThrow().group().appliedIndex()));
   }
 
   /** The series in a shard's Head; 0 if no replica answered. */

@@ -1,42 +1,72 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.ClusterVersions;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
-/** Shows the placement table as this node has applied it, so that it answers without a majority. */
-public record PlacementEndpoint(ShardTable table) {
+/**
+ * Shows the placement table as this node has applied it, so that it answers without a majority.
+ * With {@code details=true} it also asks every member; all viewers share those answers.
+ */
+public final class PlacementEndpoint {
 
   public static final String PATH = "/api/v1/cluster/placement";
 
-  public void register(Router.Builder router) {
-    router.get(PATH, _ -> placement());
+  /** Reports are reused for this long per member, so viewers cost ten requests a second at most. */
+  private static final Duration REUSE_PER_MEMBER = Duration.ofMillis(100);
+
+  private final ShardTable table;
+  private final PeerClient peers;
+  private final ReentrantLock asking = new ReentrantLock();
+
+  // guarded by asking
+  private @Nullable PlacementReport last;
+
+  public PlacementEndpoint(ShardTable table, PeerClient peers) {
+    this.table = table;
+    this.peers = peers;
   }
 
-  private HttpReply placement() {
+  public void register(Router.Builder router) {
+    router.get(PATH, this::placement);
+  }
+
+  private HttpReply placement(HttpRequest request) throws InterruptedException {
     ShardMap shards = table.current();
     if (shards.isEmpty()) {
       return HttpReply.unavailable(table.refusal());
     }
-    Placement placement = shards.placement();
-    ClusterView view = new ClusterView(placement, shards.members(), Map.of());
-    return HttpReply.json(
-        new JsonObject()
-            .with("revision", placement.revision())
-            .with("shards", placement.rows(), row -> row(view, row)));
+    if (!"true".equals(request.parameter("details"))) {
+      return HttpReply.json(
+          PlacementReport.table(new ClusterView(shards.placement(), shards.members(), Map.of())));
+    }
+    // Older nodes have no reports, and would be shown as down.
+    if (shards.clusterVersion() < ClusterVersions.SCALE_OUT) {
+      return HttpReply.unavailable(
+          "the state of replicas is available once all nodes are upgraded and running; use raft-tsdb status until then");
+    }
+    return HttpReply.json(report(shards).toJson());
   }
 
-  private static JsonObject row(ClusterView view, ShardRow row) {
-    return new JsonObject()
-        .with("shard", row.shard())
-        .with("piece", row.piece().index())
-        .with("of", row.piece().count())
-        .with("wanted", row.wanted().stream().map(view::nameOf).toList())
-        .with("holders", row.holders().stream().map(view::nameOf).toList());
+  private PlacementReport report(ShardMap shards) throws InterruptedException {
+    long wantedNanos =
+        System.nanoTime() - REUSE_PER_MEMBER.toNanos() * shards.members().all().size();
+    asking.lockInterruptibly();
+    try {
+      if (last == null || last.nanos() - wantedNanos < 0) {
+        last = PlacementReport.of(ClusterView.collect(shards, peers), last, System.nanoTime());
+      }
+      return last;
+    } finally {
+      asking.unlock();
+    }
   }
 }

@@ -39,6 +39,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
   private final PeerClient peers;
   private final ConfiguredScale configured;
   private final SealDuty seals;
+  private final PauseClock pause = new PauseClock();
   private final Rounds thread = new Rounds("splits", this::round);
 
   // Owned by the thread. Followers keep the time too, so that an election does not extend a pause.
@@ -86,6 +87,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
         seen = placement.split();
         seenNanos = System.nanoTime();
       }
+      pause.observe(sealed(shards) > 0, System.nanoTime());
       seals.round(shards);
       if (SplitPlanner.isActive(placement) && shards.home().takesWrites() && advance(shards)) {
         return Duration.ZERO;
@@ -161,10 +163,18 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
     sink.gauge(
         "raft_tsdb_shards_sealed",
         "Shards on this node whose series can't be written because they are being split.",
-        shards.localReplicas().stream()
-            .filter(replica -> shards.routes().pieceOf(replica.shard()).isPresent())
-            .filter(replica -> replica.storage().seal().isPresent())
-            .count());
+        sealed(shards));
+    sink.gauge(
+        "raft_tsdb_split_pause_seconds",
+        "For how long a split has paused writes; kept for a minute after they resume.",
+        pause.seconds());
+  }
+
+  private static long sealed(ShardMap shards) {
+    return shards.localReplicas().stream()
+        .filter(replica -> shards.routes().pieceOf(replica.shard()).isPresent())
+        .filter(replica -> replica.storage().seal().isPresent())
+        .count();
   }
 
   @Override

@@ -56,6 +56,7 @@ public record ReplicaReport(
    *
    * @param inheritedBlocks blocks that still have series of other shards
    * @param missingBlocks blocks of the manifest that are not on this node's disk
+   * @param ownBlockBytes like {@code blockBytes}, with only this shard's share of inherited blocks
    */
   public record Size(
       long series,
@@ -63,9 +64,28 @@ public record ReplicaReport(
       long blockBytes,
       long largestBlockBytes,
       long inheritedBlocks,
-      long missingBlocks) {
+      long missingBlocks,
+      long ownBlockBytes) {
 
     public static final Size NONE = new Size(0, 0, 0, 0, 0, 0);
+
+    /** Of a replica that shares no block. */
+    public Size(
+        long series,
+        long headBytes,
+        long blockBytes,
+        long largestBlockBytes,
+        long inheritedBlocks,
+        long missingBlocks) {
+      this(
+          series,
+          headBytes,
+          blockBytes,
+          largestBlockBytes,
+          inheritedBlocks,
+          missingBlocks,
+          blockBytes);
+    }
   }
 
   public JsonObject toJson() {
@@ -85,7 +105,8 @@ public record ReplicaReport(
         .with("blockBytes", size.blockBytes)
         .with("largestBlockBytes", size.largestBlockBytes)
         .with("inheritedBlocks", size.inheritedBlocks)
-        .with("missingBlocks", size.missingBlocks);
+        .with("missingBlocks", size.missingBlocks)
+        .with("ownBlockBytes", size.ownBlockBytes);
   }
 
   public static ReplicaReport of(JsonObject json) throws IOException {
@@ -107,6 +128,7 @@ public record ReplicaReport(
             json.number("blockBytes"),
             json.number("largestBlockBytes"),
             json.number("inheritedBlocks"),
-            json.number("missingBlocks")));
+            json.number("missingBlocks"),
+            json.number("ownBlockBytes")));
   }
 }

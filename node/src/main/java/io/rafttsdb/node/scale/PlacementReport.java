@@ -1,0 +1,172 @@
+package io.rafttsdb.node.scale;
+
+import io.rafttsdb.node.shard.NodeReport;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ReplicaReport;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.Member;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The table beside what the nodes reported at one moment, as docs/http-api.md describes it. */
+record PlacementReport(
+    ClusterView view,
+    List<ShardHealth> shards,
+    List<Move> moves,
+    MoveProgress progress,
+    long nanos) {
+
+  static PlacementReport of(ClusterView view, @Nullable PlacementReport previous, long nanos) {
+    List<ShardHealth> shards = ShardHealth.ofAll(view);
+    List<Move> moves = shards.stream().flatMap(shard -> shard.moves().stream()).toList();
+    MoveProgress before = previous == null ? MoveProgress.NONE : previous.progress;
+    return new PlacementReport(view, shards, moves, before.after(moves, nanos), nanos);
+  }
+
+  /** What needs no reports. */
+  static JsonObject table(ClusterView view) {
+    Placement table = view.placement();
+    return new JsonObject()
+        .with("revision", table.revision())
+        .with("shards", table.rows(), row -> row(view, row));
+  }
+
+  private static JsonObject row(ClusterView view, ShardRow row) {
+    return new JsonObject()
+        .with("shard", row.shard())
+        .with("piece", row.piece().index())
+        .with("of", row.piece().count())
+        .with("wanted", row.wanted().stream().map(view::nameOf).toList())
+        .with("holders", row.holders().stream().map(view::nameOf).toList());
+  }
+
+  JsonObject toJson() {
+    Placement table = view.placement();
+    // Shorter names first, so that node10 follows node9.
+    List<Member> members =
+        view.members().all().stream()
+            .sorted(
+                Comparator.comparingInt((Member member) -> member.name().length())
+                    .thenComparing(Member::name))
+            .toList();
+    return new JsonObject()
+        .with("revision", table.revision())
+        .with("replicas", table.isOnAllNodes() ? "all" : Integer.toString(table.replicas()))
+        .with("leader", view.leader(Placement.HOME_SHARD).map(view::nameOf).orElse(null))
+        .with("nodes", members, this::node)
+        .with("shards", shards, this::shard)
+        .with("scaleOut", SplitPlanner.isActive(table) ? scaleOut() : null)
+        .with("moves", moves, this::move);
+  }
+
+  private JsonObject node(Member member) {
+    Placement table = view.placement();
+    String id = member.id();
+    NodeReport report = view.reports().get(id);
+    List<Integer> held =
+        table.rows().stream()
+            .filter(row -> row.holders().contains(id))
+            .map(ShardRow::shard)
+            .toList();
+    JsonObject json =
+        new JsonObject()
+            .with("name", member.name())
+            .with("http", member.httpAddress())
+            .with("role", view.members().isVoter(member) ? "voter" : "listener")
+            .with("zone", table.zones().getOrDefault(id, ""))
+            .with("draining", table.draining().contains(id))
+            .with("up", report != null)
+            .with("shards", held);
+    if (report == null) {
+      return json;
+    }
+    List<ReplicaReport> replicas =
+        held.stream().flatMap(shard -> report.replica(shard).stream()).toList();
+    return withSizes(json, replicas.stream().map(ReplicaReport::size).toList())
+        .with("headBytesMax", report.headLimitBytes())
+        .with("spareDiskBytes", report.spareDiskBytes())
+        .with("lag", report.replicas().stream().mapToLong(this::lag).max().orElse(0));
+  }
+
+  private long lag(ReplicaReport replica) {
+    return replica.state() != ReplicaReport.State.RUNNING
+        ? 0
+        : view.replicas(replica.shard())
+            .mapToLong(each -> each.group().appliedIndex() - replica.group().appliedIndex())
+            .max()
+            .orElse(0);
+  }
+
+  private static JsonObject withSizes(JsonObject json, List<ReplicaReport.Size> sizes) {
+    return json.with("series", sizes.stream().mapToLong(ReplicaReport.Size::series).sum())
+        .with("headBytes", sizes.stream().mapToLong(ReplicaReport.Size::headBytes).sum())
+        .with("blockBytes", sizes.stream().mapToLong(ReplicaReport.Size::ownBlockBytes).sum());
+  }
+
+  private JsonObject shard(ShardHealth shard) {
+    return withSizes(row(view, shard.row()), List.of(shard.size()))
+        .with("inheritedBlocks", shard.size().inheritedBlocks())
+        .with("leader", shard.leader().map(view::nameOf).orElse(null))
+        .with("paused", isPaused(shard))
+        .with("copies", shard.copies())
+        .with("wantedCopies", shard.wantedCopies())
+        .with("whyMissing", shard.whyMissing())
+        .with(
+            "replicas",
+            shard.row().holders(),
+            node ->
+                new JsonObject()
+                    .with("node", view.nameOf(node))
+                    .with("state", name(shard.state(node)))
+                    .with("leaving", shard.isLeaving(node))
+                    .with("problem", shard.problem(node)));
+  }
+
+  /** From the seal until the children have leaders, unless they lack the nodes to elect one. */
+  private boolean isPaused(ShardHealth shard) {
+    ShardRow row = shard.row();
+    Optional<String> leader = shard.leader();
+    if (leader.isPresent()) {
+      return view.replica(leader.get(), row.shard()).orElseThrow().group().isSealed();
+    }
+    ShardSplit split = view.placement().split();
+    return split != null
+        && split.children().contains(row.shard())
+        && row.wanted().stream().filter(view.reports()::containsKey).count()
+            > row.wanted().size() / 2;
+  }
+
+  private JsonObject scaleOut() {
+    ShardSplit split = view.placement().split();
+    return new JsonObject()
+        .with("shards", view.placement().goal().shards())
+        .with("parent", split == null ? null : split.parent().shard())
+        .with("children", split == null ? List.of() : split.children())
+        .with("step", SplitPlanner.next(view, Duration.ZERO).text());
+  }
+
+  private JsonObject move(Move move) {
+    String to = move.to();
+    return new JsonObject()
+        .with("shard", move.shard())
+        .with("from", move.from().stream().map(view::nameOf).toList())
+        .with("to", to == null ? null : view.nameOf(to))
+        .with("step", name(move.step()))
+        .with("copiedBytes", move.copiedBytes())
+        .with("totalBytes", move.totalBytes())
+        .with(
+            "secondsLeft",
+            progress.secondsLeft(move, view.placement().policy().moveBytesPerSecond()))
+        .with("problem", move.problem());
+  }
+
+  private static String name(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+}
