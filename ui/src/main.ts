@@ -1,7 +1,7 @@
 /** The page of a node: by the same API that everybody has. */
 
 import { configuration } from "./cluster/configuration";
-import { type Cluster, cluster, isBlank, leaders, summary } from "./cluster/state";
+import { type Cluster, cluster, isBlank, leaderless, summary } from "./cluster/state";
 import { ClusterView } from "./cluster/view";
 import { byId, h, put } from "./lib/dom";
 import { clock, showUtc } from "./lib/format";
@@ -101,7 +101,7 @@ async function look(): Promise<void> {
   try {
     state = await cluster();
     answeredAt = Date.now() / 1000;
-    queries.led(leaders(state).every(Boolean));
+    queries.led(leaderless(state).length === 0);
     queries.stored(isBlank(state));
     const { text, mood } = summary(state);
     link.textContent = text;

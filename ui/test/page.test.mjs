@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, test } from "node:test";
 import { chromium } from "playwright-core";
+import { troubled } from "./placements.mjs";
 
 const node = process.env.NODE ?? "http://127.0.0.1:9090";
 const MANY = 10_000;
@@ -613,4 +614,27 @@ test("a dead node's card says when it was last seen and what to do", async () =>
   await page.locator(".silent", { hasText: /Last seen\d{4}-.* ago/ }).waitFor();
   await page.locator(".silent", { hasText: /without-samplesLast seenbefore \d{4}-/ }).waitFor();
   await see(`raft-tsdb replace-node ${json.members[1].name}`);
+});
+
+test("a scaled-out cluster shows its grid and moves, and counts an inherited block once", async () => {
+  const placement = troubled(12, 4);
+  const shards = [null, "0/4", "1/4", "2/4", "3/4"].map((piece) => ({ leader: null, piece }));
+  const status = { ...(await (await fetch(`${node}/api/v1/cluster/status`)).json()), node: "node1", scaledOut: true, shards };
+  const block = { ulid: "A", minTimeMs: 0, maxTimeMs: 1000, level: 1, here: true, sizeBytes: 4096, samples: 800, sharedBy: 4 };
+  const asked = [];
+  page.on("request", (request) => asked.push(request.url()));
+  await page.route(/cluster\/(.*\/)?status/, (route) => route.fulfill({ json: status }));
+  await page.route(/cluster\/placement/, (route) => route.fulfill({ json: placement }));
+  await page.route(/cluster\/blocks/, (route) => route.fulfill({ json: { blocks: [block] } }));
+  await open("/#cluster");
+  await see("shards 3, 4: 2 of 3 copies, because node5 is down.");
+  await see("2 GiB of 8 GiB, about 2 m left");
+  await page.getByRole("cell", { name: "shard 1 on node4: copying, 25%" }).waitFor();
+  await see("1 block with 800 samples, 4 KiB in total.");
+  assert.deepEqual(
+    asked.filter((url) => /cluster\/members|shard=0/.test(url)),
+    [],
+  );
+  await page.getByRole("button", { name: "node6" }).click();
+  await page.locator(".node", { hasText: "node6 follows" }).waitFor();
 });

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { build } from "esbuild";
+import { healthy, troubled } from "./placements.mjs";
 
-const parts = ["lib/format", "lib/labels", "query/link", "query/reduce", "query/quantile", "metrics/families"];
+const parts = ["lib/format", "lib/labels", "query/link", "query/reduce", "query/quantile", "metrics/families", "cluster/state"];
 const { outputFiles } = await build({
   stdin: {
     contents: parts.map((part) => `export * from "./src/${part}";`).join("\n"),
@@ -127,4 +128,29 @@ test("numbers shown together have one notation", () => {
   assert.equal(shown(64_751_824, 36_990_000, 999_999), "64.75M 36.99M 1M");
   assert.equal(shown(0.007998080460689408, -5.13e-4, 0, Infinity, NaN), "0.007998 -0.000513 0 +Inf NaN");
   assert.equal(shown(0.5, 2e-9), "5.000e-1 2.000e-9");
+});
+
+test("the summary of a scaled-out cluster does not depend on this node's own shards", () => {
+  const state = (placement) => ({
+    status: { node: "node6", ready: true, series: 0, blocks: 0, shards: [{ leader: null, piece: null }] },
+    members: placement.nodes.map((node) => ({ ...node, lag: node.lag ?? null })),
+    change: "",
+    placement,
+  });
+  const withShard = (fields) => {
+    const placement = healthy(6, 6);
+    Object.assign(placement.shards[2], fields);
+    return placement;
+  };
+  for (const [placement, mood, text] of [
+    [healthy(6, 6), "good", "All 6 nodes answer"],
+    [troubled(6, 6), "bad", "node5 does not answer"],
+    [withShard({ leader: null }), "bad", "No leader of shard 3, so no writes there"],
+    [withShard({ leader: null, paused: true }), "warn", "Writes are paused while a shard is split"],
+    [withShard({ copies: 2 }), "warn", "Too few copies of shard 3"],
+    [{ ...healthy(6, 6), leader: null }, "bad", "No leader of shard 0, so no rules or moves"],
+  ]) {
+    assert.deepEqual(page.summary(state(placement)), { text, mood });
+    assert.equal(page.isBlank(state(placement)), false);
+  }
 });

@@ -13,7 +13,25 @@ export interface Block {
   sizeBytes?: number;
   series?: number;
   samples?: number;
+  /** How many shards inherited it in a split. */
+  sharedBy?: number;
 }
+
+export interface Lane {
+  shard: number;
+  blocks: Block[];
+}
+
+/** Each shard counts its share of an inherited block, since its siblings list it too, or have rewritten their shares. */
+export function share(block: Block): Block {
+  const part = (whole?: number) => whole && Math.round(whole / (block.sharedBy ?? 1));
+  return { ...block, sizeBytes: part(block.sizeBytes), series: part(block.series), samples: part(block.samples) };
+}
+
+const blockCount = (all: Block[]) => many(new Set(all.map((block) => (block.sharedBy ? block.ulid : block))).size, "block");
+
+const remark = ({ here, sharedBy }: Block) =>
+  [sharedBy && `1/${sharedBy} of an inherited block`, !here && "not on this node yet"].filter(Boolean).join(", ");
 
 const LANE = 30;
 const LABEL_WIDTH = 64;
@@ -21,22 +39,22 @@ const ROWS_MAX = 200;
 const DAY = 86_400;
 const STEPS = [300, 900, 3600, 10_800, 21_600, 43_200, DAY, 2 * DAY, 7 * DAY, 30 * DAY, 90 * DAY, 365 * DAY];
 
-export function drawBlocks(lanes: Block[][], width: number): Element {
-  const all = lanes.flat();
+export function drawBlocks(lanes: Lane[], width: number): Element {
+  const all = lanes.flatMap(({ blocks }) => blocks);
   if (all.length === 0) return h("p", {}, "None yet: all samples are in the Head, which becomes a block every few hours.");
   const now = Date.now() / 1000;
   const start = all.reduce((first, block) => Math.min(first, block.minTimeMs / 1000), now);
   const height = lanes.length * LANE + 22;
-  const left = lanes.length === 1 ? 0 : 56;
+  const left = lanes.length === 1 ? 0 : 64;
   const x = (at: number) => left + (Math.min(at - start, now - start) / (now - start)) * (width - left);
   const picture = svg("svg", {
     height,
     viewBox: `0 0 ${width} ${height}`,
     role: "img",
-    "aria-label": `${many(all.length, "block")} by time`,
+    "aria-label": `${blockCount(all)} by time`,
   });
-  lanes.forEach((blocks, shard) => {
-    const y = shard * LANE;
+  lanes.forEach(({ blocks, shard }, lane) => {
+    const y = lane * LANE;
     if (left > 0) picture.append(svg("text", { x: 0, y: y + 17 }, `shard ${shard}`));
     const newest = blocks.reduce((end, block) => Math.max(end, block.maxTimeMs / 1000), start);
     const head = svg("rect", { class: "head", x: x(newest), y, width: Math.max(0, x(now) - x(newest)), height: LANE - 6 });
@@ -88,7 +106,7 @@ function shape(block: Block, x: (at: number) => number, y: number): SVGElement {
     svg(
       "title",
       {},
-      `${time(from)} to ${time(to)}\n${size}\n${block.ulid}, level ${block.level}, ${block.encoding} encoding${block.here ? "" : "\nnot on this node yet"}`,
+      `${time(from)} to ${time(to)}\n${size}\n${block.ulid}, level ${block.level}, ${block.encoding} encoding\n${remark(block)}`.trim(),
     ),
   );
   return rect;
@@ -98,27 +116,26 @@ function perSample(sizeBytes: number, samples: number): string {
   return (sizeBytes / samples).toFixed(2);
 }
 
-export function blockTotals(lanes: Block[][], settings: Settings | null): HTMLElement {
-  const all = lanes.flat();
+export function blockTotals(lanes: Lane[], settings: Settings | null): HTMLElement {
+  const all = lanes.flatMap(({ blocks }) => blocks);
   const sum = (field: "sizeBytes" | "samples") => all.reduce((total, block) => total + (block[field] ?? 0), 0);
   const limits = settings ? [settings.retention_time, settings.retention_size].filter((limit) => limit !== "none") : ["unknown"];
   return h(
     "p",
     { class: "totals" },
-    all.length > 0 &&
-      `${many(all.length, "block")} with ${many(sum("samples"), "sample")}, ${bytes(sum("sizeBytes"))} in total. `,
+    all.length > 0 && `${blockCount(all)} with ${many(sum("samples"), "sample")}, ${bytes(sum("sizeBytes"))} in total. `,
     sum("samples") > 0 && `${perSample(sum("sizeBytes"), sum("samples"))} bytes per sample. `,
     `Retention: ${limits.join(" or ") || "unlimited"}.`,
   );
 }
 
 /** The newest blocks first; null if there are none. */
-export function blockRows(lanes: Block[][]): HTMLElement | null {
-  const all = lanes.flatMap((blocks, shard) => blocks.map((block) => ({ ...block, shard })));
+export function blockRows(lanes: Lane[]): HTMLElement | null {
+  const all = lanes.flatMap(({ blocks, shard }) => blocks.map((block) => ({ ...block, shard })));
   if (all.length === 0) return null;
   all.sort((a, b) => b.minTimeMs - a.minTimeMs);
   const columns: [title: string, style: string, text: (block: Block & { shard: number }) => string][] = [
-    ["Start", "", ({ minTimeMs, here }) => time(minTimeMs / 1000) + (here ? "" : " (not on this node yet)")],
+    ["Start", "", (block) => time(block.minTimeMs / 1000) + (remark(block) && ` (${remark(block)})`)],
     ["Duration", "word", ({ minTimeMs, maxTimeMs }) => duration(Math.ceil((maxTimeMs - minTimeMs) / 60_000) * 60)],
     ["ID", "extra", ({ ulid }) => ulid],
     ["Encoding", "word extra", ({ encoding }) => encoding],

@@ -1,0 +1,165 @@
+/** Where the shards of a scaled-out cluster are: problems, moves, and a grid of nodes and shards. */
+import { button, h, put } from "../lib/dom";
+import { bytes, count, many, roughly } from "../lib/format";
+import { type Move, type PlacedNode, type Placement, type Replica, type Shard, shardList } from "./state";
+
+/** With more shards than this, the cells are too narrow for words. */
+const WORDED_SHARDS_MAX = 12;
+
+/** A sign for each kind of cell, so that color is never the only difference. */
+const SIGNS = { leader: "●", follower: "○", arriving: "↓", leaving: "↑", unavailable: "×" };
+type Kind = keyof typeof SIGNS;
+
+export class PlacementView {
+  private readonly notes = h("div", { class: "remarks" });
+  private readonly moves = h("div", { class: "scrolled" });
+  private readonly grid = h("div", { class: "scrolled" });
+  private readonly key = h(
+    "p",
+    { class: "key" },
+    ...Object.entries(SIGNS).map(([kind, sign]) => h("span", {}, h("i", { class: kind }, sign), kind)),
+  );
+  readonly element = h(
+    "section",
+    { class: "placement", hidden: true },
+    h("h2", {}, "Shards"),
+    h("div", {}, this.notes, this.moves, this.grid, this.key),
+  );
+
+  constructor(private readonly select: (node: string) => void) {}
+
+  show(placement: Placement | null): void {
+    this.element.hidden = !placement;
+    if (!placement) return;
+    const focused = [...this.grid.querySelectorAll("button")].indexOf(document.activeElement as HTMLButtonElement);
+    put(this.notes, ...notes(placement));
+    put(this.moves, placement.moves.length > 0 && moveRows(placement.moves));
+    put(this.grid, grid(placement, this.select));
+    this.grid.querySelectorAll("button")[focused]?.focus({ preventScroll: true });
+  }
+}
+
+function notes({ nodes, shards, replicas, scaleOut }: Placement): (HTMLElement | null)[] {
+  const sum = (field: "series" | "blockBytes") => shards.reduce((total, shard) => total + shard[field], 0);
+  const copies = replicas === "all" ? "a copy on every node" : `${replicas} copies each`;
+  const sizes = shards.every((shard) => shard.copies > 0)
+    ? ` ${count(sum("series"))} series and ${bytes(sum("blockBytes"))} of blocks, counted once.`
+    : "";
+  const note = (mood: string, concerned: Shard[], text: string) =>
+    concerned.length > 0
+      ? h(
+          "p",
+          { class: mood },
+          `${shardList(
+            concerned.map(({ shard }) => shard),
+            Infinity,
+          )}: ${text}.`,
+        )
+      : null;
+  const short = shards.filter((shard) => shard.copies < shard.wantedCopies);
+  const why = (shard: Shard) => `${shard.copies} of ${shard.wantedCopies} copies, because ${shard.whyMissing}`;
+  return [
+    h("p", {}, `${many(shards.length, "shard")} on ${many(nodes.length, "node")}, with ${copies}.${sizes}`),
+    scaleOut && h("p", { class: "warn" }, `Scaling out to ${many(scaleOut.shards, "shard")}: ${scaleOut.step}.`),
+    note(
+      "warn",
+      shards.filter(({ paused }) => paused),
+      "writes are paused for a split. Senders get 503 and retry",
+    ),
+    note(
+      "bad",
+      shards.filter(({ leader, paused }) => !leader && !paused),
+      "no leader, so writes and queries fail",
+    ),
+    ...[...new Set(short.map(why))].map((text) =>
+      note(
+        "bad",
+        short.filter((shard) => why(shard) === text),
+        text,
+      ),
+    ),
+  ];
+}
+
+const percent = ({ copiedBytes, totalBytes }: Move) => Math.floor((100 * copiedBytes) / Math.max(1, totalBytes));
+
+function moveRows(moves: Move[]): HTMLElement {
+  return h(
+    "ul",
+    { class: "moves" },
+    ...moves.map((move) => {
+      const { shard, from, to, step, copiedBytes, totalBytes, secondsLeft, problem } = move;
+      const what = `Shard ${shard}: ${to ? `${from.join(", ") || "new copy"} → ${to}` : `leaving ${from.join(", ")}`}`;
+      const state = {
+        waiting: "waiting to copy",
+        copying: `${bytes(copiedBytes)} of ${bytes(totalBytes)}${secondsLeft === null ? ", stalled" : `, about ${roughly(secondsLeft)} left`}`,
+        joining: "copied, catching up",
+        removing: "removing the old copy",
+      }[step];
+      return h(
+        "li",
+        {},
+        h("span", {}, what),
+        h("progress", { max: 100, value: to ? percent(move) : 100, "aria-label": what }),
+        h("span", { class: problem ? "bad" : "quiet" }, state, problem && `: ${problem}`),
+      );
+    }),
+  );
+}
+
+function kindOf({ state, leaving }: Replica): Kind {
+  if (state === "down" || state === "lost") return "unavailable";
+  if (leaving || state === "removed") return "leaving";
+  return state === "leader" || state === "follower" ? state : "arriving";
+}
+
+function grid({ nodes, shards, moves }: Placement, select: (node: string) => void): HTMLElement {
+  const isWorded = shards.length <= WORDED_SHARDS_MAX;
+  const word = (text: string) => isWorded && h("span", { class: "extra" }, text);
+  const cell = (node: PlacedNode, { shard, replicas }: Shard) => {
+    const replica = node.shards.includes(shard) && replicas.find((each) => each.node === node.name);
+    if (!replica) return h("td");
+    const kind = kindOf(replica);
+    const move = moves.find((each) => each.shard === shard && each.to === node.name && each.step === "copying");
+    const state = kind === "leaving" ? kind : replica.state;
+    const done = move ? `${percent(move)}%` : "";
+    const title = `shard ${shard} on ${node.name}: ${[state, done, replica.problem].filter(Boolean).join(", ")}`;
+    return h("td", { class: kind, title, "aria-label": title }, SIGNS[kind], word(` ${done || state}`));
+  };
+  const head = ({ shard, piece, of, leader, paused, copies, wantedCopies, series, blockBytes }: Shard) =>
+    h(
+      "th",
+      {
+        scope: "col",
+        class: paused ? "warn" : !leader || copies < wantedCopies ? "bad" : "",
+        title: `shard ${shard}, piece ${piece}/${of}\n${copies} of ${wantedCopies} copies\n${count(series)} series, ${bytes(blockBytes)} of blocks`,
+      },
+      h("span", {}, word("shard "), shard),
+    );
+  const row = (node: PlacedNode) =>
+    h(
+      "tr",
+      {},
+      h(
+        "th",
+        { scope: "row" },
+        button(node.name, () => select(node.name), { class: "link" }),
+        node.zone && ` ${node.zone}`,
+        !node.up && h("span", { class: "bad" }, " down"),
+        node.draining && h("span", { class: "warn" }, " draining"),
+      ),
+      ...shards.map((shard) => cell(node, shard)),
+      isWorded &&
+        h(
+          "td",
+          { class: "held extra" },
+          node.up && `${count(node.series ?? 0)} series, ${bytes(node.blockBytes ?? 0)} of blocks`,
+        ),
+    );
+  return h(
+    "table",
+    { class: isWorded ? "grid" : "grid dense", "aria-label": "Replicas by node and shard" },
+    h("thead", {}, h("tr", {}, h("th", { scope: "row" }, "Node"), ...shards.map(head))),
+    h("tbody", {}, ...nodes.toSorted((a, b) => a.zone.localeCompare(b.zone)).map(row)),
+  );
+}
