@@ -22,7 +22,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The metrics of the nodes have stopped, so the other alerts on them can't fire
-          description: The cluster refuses samples (raft-tsdb status says why), or self-monitoring or the scrape job was turned off.
+          description: The cluster refuses samples or has paused writes for a split (raft-tsdb status says why), or self-monitoring or the scrape job was turned off.
       - alert: RaftTsdbNodeNotReady
         expr: raft_tsdb_ready == 0 unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 5m
@@ -30,16 +30,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready"
           description: Its /-/ready says what it waits for.
+      # A dead node may have had a shard that was split since. Only the leader of shard 0 knows of a shard whose nodes are all down.
       - alert: RaftTsdbNoLeader
-        expr: max by (job, shard) (raft_tsdb_raft_leader) == 0
+        expr: |-
+          max by (job, shard) (raft_tsdb_raft_leader unless on (job, instance) up{job="raft-tsdb"} == 0) == 0
+          or on (job) max by (job) (raft_tsdb_placement_leaderless_shards unless on (job, instance) up{job="raft-tsdb"} == 0) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Shard {{ $labels.shard }} has no leader"
-          description: There are no writes and no linearizable reads. Start a majority of the nodes, and check the Raft port.
-      # In a rolling restart, each voter may lose the leadership and get it back.
+          summary: "{{ with $labels.shard }}Shard {{ . }}{{ else }}A shard{{ end }} has no leader"
+          description: There are no writes and no linearizable reads. Start a majority of the shard's nodes (raft-tsdb placement lists them), and check the Raft port.
+      # In a rolling restart, each voter may lose the leadership and get it back. Shard 0 also changes its leader for each listener that joins.
       - alert: RaftTsdbElections
-        expr: max by (job, shard) (changes(raft_tsdb_raft_term[15m])) > 2 * max by (job, shard) (raft_tsdb_raft_voters)
+        expr: |-
+          max by (job, shard) (changes(raft_tsdb_raft_term[15m])) > 2 * max by (job, shard) (raft_tsdb_raft_voters)
+          unless on (job, shard) changes(raft_tsdb_raft_listeners[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "The leader of shard {{ $labels.shard }} changes frequently"
@@ -60,6 +65,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} replicas that are lost or fail to start"
           description: Their shards are short of a copy. The node's log names the shards and the reason.
+      # The range bridges a change of shard 0's leader, which alone counts.
+      - alert: RaftTsdbCopiesMissing
+        expr: max by (job) (max_over_time(raft_tsdb_placement_missing_copies[1m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Copies of shards are missing: {{ $value }}"
+          description: These shards tolerate fewer failures. raft-tsdb placement shows which, and why.
+      - alert: RaftTsdbMoveStuck
+        expr: max by (job) (raft_tsdb_placement_move_stalled_seconds unless on (job, instance) up{job="raft-tsdb"} == 0) > 900
+        labels: { severity: warning }
+        annotations:
+          summary: "The move of a replica has made no progress for {{ $value | humanizeDuration }}"
+          description: raft-tsdb placement shows its step. Check the logs of the receiving node and of the shard's leader.
+      # If the pause keeps the cluster from storing its own metrics, RaftTsdbMetricsMissing fires instead, and this one when writes resume.
+      - alert: RaftTsdbSplitPausesWrites
+        expr: max by (job) (raft_tsdb_split_pause_seconds unless on (job, instance) up{job="raft-tsdb"} == 0) > 120
+        labels: { severity: critical }
+        annotations:
+          summary: "A split has paused writes for {{ $value | humanizeDuration }}"
+          description: Senders get 503 and retry. raft-tsdb placement shows what the split waits for, and raft-tsdb scale-out --cancel undoes it.
       - alert: RaftTsdbWritesTurnedAway
         expr: |-
           sum by (instance) (rate(raft_tsdb_write_requests_total{status="503"}[1m])) > 0

@@ -10,6 +10,9 @@ RaftTsdbFollowerLags:
   raft_tsdb_raft_commit_index{shard="0",instance="b"}: 20000+100x12
   raft_tsdb_raft_applied_index{shard="0"}: 5x12
 RaftTsdbReplicaDown: { raft_tsdb_replicas_lost: 0 1x12, raft_tsdb_replicas_stopped: 0 0x12 }
+RaftTsdbCopiesMissing: { raft_tsdb_placement_missing_copies: 0 2x32 }
+RaftTsdbMoveStuck: { raft_tsdb_placement_move_stalled_seconds: 0+30x32 }
+RaftTsdbSplitPausesWrites: { raft_tsdb_split_pause_seconds: 0+30x6 }
 RaftTsdbWritesTurnedAway: { 'raft_tsdb_write_requests_total{status="503"}': 1+6x14 }
 RaftTsdbSamplesRefused: { 'raft_tsdb_samples_refused_total{shard="0"}': 0+1x34 }
 RaftTsdbCertificateEnds: { raft_tsdb_certificate_expiry_timestamp_seconds: 86400x2 }
@@ -77,3 +80,23 @@ RaftTsdbUndecodableEntry: { 'raft_tsdb_raft_entries_malformed_total{shard="0"}':
 "quiet: a retention filter that catches up, though one replica has not applied the step":
   raft_tsdb_retention_filter_lag_seconds{shard="0"}: 7200x20 0x221
   raft_tsdb_retention_filter_lag_seconds{shard="0",instance="b"}: 7200x242
+
+"RaftTsdbCopiesMissing: across a change of shard 0's leader":
+  raft_tsdb_placement_missing_copies: 1x15 0x17
+  raft_tsdb_placement_missing_copies{instance="b"}: 0x16 1x16
+"RaftTsdbSplitPausesWrites: after a pause in which self-monitoring stored nothing":
+  up: 1 1 _x4 1x3
+  raft_tsdb_split_pause_seconds: 0 0 _x4 130 130 0 0
+"RaftTsdbNoLeader: a shard that no running node has": { raft_tsdb_placement_leaderless_shards: 0 1x4, 'raft_tsdb_raft_leader{shard="0"}': 1x5 }
+"RaftTsdbNodeDown: and nothing else for the dead node's retired shard":
+  up: 1 0x8
+  raft_tsdb_raft_leader{shard="3"}: 0 _x8
+"quiet: a short split, and a copy that is soon replaced":
+  raft_tsdb_split_pause_seconds: 0 20 25 25 0x30
+  raft_tsdb_placement_leaderless_shards: 0 0 4 0x31
+  raft_tsdb_placement_missing_copies: 0 1x20 0x12
+  raft_tsdb_placement_move_stalled_seconds: 0+30x4 0x29
+"quiet: shard 0 changes its leader for each of twelve new listeners":
+  raft_tsdb_raft_term{shard="0"}: 1+1x12 13x32
+  raft_tsdb_raft_listeners{shard="0"}: 0+1x12 12x32
+  raft_tsdb_raft_voters{shard="0"}: 5x45
