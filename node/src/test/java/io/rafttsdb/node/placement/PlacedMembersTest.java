@@ -1,6 +1,7 @@
 package io.rafttsdb.node.placement;
 
 import static io.rafttsdb.node.NodesInProcess.LIMIT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -121,6 +122,8 @@ final class PlacedMembersTest {
     assertThat(nodes.get(6, "/metrics").body())
         .contains("member=\"n4\"")
         .doesNotContain("member=\"n5\"");
+    assertTheLastListenerEvaluatesRules();
+
     int shard = copies(5).getFirst();
     done(() -> nodes.post(6, "/api/v1/cluster/leader?to=n5&shard=" + shard, new byte[0]));
     await().atMost(LIMIT).until(() -> nodes.shards(5).self().equals(nodes.shards(6).leader(shard)));
@@ -149,6 +152,20 @@ final class PlacedMembersTest {
     awaitRemoved(2);
     write(1);
     assertHasEverything(1);
+  }
+
+  /** The hash of the group's name assigns it to n6. */
+  private void assertTheLastListenerEvaluatesRules() throws Exception {
+    String group = "{name: g1, interval: 1s, rules: [{record: recorded, expr: vector(1)}]}";
+    assertThat(nodes.post(6, "/config/v1/rules/ns", group.getBytes(UTF_8)).statusCode())
+        .isEqualTo(202);
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(() -> {
+          assertThat(nodes.get(6, "/metrics").body())
+              .containsPattern("\nprometheus_rule_group_iterations_total [1-9]");
+          assertThat(nodes.get(0, "/api/v1/query?query=recorded").body()).contains("\"recorded\"");
+        });
   }
 
   private void add(int node) throws Exception {
