@@ -10,6 +10,7 @@ import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.scale.PlacementEndpoint;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -214,6 +215,12 @@ final class AskingCommandsTest {
                   .getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(200, answer.length);
           exchange.getResponseBody().write(answer);
+          exchange.close();
+        });
+    starting.createContext(
+        PlacementEndpoint.PATH,
+        exchange -> {
+          exchange.sendResponseHeaders(503, -1);
           exchange.close();
         });
     starting.start();

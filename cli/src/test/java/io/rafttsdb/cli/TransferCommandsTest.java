@@ -16,6 +16,7 @@ import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
+import io.rafttsdb.node.scale.PlacementEndpoint;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -312,6 +313,12 @@ final class TransferCommandsTest {
                   .getBytes(UTF_8);
           exchange.sendResponseHeaders(200, answer.length);
           exchange.getResponseBody().write(answer);
+          exchange.close();
+        });
+    older.createContext(
+        PlacementEndpoint.PATH,
+        exchange -> {
+          exchange.sendResponseHeaders(404, -1);
           exchange.close();
         });
     older.start();
