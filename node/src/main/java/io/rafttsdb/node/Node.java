@@ -513,6 +513,10 @@ public final class Node implements AutoCloseable {
     return table.current();
   }
 
+  ReadEndpoints queries() {
+    return queries;
+  }
+
   ShardLocator locator() {
     return locator;
   }

@@ -11,6 +11,7 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardSet;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
@@ -306,6 +307,10 @@ public final class NodesInProcess implements AutoCloseable {
   /** Begins a read on a running node: its local replicas have passed their barriers. */
   public ShardSet openRead(int node, Demand demand, Duration timeout) throws Exception {
     return Objects.requireNonNull(nodes[node]).locator().open(shards(node), demand, timeout);
+  }
+
+  public RuleQueries ruleQueries(int node) {
+    return Objects.requireNonNull(nodes[node]).queries().ofRules();
   }
 
   private IntStream running() {

@@ -10,6 +10,8 @@ public final class MemoryRefused extends RuntimeException {
   public enum Kind {
     /** Other requests hold the memory now. */
     TAKEN,
+    /** The same on the nodes that have a shard which the request needs. */
+    TAKEN_ELSEWHERE,
     /** More than one request may have. */
     TOO_LARGE
   }
@@ -21,6 +23,10 @@ public final class MemoryRefused extends RuntimeException {
     super(message, null, false, false);
     this.kind = kind;
     this.neededBytes = neededBytes;
+  }
+
+  public static MemoryRefused byOtherNodes(String message) {
+    return new MemoryRefused(Kind.TAKEN_ELSEWHERE, 0, message);
   }
 
   public Kind kind() {

@@ -75,7 +75,7 @@ public final class ApiError extends Exception {
     return switch (e) {
       case Unchecked unchecked -> unchecked.error;
       case QueryException query -> ofQuery(query);
-      case MemoryRefused refused when refused.kind() == MemoryRefused.Kind.TAKEN ->
+      case MemoryRefused refused when refused.kind() != MemoryRefused.Kind.TOO_LARGE ->
           unavailable(message);
       case MemoryRefused _, LimitExceeded _ -> new ApiError(Type.EXECUTION, message);
       case QueryOvertaken _, MissingBlock _, UnreadableChunks _, EngineClosed _ ->

@@ -210,7 +210,7 @@ record QueryEndpoint(
     } catch (QueryLimitExceeded e) {
       throw withSamplesLimit(e, query.within.samplesMax());
     } catch (MemoryRefused e) {
-      if (e.kind() == MemoryRefused.Kind.TAKEN) {
+      if (e.kind() != MemoryRefused.Kind.TOO_LARGE) {
         throw e;
       }
       throw new ApiError(ApiError.Type.EXECUTION, size(query.steps(), series) + e.getMessage());

@@ -8,6 +8,7 @@ import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.api.ReadyShards;
+import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
@@ -16,6 +17,7 @@ import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.read.Consistency;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardLocator;
+import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.QueryLimits;
@@ -41,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A read that finds the memory taken by others never waits while holding some: it releases its
  * share, waits for 1.5 times what it needed, and starts again. The third attempt waits for the most
- * that one read may have. So one of several large reads always completes.
+ * that one read may have. So one of several large reads always completes. It can't queue for the
+ * memory of other nodes, so it then starts again after a pause.
  */
 public final class Reads {
 
@@ -55,6 +58,11 @@ public final class Reads {
   private static final Duration MEMORY_WAIT_MAX = Duration.ofSeconds(10);
 
   private static final int RUNS_MAX = 3;
+
+  /**
+   * After other nodes had no memory. It doubles, and all pauses stay within one wait for memory.
+   */
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(300);
 
   /** As in Prometheus. */
   static final int REMOTE_READS_MAX = 10;
@@ -89,6 +97,7 @@ public final class Reads {
     permits.put(Kind.RULE_GROUP, new Permits("rule groups", RULE_GROUPS_MAX));
     permits.put(Kind.SHARD_READ, new Permits("shard reads", SHARD_READS_MAX));
     permits.put(Kind.SHARD_STREAM, new Permits("shard streams", SHARD_READS_MAX));
+    permits.put(Kind.SHARD_RULE, new Permits("shard reads of rules", SHARD_READS_MAX));
   }
 
   /** Waits until the storage satisfies a demand. Tests replace it to read without Raft. */
@@ -115,7 +124,9 @@ public final class Reads {
     /** Of one shard, for another node. */
     SHARD_READ,
     /** The same for a streamed remote read, whose slow client must not hold up queries. */
-    SHARD_STREAM
+    SHARD_STREAM,
+    /** The same for a rule, which queries must not hold up. */
+    SHARD_RULE
   }
 
   /** The storage that a read may see, and the time by this node's clock. */
@@ -275,6 +286,21 @@ public final class Reads {
   }
 
   private HttpReply withBudget(Deadline deadline, Task task) throws ApiError, InterruptedException {
+    for (Duration pause = FIRST_PAUSE; ; pause = pause.multipliedBy(2)) {
+      try {
+        return withLocalMemory(deadline, task);
+      } catch (MemoryRefused e) {
+        if (e.kind() != MemoryRefused.Kind.TAKEN_ELSEWHERE
+            || pause.multipliedBy(2).compareTo(deadline.leftUpTo(MEMORY_WAIT_MAX)) > 0) {
+          throw e;
+        }
+      }
+      Pause.of(pause);
+    }
+  }
+
+  private HttpReply withLocalMemory(Deadline deadline, Task task)
+      throws ApiError, InterruptedException {
     long bytes = REPLY_BYTES + PARSING_BYTES;
     for (int runs = 1; ; runs++) {
       PooledBudget budget =
@@ -287,9 +313,7 @@ public final class Reads {
         isHeld = true;
         return reply.holding(budget::close);
       } catch (MemoryRefused e) {
-        if (e.kind() == MemoryRefused.Kind.TOO_LARGE
-            || runs == RUNS_MAX
-            || deadline.left().isZero()) {
+        if (e.kind() != MemoryRefused.Kind.TAKEN || runs == RUNS_MAX || deadline.left().isZero()) {
           throw e;
         }
         bytes = runs + 1 < RUNS_MAX ? e.neededBytes() + e.neededBytes() / 2 : Long.MAX_VALUE;
@@ -335,7 +359,13 @@ public final class Reads {
   }
 
   /** Runs another node's read under a permit, without waiting for one. */
-  void serve(boolean isStreamed, Runnable work) throws ApiError, InterruptedException {
-    permits(isStreamed ? Kind.SHARD_STREAM : Kind.SHARD_READ).runNow(work);
+  void serve(ShardReadServer.Purpose purpose, Runnable work) throws ApiError, InterruptedException {
+    Kind kind =
+        switch (purpose) {
+          case QUERY -> Kind.SHARD_READ;
+          case STREAM -> Kind.SHARD_STREAM;
+          case RULE -> Kind.SHARD_RULE;
+        };
+    permits(kind).runNow(work);
   }
 }

@@ -5,7 +5,6 @@ import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.read.Consistency;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -13,6 +12,7 @@ import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryResult;
+import io.rafttsdb.storage.api.QueryFailure.ReadCanceled;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -53,8 +53,6 @@ public final class RuleQueries {
 
   /** An entry in a set, and the object of its labels. */
   private static final long FOUND_BYTES = 96;
-
-  private static final Demand LINEARIZABLE = new Demand(Consistency.LINEARIZABLE, null, "", null);
 
   private final Reads reads;
   private final PromQl engine;
@@ -103,9 +101,14 @@ public final class RuleQueries {
 
   /** The group's own time begins only when it has its permit and its memory. */
   private ShardedStorage storage(Duration groupTimeout) throws ApiError, InterruptedException {
-    return reads
-        .view(LINEARIZABLE, groupTimeout.plus(Permits.WAIT_MAX).plus(MEMORY_WAIT))
-        .storage();
+    Duration timeout = groupTimeout.plus(Permits.WAIT_MAX).plus(MEMORY_WAIT);
+    try {
+      ShardedStorage storage = reads.view(Demand.OF_RULE, timeout).storage();
+      storage.awaitHome(); // it has the groups' slots and alerts
+      return storage;
+    } catch (ApiError.Unchecked | MemoryRefused | ReadCanceled e) {
+      throw ApiError.of(e);
+    }
   }
 
   @FunctionalInterface

@@ -84,6 +84,11 @@ final class ShardedStorage {
     return shards.allLocal();
   }
 
+  /** See {@link ShardSet#awaitHome}. */
+  void awaitHome() {
+    ShardReader _ = shards.awaitHome();
+  }
+
   boolean hasRemoteShards() {
     return shards.allLocal().isEmpty();
   }

@@ -26,6 +26,7 @@ final class ClusterRead implements ShardSet.Home {
 
   final ShardLocator node;
   final Deadline deadline;
+  final boolean isOfRule;
   private final ShardMap atStart;
   private final Consistency consistency;
   private final @Nullable Duration stalenessMax;
@@ -37,6 +38,7 @@ final class ClusterRead implements ShardSet.Home {
   ClusterRead(ShardLocator node, ShardMap map, Demand demand, Deadline deadline) throws ApiError {
     this.node = node;
     this.deadline = deadline;
+    this.isOfRule = demand.isOfRule();
     this.atStart = map;
     this.token = demand.token().isEmpty() ? null : ReadToken.parse(demand.token(), map.clusterId());
     this.stalenessMax = demand.stalenessMax();

@@ -10,12 +10,25 @@ import org.jspecify.annotations.Nullable;
  * @param stalenessMax maximum age of the state for a stale read; null for no bound
  * @param token the read token as sent, or empty
  * @param label the user sees only series with this label; null means all series
+ * @param isOfRule other nodes then serve it from the memory and permits that queries leave to rules
  */
 public record Demand(
     Consistency consistency,
     @Nullable Duration stalenessMax,
     String token,
-    @Nullable UserLabel label) {
+    @Nullable UserLabel label,
+    boolean isOfRule) {
+
+  public static final Demand OF_RULE = new Demand(Consistency.LINEARIZABLE, null, "", null, true);
+
+  /** Of a client. */
+  public Demand(
+      Consistency consistency,
+      @Nullable Duration stalenessMax,
+      String token,
+      @Nullable UserLabel label) {
+    this(consistency, stalenessMax, token, label, false);
+  }
 
   public Demand {
     if (stalenessMax != null && stalenessMax.isNegative()) {

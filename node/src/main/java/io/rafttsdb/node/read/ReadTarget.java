@@ -10,7 +10,12 @@ import java.time.Duration;
  * @param barrierWait how long the replica may take to become fresh enough
  */
 record ReadTarget(
-    int shard, Piece piece, Freshness freshness, Duration barrierWait, Duration timeLeft) {
+    int shard,
+    Piece piece,
+    Freshness freshness,
+    Duration barrierWait,
+    Duration timeLeft,
+    boolean isOfRule) {
 
   private static final int VERSION = 1;
 
@@ -26,6 +31,7 @@ record ReadTarget(
     }
     out.number(freshness.seenIndex()).number(barrierWait.toMillis());
     out.number(timeLeft.toMillis() + 1); // rounded up, so that the asker times out first
+    out.flag(isOfRule);
   }
 
   static ReadTarget read(WireReader in) throws IOException {
@@ -38,7 +44,8 @@ record ReadTarget(
         new Piece(in.count(), in.count()),
         new Freshness(in.constant(Consistency.class), in.flag() ? duration(in) : null, in.number()),
         duration(in),
-        duration(in));
+        duration(in),
+        in.flag());
   }
 
   private static Duration duration(WireReader in) throws IOException {

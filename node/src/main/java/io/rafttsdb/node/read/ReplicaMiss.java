@@ -18,8 +18,15 @@ public final class ReplicaMiss extends IOException {
     ABSENT,
     /** Worth asking again soon, as during an election. */
     TEMPORARY,
-    /** Not worth waiting for: the node is down, or short of memory, or its data is damaged. */
-    FAILED
+    /** Other reads have the node's memory. They may be waiting for what the asker holds. */
+    BUSY,
+    /** The node is down, or its data is damaged. */
+    FAILED;
+
+    /** Whether the asker should retry while it keeps its memory. */
+    boolean isWorthWaiting() {
+      return this == ABSENT || this == TEMPORARY;
+    }
   }
 
   private final Kind kind;

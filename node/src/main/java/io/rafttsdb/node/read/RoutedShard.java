@@ -1,6 +1,7 @@
 package io.rafttsdb.node.read;
 
 import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.cluster.Pause;
@@ -111,10 +112,15 @@ final class RoutedShard implements ShardSource {
       }
       boolean mayPass =
           !holders.containsAll(map.holders(shard))
-              || misses.values().stream().anyMatch(miss -> miss.kind() != ReplicaMiss.Kind.FAILED);
+              || misses.values().stream().anyMatch(miss -> miss.kind().isWorthWaiting());
       Duration pause = PAUSE_STEP.multipliedBy(Math.min(round, PAUSE_STEPS_MAX));
       if (!mayPass || patience.left().compareTo(pause) <= 0) {
-        throw unavailable(misses);
+        ApiError error = unavailable(misses);
+        if (!mayPass
+            && misses.values().stream().anyMatch(miss -> miss.kind() == ReplicaMiss.Kind.BUSY)) {
+          throw MemoryRefused.byOtherNodes(String.valueOf(error.getMessage()));
+        }
+        throw error;
       }
       question.budget().checkDeadline();
       read.node.retries.increment();
@@ -153,7 +159,8 @@ final class RoutedShard implements ShardSource {
       return askHere(question, wait);
     }
     ReadTarget target =
-        new ReadTarget(shard, piece, read.freshness(map, shard), wait, read.deadline.left());
+        new ReadTarget(
+            shard, piece, read.freshness(map, shard), wait, read.deadline.left(), read.isOfRule);
     ShardAnswer<T> answer =
         read.node.client.ask(PeerAddress.of(map.clusterId(), holder), target, question);
     remote = holder;

@@ -56,11 +56,18 @@ public final class ShardReadServer {
         throws ApiError, InterruptedException;
   }
 
+  /** Each has its own permits, so that neither slow clients nor dashboards hold up the others. */
+  public enum Purpose {
+    QUERY,
+    STREAM,
+    RULE
+  }
+
   /** Limits how many reads are served at once. */
   @FunctionalInterface
   public interface Workers {
     /** Runs the work on a platform thread and waits for it, or refuses at once. */
-    void run(boolean isStreamed, Runnable work) throws ApiError, InterruptedException;
+    void run(Purpose purpose, Runnable work) throws ApiError, InterruptedException;
   }
 
   private final Replicas replicas;
@@ -129,8 +136,7 @@ public final class ShardReadServer {
     CountDownLatch done = new CountDownLatch(1);
     Thread.ofVirtual().name("read-heartbeat").start(() -> sendHeartbeats(frames, done));
     try (PooledBudget budget =
-        new PooledBudget(
-            pool.take(FIRST_SHARE_BYTES, Duration.ZERO), Deadline.after(target.timeLeft()))) {
+        new PooledBudget(firstShare(target), Deadline.after(target.timeLeft()))) {
       budget.charge(REPLY_BYTES);
       serve(target, new WireReader(request, request.available(), budget), budget, frames);
       frames.end();
@@ -151,6 +157,12 @@ public final class ShardReadServer {
     }
   }
 
+  private MemoryPool.Share firstShare(ReadTarget target) throws InterruptedException {
+    return target.isOfRule()
+        ? pool.takeUrgent(FIRST_SHARE_BYTES, Duration.ZERO)
+        : pool.take(FIRST_SHARE_BYTES, Duration.ZERO);
+  }
+
   private static void report(ReadTarget target, RuntimeException failure, FrameOutput frames)
       throws IOException {
     ApiError error = ApiError.of(failure);
@@ -166,6 +178,8 @@ public final class ShardReadServer {
       frames.fail(
           new ApiError(
               type, "on the node that read shard " + target.shard() + ", " + error.getMessage()));
+    } else if (failure instanceof MemoryRefused) {
+      frames.fail(new ReplicaMiss(ReplicaMiss.Kind.BUSY, error.getMessage()));
     } else if (!isOfThisNode || failure instanceof ApiError.Unchecked) {
       frames.fail(error);
     } else if (type == ApiError.Type.UNAVAILABLE && failure instanceof QueryFailure ofStorage) {
@@ -195,8 +209,9 @@ public final class ShardReadServer {
       throw new ReplicaMiss(
           ReplicaMiss.Kind.FAILED, "the replica has piece " + piece + ", not " + target.piece());
     }
+    Purpose ofClient = decode(in::flag) ? Purpose.STREAM : Purpose.QUERY;
     workers.run(
-        decode(in::flag),
+        target.isOfRule() ? Purpose.RULE : ofClient,
         () -> {
           try {
             answer(decode(() -> question(in, shard, budget)), shard, new WireWriter(frames));

@@ -88,10 +88,15 @@ public final class ShardSet {
   }
 
   public SelectedMetadata metadata() {
+    return awaitHome().metadata();
+  }
+
+  /** Waits until shard 0 is fresh enough here. Once it has no series, reading them does not. */
+  public ShardReader awaitHome() {
     ShardSource first = sources.getFirst();
     ShardReader fresh = first.shard() == Placement.HOME_SHARD ? first.local() : null;
     try {
-      return (fresh == null ? home.await() : fresh).metadata();
+      return fresh == null ? home.await() : fresh;
     } catch (ApiError e) {
       throw e.unchecked();
     } catch (InterruptedException e) {

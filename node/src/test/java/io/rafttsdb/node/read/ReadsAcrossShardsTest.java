@@ -9,12 +9,15 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
+import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RawHistogram;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
+import io.rafttsdb.promql.value.QueryResult;
+import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Piece;
@@ -75,6 +78,9 @@ final class ReadsAcrossShardsTest {
           + "&query=";
   private static final String INSTANT = "/api/v1/query?time=" + END_MS / 1_000 + "&query=";
   private static final Demand LINEARIZABLE = new Demand(Consistency.LINEARIZABLE, null, "", null);
+
+  /** Needs several MiB where the shard is, and next to nothing on the node that is asked. */
+  private static final String LARGE = "count(count_over_time(m{id='é0'}[50m:10ms]))";
 
   /** Their answers depend on neither the shards nor later writes. */
   private static final List<String> READS =
@@ -290,6 +296,45 @@ final class ReadsAcrossShardsTest {
     assertThat(metric(REMOTE, "raft_tsdb_remote_shard_received_bytes_total")).isPositive();
   }
 
+  /** What large queries may take of each node's memory. */
+  private static AutoCloseable fillMemory() throws Exception {
+    List<PooledBudget> queries = new ArrayList<>();
+    for (int node : List.of(0, 1, 2)) {
+      queries.add(nodes.ruleQueries(node).budget(Long.MAX_VALUE));
+    }
+    return () -> queries.forEach(PooledBudget::close);
+  }
+
+  @Test
+  @Order(1)
+  void largeQueriesOnTheHoldersDoNotFailARule() throws Exception {
+    try (AutoCloseable _ = fillMemory()) {
+      QueryResult result =
+          nodes
+              .ruleQueries(REMOTE)
+              .evaluate(
+                  LIMIT,
+                  () -> 0,
+                  view ->
+                      view.instant(
+                          LARGE, END_MS, Duration.ofMinutes(5), source -> source, view.budget()));
+      assertThat(((Value.Vector) result.value()).elements()).hasSize(1);
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aQueryWaitsForMemoryOnTheHolders() throws Exception {
+    String failed = "raft_tsdb_remote_shard_reads_total{result=\"failed\"}";
+    double before = metric(REMOTE, failed);
+    FutureTask<String> query = new FutureTask<>(() -> ok(REMOTE, INSTANT + encode(LARGE)).body());
+    try (AutoCloseable _ = fillMemory()) {
+      Thread.startVirtualThread(query);
+      await().atMost(LIMIT).until(() -> metric(REMOTE, failed) >= before + 3);
+    }
+    assertThat(query.get()).contains("\"1\"]");
+  }
+
   @Test
   @Order(2)
   void aSealedShardAnswersOnlyIfTheTableConfirmsThatItHasNoChildren() throws Exception {
@@ -452,5 +497,15 @@ final class ReadsAcrossShardsTest {
     assertThat(refused.statusCode()).isEqualTo(503);
     assertThat(refused.body())
         .contains("no replica of shard 3 could answer", "n1: connecting failed");
+  }
+
+  /** The state of rule groups is in shard 0, which no longer has series. */
+  @Test
+  @Order(7)
+  void noRuleGroupRunsOnAnOutdatedShard0() {
+    nodes.stop(1);
+    nodes.stop(LOCAL);
+    assertThatThrownBy(() -> nodes.ruleQueries(REMOTE).evaluate(LIMIT, () -> 0, _ -> true))
+        .hasMessageContaining("no linearizable read was possible");
   }
 }

@@ -73,7 +73,7 @@ final class ServedShard implements ShardReadServer.Replicas {
   static ReadTarget target(int shard) {
     Duration limit = Duration.ofMinutes(1);
     return new ReadTarget(
-        shard, Piece.WHOLE, new Freshness(Consistency.STALE, limit, -1), limit, limit);
+        shard, Piece.WHOLE, new Freshness(Consistency.STALE, limit, -1), limit, limit, false);
   }
 
   static byte[] request(ShardOperation<?> operation) throws IOException {

@@ -175,7 +175,7 @@ final class ShardReadProtocolTest {
       assertThatThrownBy(() -> select(node, query))
           .hasMessageContaining("other requests are using")
           .isInstanceOfSatisfying(
-              ReplicaMiss.class, e -> assertThat(e.kind()).isEqualTo(ReplicaMiss.Kind.FAILED));
+              ReplicaMiss.class, e -> assertThat(e.kind()).isEqualTo(ReplicaMiss.Kind.BUSY));
     }
   }
 
