@@ -86,7 +86,7 @@ record NodeBlocks(URI node) {
     return ConfigFactory.parseString(HttpConnection.get(node, target));
   }
 
-  private void post(String target) throws IOException, InterruptedException {
+  void post(String target) throws IOException, InterruptedException {
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       HttpRequest request =
           HttpRequest.newBuilder(node.resolve(target)).POST(BodyPublishers.noBody()).build();

@@ -1,0 +1,221 @@
+package io.rafttsdb.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.typesafe.config.ConfigFactory;
+import io.rafttsdb.raft.log.DurableFiles;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Grows three nodes with six shards to six nodes: {@code benchmarks/run grow}. Reports what each
+ * node holds and what the moves do to latency, and then restores the backup of the six.
+ */
+final class GrowBenchmark {
+
+  private static final int NODES = 3;
+  private static final int SHARDS = 6;
+  private static final int WRITERS = 12;
+  private static final int READERS = 6;
+  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final double MIB = 1 << 20;
+
+  private final InstantSource clock = InstantSource.system();
+  private final LocalNodes nodes;
+
+  private GrowBenchmark(LocalNodes nodes) {
+    this.nodes = nodes;
+  }
+
+  public static void main(String[] arguments) throws Exception {
+    Arguments given = Arguments.parse(arguments, "--series", "--samples", "--seconds", "--data");
+    Workload workload =
+        new Workload("grow", given.number("--series", 10_000), given.number("--samples", 2_000));
+    Path data = given.path("--data", "data");
+    Path backups = data.resolve("grow-backup");
+    DurableFiles.delete(backups);
+    long samples;
+    try (LocalNodes nodes = new LocalNodes(data.resolve("grow"), SHARDS)) {
+      new GrowBenchmark(nodes).grow(workload, given.number("--seconds", 30));
+      samples = count(nodes);
+      nodes.command("backup", "--to=" + backups);
+    }
+    checkWithPromtool(backups, samples);
+    for (int size : new int[] {NODES, 2 * NODES}) {
+      try (LocalNodes nodes = new LocalNodes(data.resolve("restored"), SHARDS)) {
+        nodes.found(size);
+        nodes.command("restore", "--from=" + backups, "--latest");
+        check("restored into " + size + " nodes", count(nodes), samples);
+      }
+    }
+  }
+
+  private void grow(Workload workload, int seconds)
+      throws IOException, InterruptedException, ExecutionException {
+    nodes.found(NODES);
+    System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
+    IngestRun.write(workload, nodes.url(0), clock);
+    nodes.startSpares(NODES);
+    IngestRun.Action rest = () -> TimeUnit.SECONDS.sleep(seconds);
+    measure("warming up", rest);
+    nodes.await("blocks to be built", () -> nodes.highest("raft_tsdb_blocks_pending") == 0);
+    measure("three nodes", rest);
+    measure("moving", nodes::addSpares);
+    measure("six nodes", rest);
+  }
+
+  /** Writes and queries through the first three nodes for as long as the action takes. */
+  private void measure(String phase, IngestRun.Action action)
+      throws IOException, InterruptedException, ExecutionException {
+    AtomicBoolean isOver = new AtomicBoolean();
+    List<Future<long[]>> writes = new ArrayList<>();
+    List<Future<long[]>> queries = new ArrayList<>();
+    long startNanos = System.nanoTime();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < WRITERS; i++) {
+        writes.add(threads.submit(writer(i, isOver)));
+      }
+      for (int i = 0; i < READERS; i++) {
+        queries.add(threads.submit(reader(i, isOver)));
+      }
+      try {
+        action.run();
+      } finally {
+        isOver.set(true);
+      }
+    }
+    System.out.printf(
+        Locale.ROOT,
+        "%-12s %4.0f s  writes %s  queries %s  fullest node: blocks %.1f MiB, Head %.1f MiB%n",
+        phase,
+        (System.nanoTime() - startNanos) / 1e9,
+        percentiles(writes),
+        percentiles(queries),
+        nodes.highest("raft_tsdb_blocks_bytes") / MIB,
+        nodes.highest("raft_tsdb_head_bytes") / MIB);
+  }
+
+  private Callable<long[]> writer(int host, AtomicBoolean isOver) {
+    int count = DevopsSeries.SERIES_PER_HOST;
+    SnappyTemplate request = SnappyTemplate.of(host * count, count);
+    return () -> {
+      try (Sender sender = new Sender(List.of(nodes.url(host % NODES)))) {
+        return paced(
+            host * PERIOD_NANOS / WRITERS,
+            isOver,
+            () -> {
+              long nowMs = clock.millis();
+              for (int i = 0; i < count; i++) {
+                request.set(i, nowMs, i);
+              }
+              int _ = sender.write(request.body());
+            });
+      }
+    };
+  }
+
+  private Callable<long[]> reader(int number, AtomicBoolean isOver) {
+    String metric = DevopsSeries.labels(number).get("__name__");
+    String target = target("sum by (region) (rate(" + metric + "[1h]))");
+    return () -> {
+      try (HttpConnection connection = new HttpConnection(nodes.url(number % NODES))) {
+        return paced(number * PERIOD_NANOS / READERS, isOver, () -> connection.get(target));
+      }
+    };
+  }
+
+  /** A latency counts from when the request was due, so a stall is not hidden. */
+  private static long[] paced(long offsetNanos, AtomicBoolean isOver, IngestRun.Action request)
+      throws IOException, InterruptedException {
+    LongStream.Builder latencies = LongStream.builder();
+    for (long dueNanos = System.nanoTime() + offsetNanos; !isOver.get(); dueNanos += PERIOD_NANOS) {
+      TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
+      request.run();
+      latencies.add(System.nanoTime() - dueNanos);
+    }
+    return latencies.build().toArray();
+  }
+
+  private static String percentiles(List<Future<long[]>> clients)
+      throws InterruptedException, ExecutionException {
+    LongStream.Builder all = LongStream.builder();
+    for (Future<long[]> client : clients) {
+      LongStream.of(client.get()).forEach(all);
+    }
+    long[] nanos = all.build().toArray();
+    return String.format(
+        Locale.ROOT,
+        "p50 %4.0f ms, p99 %4.0f ms",
+        IngestRun.percentileMs(nanos, 0.5),
+        IngestRun.percentileMs(nanos, 0.99));
+  }
+
+  private static String target(String query) {
+    return "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8);
+  }
+
+  /** All samples, metric by metric, since series collide without their names. */
+  private static long count(LocalNodes nodes) throws IOException {
+    long samples = 0;
+    String names = HttpConnection.get(nodes.url(1), "/api/v1/label/__name__/values");
+    for (String name : ConfigFactory.parseString(names).getStringList("data")) {
+      String answer =
+          HttpConnection.get(nodes.url(1), target("sum(count_over_time(" + name + "[1y]))"));
+      samples +=
+          Long.parseLong(
+              ConfigFactory.parseString(answer)
+                  .getConfigList("data.result")
+                  .getFirst()
+                  .getStringList("value")
+                  .get(1));
+    }
+    return samples;
+  }
+
+  private static void checkWithPromtool(Path backups, long samples)
+      throws IOException, InterruptedException {
+    Contender.Program promtool = Contender.Program.named("promtool", "PROMETHEUS_HOME");
+    if (promtool.path().isEmpty()) {
+      System.out.println("skipped: opening the backup: " + promtool.ifMissing());
+      return;
+    }
+    Path backup;
+    try (Stream<Path> all = Files.list(backups)) {
+      backup = all.filter(Files::isDirectory).findFirst().orElseThrow();
+    }
+    Process list =
+        new ProcessBuilder(promtool.path().get().toString(), "tsdb", "list", backup.toString())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    String table = new String(list.getInputStream().readAllBytes(), UTF_8);
+    if (list.waitFor() != 0) {
+      throw new IOException("promtool can't open " + backup);
+    }
+    check(
+        "promtool tsdb list",
+        table.lines().skip(1).mapToLong(line -> Long.parseLong(line.split(" +", -1)[4])).sum(),
+        samples);
+  }
+
+  private static void check(String where, long found, long expected) throws IOException {
+    if (found != expected) {
+      throw new IOException(where + ": " + found + " samples, expected " + expected);
+    }
+    System.out.printf(Locale.ROOT, "%s: all %,d samples%n", where, found);
+  }
+}
