@@ -7,6 +7,7 @@
 Exit code 0 only when every answer is equal. Python 3 and zstd, no packages. Ports: NAME.json has them ("ports"; Raft: + 1000).
 Times are absolute, no cluster has a retention, and the nodes write nothing but the results of rules.
 CHECK_QUICK=1 leaves out the new sample and the restart after it, CHECK_KEEP=1 keeps the copy, CHECK_WAIT (180) is for slow machines.
+CHECK_SHARDS=N also splits the cluster into N shards after the first comparison, and compares again.
 `--record` stores the answers in NAME.json instead of comparing them: only for a new archive (README.md).
 """
 import hashlib
@@ -211,6 +212,12 @@ def compare(spec, ports, record, title):
     return bad
 
 
+def command(launcher, port, *arguments):
+    r = subprocess.run([*shlex.split(launcher), *arguments, "--url", "http://127.0.0.1:%d" % port], capture_output=True, text=True)
+    if r.returncode:
+        raise Failed("%s ended with %d: %s%s" % (arguments[0], r.returncode, r.stdout, r.stderr))
+
+
 def check(launcher, scratch, name, record=False):
     with open(os.path.join(HERE, name + ".json")) as f:
         spec = json.load(f)
@@ -224,11 +231,11 @@ def check(launcher, scratch, name, record=False):
         nodes.start()
         if spec.get("restore"):
             # a new cluster, and the backup brought into it by the command
-            r = subprocess.run(shlex.split(launcher) + ["restore", "--from", os.path.join(top, spec["restore"]), "--url",
-                                                        "http://127.0.0.1:%d" % ports[0]], capture_output=True, text=True)
-            if r.returncode:
-                raise Failed("restore ended with %d: %s%s" % (r.returncode, r.stdout, r.stderr))
+            command(launcher, ports[0], "restore", "--from", os.path.join(top, spec["restore"]))
         bad += compare(spec, ports, record, "as it was")
+        if not record and os.environ.get("CHECK_SHARDS"):
+            command(launcher, ports[0], "scale-out", "--yes", "--shards", os.environ["CHECK_SHARDS"])
+            bad += compare(spec, ports, False, "after a split")
         if not record and not os.environ.get("CHECK_QUICK"):
             # it takes samples too, and the old ones stay what they were, also after a restart of all nodes
             line = "released_check{run=\"%d\"} 1 %d\n" % (os.getpid(), int(time.time() * 1000))
