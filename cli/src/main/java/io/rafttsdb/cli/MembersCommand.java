@@ -323,6 +323,31 @@ final class MembersCommand implements Callable<Integer> {
   }
 
   @Command(
+      name = "drain-node",
+      description = {
+        "Moves a member's replicas to the other nodes, and shows the time left. It stays a member"
+            + " and serves requests. Needs 3 or 5 replicas (see scale-out). The cluster carries on"
+            + " if the command is interrupted. Safe to repeat."
+      })
+  static final class DrainNode implements Callable<Integer> {
+    @Parameters(paramLabel = "NAME", description = "The member's name.")
+    private String name;
+
+    @Option(
+        names = "--cancel",
+        description = "Stop draining, and let the node have replicas again.")
+    private boolean isCancelled;
+
+    @Mixin private ClusterOptions cluster;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+      String path = ClusterOptions.memberPath(name) + "/drain";
+      return cluster.request(isCancelled ? "DELETE" : "POST", path).change();
+    }
+  }
+
+  @Command(
       name = "replace-node",
       description = {
         "Replaces a member whose data is lost. The new node must be running under the"
@@ -401,6 +426,7 @@ final class MembersCommand implements Callable<Integer> {
             + " list, and an empty value clears it. See docs/retention.md.",
         "Protocols: influx_bucket_label, promote_resource_attributes, otlp_instance_from_host,"
             + " start_time_zeros.",
+        "Placement: replicas, balance, replace_after, move_rate. See docs/scaling.md.",
         "Rules: evaluation_interval, rule_query_offset, rules_catch_up, rule_lookback_delta,"
             + " external_url, external_labels, alert_relabel_configs, alertmanagers."
       },

@@ -44,6 +44,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ExportCommand.class,
       MembersCommand.class,
       MembersCommand.AddNode.class,
+      MembersCommand.DrainNode.class,
       MembersCommand.RemoveNode.class,
       MembersCommand.ReplaceNode.class,
       MembersCommand.MoveLeader.class,

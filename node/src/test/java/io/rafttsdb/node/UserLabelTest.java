@@ -146,6 +146,7 @@ final class UserLabelTest {
           "/api/v1/cluster/leader",
           "/api/v1/cluster/members",
           "/api/v1/cluster/members/{name}",
+          "/api/v1/cluster/members/{name}/drain",
           "/api/v1/cluster/members/{name}/replace",
           "/api/v1/cluster/members/{name}/status",
           "/api/v1/cluster/read",

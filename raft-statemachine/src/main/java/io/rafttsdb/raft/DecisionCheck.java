@@ -275,11 +275,16 @@ final class DecisionCheck {
   /** Asks the members that have not answered, without waiting for them. */
   private void ask(DigestPoll votes) {
     askedNanos = System.nanoTime();
-    for (Member member : membership.present().all()) {
+    for (Member member : polled()) {
       if (votes.awaits(member) && asked.add(member)) {
         Thread.ofVirtual().name(self.name() + "-digest").start(() -> ask(votes, member));
       }
     }
+  }
+
+  /** Listeners count toward no verdict, and may be dozens, so only the leader checks on them. */
+  private List<Member> polled() {
+    return led ? membership.present().all() : membership.present().voters();
   }
 
   private void ask(DigestPoll votes, Member member) {
@@ -302,7 +307,7 @@ final class DecisionCheck {
     boolean isOver =
         !votes.awaitsVoters() || System.nanoTime() - present.startNanos > PATIENCE.toNanos();
     boolean hasDifferingVoters = votes.hasDifferingVoters();
-    boolean isUnanimous = votes.isUnanimous(membership.present().all());
+    boolean isUnanimous = votes.isUnanimous(polled());
     switch (votes.verdict()) {
       case Verdict.Agreed _ -> {
         if (isOpen) {

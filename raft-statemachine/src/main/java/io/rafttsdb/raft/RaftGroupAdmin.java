@@ -35,6 +35,7 @@ import org.apache.ratis.protocol.SetConfigurationRequest.Arguments;
 import org.apache.ratis.protocol.SetConfigurationRequest.Mode;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,7 @@ public final class RaftGroupAdmin {
   private final AtomicLong callIds = new AtomicLong();
 
   private volatile @Nullable Parsed parsed;
+  private volatile boolean isDemotionReported;
 
   /** Members are read for most requests and rounds, and rarely change. */
   private record Parsed(
@@ -76,6 +78,25 @@ public final class RaftGroupAdmin {
    */
   public Membership present() {
     return parsed().membership;
+  }
+
+  /**
+   * Whether this replica has become a listener, but still runs as a follower. Ratis changes that
+   * role only at a start, and would close the replica at its next election timeout.
+   */
+  public boolean isDemoted() {
+    DivisionInfo state = division.getInfo();
+    RaftConfiguration present = division.getRaftConf();
+    return isDemotionReported
+        || (!state.isListener()
+            && (present.getPreviousPeers().isEmpty() || !state.isAlive())
+            && present.getCurrentPeers(RaftPeerRole.LISTENER).stream()
+                .anyMatch(peer -> peer.getId().equals(server.getId())));
+  }
+
+  /** For a replica that was dismissed before its own log could tell it of its demotion. */
+  public void reportDemotion() {
+    isDemotionReported = true;
   }
 
   /** Null if no voter has this id, neither before nor after a change that is in progress. */

@@ -370,6 +370,7 @@ final class RouteRows {
         "GET,POST,DELETE /api/v1/cluster/scale-out",
         "POST /api/v1/cluster/members",
         "DELETE /api/v1/cluster/members/{name}",
+        "POST,DELETE /api/v1/cluster/members/{name}/drain",
         "POST /api/v1/cluster/members/{name}/replace",
         "POST /api/v1/cluster/restore");
     fixed(

@@ -287,6 +287,15 @@ final class Mutants {
                   "io.rafttsdb.raft.ReadBarrierTest"
                       + "#readsArrivingDuringARoundShareTheNextRound")),
           new Mutant(
+              "partial-answer",
+              "a read is answered without a shard that no replica could serve",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.read.ShardSet",
+                  "receive(call);",
+                  "try { receive(call); } catch (ApiError e) { moments.remove(call.source.shard()); }"),
+              Detector.of("io.rafttsdb.node.read.ShardSetTest#aShardThatCannotBeReadFailsTheRead")),
+          new Mutant(
               "held-alerts",
               "a rule group sends no alerts while it is late",
               new SourceEdit(
@@ -321,6 +330,17 @@ final class Mutants {
               Detector.of(
                   "io.rafttsdb.node.replica.ReplicaMoveTest"
                       + "#aMovedReplicaSurvivesAnOldTableAndAnOutdatedOneIsReplaced")),
+          new Mutant(
+              "early-move",
+              "a voter leaves a shard before a majority of the others has its blocks",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.placement.GroupView",
+                  "replica.size().missingBlocks() == 0",
+                  "replica.size().missingBlocks() >= 0"),
+              Detector.of(
+                  "io.rafttsdb.node.placement.GroupViewTest"
+                      + "#votersLeaveOnlyIfAMajorityOfTheRestHasEveryBlock")),
           new Mutant(
               "older-copy",
               "a node whose disk was put back to an older copy votes as if it remembered",

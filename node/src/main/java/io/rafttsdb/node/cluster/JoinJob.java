@@ -212,7 +212,8 @@ final class JoinJob {
     }
     awaitNoSplit();
     if (!present().placement().isOnAllNodes()
-        && !MembershipRules.getsVote(replica.membership().present(), node)) {
+        && !MembershipRules.getsVote(
+            replica.membership().present(), node, !present().placement().zones().isEmpty())) {
       return new ChangeResult.Done(node.name() + " is a member now");
     }
     step = "promoting the node to voter";

@@ -35,6 +35,7 @@ public final class MembersEndpoints implements AutoCloseable {
   private static final String MEMBER_PATH = "/api/v1/cluster/members/{name}";
   private static final String STATUS_PATH = "/api/v1/cluster/members/{name}/status";
   private static final String REPLACE_PATH = "/api/v1/cluster/members/{name}/replace";
+  private static final String DRAIN_PATH = "/api/v1/cluster/members/{name}/drain";
   private static final String LEADER_PATH = "/api/v1/cluster/leader";
   private static final Duration WAIT_DEFAULT = Duration.ofSeconds(20);
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
@@ -71,6 +72,8 @@ public final class MembersEndpoints implements AutoCloseable {
         .get(STATUS_PATH, this::status)
         .add("DELETE", MEMBER_PATH, request -> answer(request, this::remove))
         .post(REPLACE_PATH, request -> answer(request, this::replace))
+        .post(DRAIN_PATH, request -> answer(request, this::drain))
+        .add("DELETE", DRAIN_PATH, request -> answer(request, this::drain))
         .post(LEADER_PATH, request -> answer(request, this::moveLeader));
   }
 
@@ -260,6 +263,12 @@ public final class MembersEndpoints implements AutoCloseable {
       throws InterruptedException {
     boolean forced = "true".equals(request.parameter("force"));
     return changes.remove(request.segment("name"), forced, leader.shards);
+  }
+
+  private ChangeResult drain(HttpRequest request, LocalNode leader, Duration wait)
+      throws InterruptedException {
+    boolean isCancelled = request.method().equals("DELETE");
+    return changes.drain(request.segment("name"), isCancelled, leader.shards, wait);
   }
 
   private ChangeResult moveLeader(HttpRequest request, LocalNode leader, Duration wait)

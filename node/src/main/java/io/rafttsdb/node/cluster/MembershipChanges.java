@@ -1,7 +1,9 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
+import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.Survey;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -213,6 +215,19 @@ final class MembershipChanges implements AutoCloseable {
         named.size() == 1 ? name + " is no longer a member" : name + REPLACED_NO_MORE);
   }
 
+  /** Moves a member's replicas away, or cancels that. */
+  ChangeResult drain(String name, boolean isCancelled, ShardMap shards, Duration wait)
+      throws InterruptedException {
+    List<Member> named = shards.members().named(name);
+    if (named.isEmpty()) {
+      return new ChangeResult.NoMember("the cluster has no member " + name);
+    }
+    long deadline = System.nanoTime() + wait.toNanos();
+    return isCancelled
+        ? moves.cancelDrain(named.getFirst(), deadline)
+        : moves.empty(named.getFirst(), shards, deadline);
+  }
+
   private static Optional<Refusal> majorityRefusal(
       ShardReplica replica, Member leaving, boolean forced) {
     Membership now = replica.membership().present();
@@ -224,7 +239,7 @@ final class MembershipChanges implements AutoCloseable {
   /** Done when the member has only shard 0 left, and a listener has taken over its vote there. */
   private ChangeResult vacate(Member leaving, boolean forced, ShardMap shards, long deadline)
       throws NotLeader, Unavailable, InterruptedException {
-    ChangeResult drained = moves.drain(leaving, forced, deadline);
+    ChangeResult drained = moves.drain("removing ", leaving, forced, deadline);
     if (!(drained instanceof ChangeResult.Done)) {
       return drained;
     }
@@ -247,13 +262,17 @@ final class MembershipChanges implements AutoCloseable {
     return drained;
   }
 
-  /** The listener that is furthest in the log, if shard 0 would be short of voters. */
+  /**
+   * The listener that is furthest in the log, preferably of the same zone, if shard 0 would be
+   * short of voters.
+   */
   private static Optional<Member> successor(Member leaving, ShardMap shards) {
     Membership now = shards.members();
-    if (!now.isVoter(leaving) || now.voters().size() > MembershipRules.HOME_VOTERS) {
+    if (!now.isVoter(leaving) || now.voters().size() > HomeVoters.WANTED) {
       return Optional.empty();
     }
-    List<String> eligible = new Survey(shards.placement(), now, Map.of(), Map.of()).eligible();
+    Placement placement = shards.placement();
+    List<String> eligible = new Survey(placement, now, Map.of(), Map.of()).eligible();
     Set<String> answering = answering(shards.home());
     Map<String, Long> commits = new HashMap<>();
     shards
@@ -263,7 +282,10 @@ final class MembershipChanges implements AutoCloseable {
         .forEach((id, contact) -> commits.put(id, contact.commitIndex()));
     return now.listeners().stream()
         .filter(each -> eligible.contains(each.id()) && answering.contains(each.id()))
-        .max(Comparator.comparingLong(each -> commits.getOrDefault(each.id(), -1L)));
+        .max(
+            Comparator.comparing((Member each) ->
+                    placement.zoneOf(each.id()).equals(placement.zoneOf(leaving.id())))
+                .thenComparingLong(each -> commits.getOrDefault(each.id(), -1L)));
   }
 
   /** Cancels a job and removes its node if that is already a listener. */

@@ -3,6 +3,7 @@ package io.rafttsdb.node.cluster;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Refusal;
@@ -16,16 +17,14 @@ final class MembershipRules {
   /** The limit of members once shards have a fixed number of copies. */
   static final int PLACED_MEMBERS_MAX = 48;
 
-  /** From then on, new members vote in shard 0 only until it has this many voters. */
-  static final int HOME_VOTERS = 5;
-
   private MembershipRules() {}
 
   /**
    * Whether a node that joins becomes a voter of shard 0, if shards have a fixed number of copies.
+   * With zones, {@link HomeVoters} decides that after it has joined.
    */
-  static boolean getsVote(Membership now, Member node) {
-    return now.voters().size() < HOME_VOTERS
+  static boolean getsVote(Membership now, Member node, boolean hasZones) {
+    return (!hasZones && now.voters().size() < HomeVoters.WANTED)
         || now.named(node.name()).stream().anyMatch(now::isVoter);
   }
 

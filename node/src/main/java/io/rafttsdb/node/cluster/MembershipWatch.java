@@ -51,6 +51,9 @@ public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardT
       if ((dismissed || waits || silent) && wasMember && isRemoved(own)) {
         return End.REMOVED;
       }
+      if (dismissed && isListener(own)) {
+        replica.membership().reportDemotion();
+      }
       stoppedRounds = dismissed ? stoppedRounds + 1 : 0;
       if (stoppedRounds > (table.shardCount() == 1 ? SILENCE_MAX : FOLLOW_MAX).toSeconds()) {
         return End.STOPPED;
@@ -64,6 +67,22 @@ public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardT
       if (report.isPresent()
           && (report.get().settled() || isDrained())
           && report.get().leavesOut(identity.memberId(), identity.clusterId(), own.index())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The leader also dismisses a node that asks for votes because it has missed its demotion. */
+  private boolean isListener(Membership own) throws InterruptedException {
+    for (String http : others(own)) {
+      if (peers
+          .members(identity.clusterId(), http)
+          .filter(report -> report.index() > own.index())
+          .stream()
+          .flatMap(report -> report.members().stream())
+          .anyMatch(line ->
+              line.member().id().equals(identity.memberId()) && line.role().equals("listener"))) {
         return true;
       }
     }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.Planner;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.schedule.Rounds;
@@ -9,9 +10,13 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,7 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link Planner} while this node leads shard 0. Without a stored table it asks nobody.
+ * Runs the {@link Planner} and {@link HomeVoters} while this node leads shard 0. Without a stored
+ * table it asks nobody.
  */
 public final class PlannerLoop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PlannerLoop.class);
@@ -34,6 +40,7 @@ public final class PlannerLoop implements AutoCloseable {
   private static final Duration ALERT_TIME = Duration.ofSeconds(10);
 
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
+  private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
 
   private final ClusterStore store;
   private final PeerMonitor monitor;
@@ -42,6 +49,7 @@ public final class PlannerLoop implements AutoCloseable {
 
   // owned by the thread
   private final Map<String, Long> silentSinceNanos = new HashMap<>();
+  private final Set<String> dead = new HashSet<>();
   private @Nullable Inputs seen;
   private long activeNanos;
   private long surveyedNanos;
@@ -103,6 +111,7 @@ public final class PlannerLoop implements AutoCloseable {
     surveyedNanos = System.nanoTime();
     Survey survey = new Survey(table, members, reports, silence(members, reports.keySet()));
     observer.accept(survey);
+    noteDeaths(survey);
     Placement next = Planner.next(survey);
     if (!next.equals(table) && store.update(next)) {
       for (ShardRow row : next.rows()) {
@@ -110,6 +119,34 @@ public final class PlannerLoop implements AutoCloseable {
         if (!before.equals(row.wanted())) {
           log.info("shard {} is moving from {} to {}", row.shard(), before, row.wanted());
         }
+      }
+    }
+    changeVoters(shards.home(), members, HomeVoters.next(survey, shards.self().id()));
+  }
+
+  /** One joint change, so that a demoted voter is a member throughout. */
+  private static void changeVoters(ShardReplica home, Membership from, List<Member> voters)
+      throws InterruptedException {
+    if (Set.copyOf(voters).equals(Set.copyOf(from.voters()))) {
+      return;
+    }
+    List<Member> listeners = from.all().stream().filter(each -> !voters.contains(each)).toList();
+    long deadline = System.nanoTime() + CHANGE_LIMIT.toNanos();
+    try {
+      home.membership().change(from, voters, listeners, () -> System.nanoTime() - deadline < 0);
+      log.info("the voters of shard 0 are now {}", voters.stream().map(Member::name).toList());
+    } catch (ReplicaFailure e) {
+      log.info("changing the voters of shard 0 failed; retrying: {}", e.getMessage());
+    }
+  }
+
+  private void noteDeaths(Survey survey) {
+    dead.removeIf(id -> !survey.isDead(id));
+    for (Member member : survey.members().all()) {
+      if (!survey.table().isOnAllNodes() && survey.isDead(member.id()) && dead.add(member.id())) {
+        log.warn(
+            "{} has been silent for longer than replace_after; copying its shards to other nodes",
+            member.name());
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
+import io.rafttsdb.node.placement.MoveForecast;
 import io.rafttsdb.node.placement.Planner;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ClusterStore;
@@ -88,7 +89,8 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         shards -> {
           Placement table = shards.placement();
           if (table.draining().contains(node.id()) || !shards.members().contains(node.id())) {
-            throw new Cancelled("adding " + node.name() + " was cancelled by remove-node");
+            throw new Cancelled(
+                "adding " + node.name() + " was cancelled by remove-node or drain-node");
           }
           return unfilled(survey(shards), node).or(() -> heldByFormer(node.name(), shards));
         });
@@ -104,7 +106,13 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
           && !survey.votes(node.id(), row.shard())) {
         String problem = survey.problem(node.id(), row.shard());
         return Optional.of(
-            "it is receiving shard " + row.shard() + (problem.isEmpty() ? "" : ": " + problem));
+            "it is receiving shard "
+                + row.shard()
+                + (problem.isEmpty() ? "" : ": " + problem)
+                + "; "
+                + MoveForecast.ofFill(
+                        new Survey(next, survey.members(), survey.reports(), Map.of()), node.id())
+                    .text());
       }
     }
     // The end of one move may free the next shard for this node.
@@ -124,7 +132,38 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     }
     return forced || survey.table().draining().contains(leaving.id())
         ? Optional.empty()
-        : Planner.drainRefusal(survey, leaving);
+        : Planner.drainRefusal(survey, leaving)
+            .flatMap(refusal ->
+                Refusal.because(
+                    refusal.reason() + ", or accept fewer copies with remove-node --force"));
+  }
+
+  /** Empties a member that stays one. The first answer comes at once, to tell how long it takes. */
+  ChangeResult empty(Member node, ShardMap shards, long deadline) throws InterruptedException {
+    if (shards.placement().isOnAllNodes()) {
+      return new ChangeResult.Refused(
+          "the replicas of "
+              + node.name()
+              + " have nowhere to go, since every node has every shard. Use remove-node, or first scale-out --replicas 3");
+    }
+    Optional<Refusal> refusal = drainRefusal(shards, node, false);
+    if (refusal.isPresent()) {
+      return new ChangeResult.Refused(refusal.get().reason());
+    }
+    boolean isRepeated = shards.placement().draining().contains(node.id());
+    ChangeResult result =
+        drain("draining ", node, false, isRepeated ? deadline : System.nanoTime());
+    return result instanceof ChangeResult.Done
+        ? new ChangeResult.Done(
+            node.name() + " is drained, and gets no replicas until drain-node --cancel")
+        : result;
+  }
+
+  ChangeResult cancelDrain(Member node, long deadline) throws InterruptedException {
+    ChangeResult result = setDraining(node, false, deadline);
+    return result instanceof ChangeResult.Done
+        ? new ChangeResult.Done(node.name() + " is not draining, and may be given replicas")
+        : result;
   }
 
   /** The mark also keeps new splits away from the member's shards. */
@@ -147,27 +186,45 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
    * Done when the member may leave shard 0. If forced, it does not wait for a member that is down
    * or whose replicas have nowhere to go; the shards drop it afterwards.
    */
-  ChangeResult drain(Member leaving, boolean forced, long deadline) throws InterruptedException {
+  ChangeResult drain(String verb, Member leaving, boolean forced, long deadline)
+      throws InterruptedException {
     ChangeResult marked = setDraining(leaving, true, deadline);
     if (!(marked instanceof ChangeResult.Done)) {
       return marked;
     }
     return waitFor(
-        "removing " + leaving.name(),
+        verb + leaving.name(),
         "",
         deadline,
         shards -> {
           if (!shards.placement().draining().contains(leaving.id())
               && shards.members().contains(leaving.id())) {
-            throw new Cancelled("removing " + leaving.name() + " was cancelled by add-node");
+            throw new Cancelled(
+                verb + leaving.name() + " was cancelled by add-node or drain-node --cancel");
           }
           List<Integer> held = shardsOf(leaving.id()::equals, shards);
           return held.isEmpty()
                   || splitIn(shards).isPresent()
                   || (forced && isHopeless(survey(shards), leaving))
               ? splitIn(shards)
-              : Optional.of("moving its replicas of shards " + held + " away");
+              : Optional.of(
+                  "moving its replicas of shards "
+                      + held
+                      + " away"
+                      + (System.nanoTime() - deadline > 0
+                          ? "; " + outlook(survey(shards), leaving)
+                          : ""));
         });
+  }
+
+  /** How long a drain will take, or why it is stuck. It asks all nodes, so only answers use it. */
+  private static String outlook(Survey survey, Member leaving) {
+    return survey.table().rows().stream()
+        .filter(row -> row.holders().contains(leaving.id()) && !survey.hasLeader(row))
+        .findFirst()
+        .map(row -> "shard " + row.shard() + " has no leader")
+        .or(() -> Planner.drainRefusal(survey, leaving).map(Refusal::reason))
+        .orElseGet(() -> MoveForecast.ofDrain(survey, leaving.id()).text());
   }
 
   private static boolean isHopeless(Survey survey, Member leaving) {

@@ -7,9 +7,12 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.placement.PlacementSettings;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.HolderRelay;
 import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.JsonObject;
@@ -27,6 +30,7 @@ import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +65,10 @@ public record SettingsEndpoint(
   private static final String EXPLICIT = "explicit-settings/";
 
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
+
+  /** Each step of a move changes the table too, and may come first. */
+  private static final int PLACEMENT_TRIES_MAX = 10;
 
   public void register(Router.Builder router) {
     router
@@ -82,6 +90,11 @@ public record SettingsEndpoint(
     JsonObject values = new JsonObject();
     SettingsText.of(settings).forEach(values::with);
     ruleSettings(store.applied(RULES)).texts().forEach(values::with);
+    ShardMap shards = table.current();
+    if (shards.isEmpty()) {
+      return HttpReply.unavailable(table.refusal());
+    }
+    PlacementSettings.texts(shards.placement()).forEach(values::with);
     return HttpReply.json(
         new JsonObject()
             .with("appliedIndex", index)
@@ -121,19 +134,20 @@ public record SettingsEndpoint(
 
   private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
     Map<String, List<String>> others = new LinkedHashMap<>(request.parameters());
-    Map<String, String> ofRules = new TreeMap<>();
-    for (String name : RuleSettings.NAMES) {
-      if (others.remove(name) != null) {
-        ofRules.put(name, request.parameter(name));
-      }
-    }
+    Map<String, String> ofRules = take(RuleSettings.NAMES, others, request);
+    Map<String, String> ofPlacement = take(PlacementSettings.NAMES, others, request);
     try {
       SettingsChange change =
-          others.isEmpty() && !ofRules.isEmpty() ? SettingsChange.NONE : SettingsText.parse(others);
+          others.isEmpty() && !request.parameters().isEmpty()
+              ? SettingsChange.NONE
+              : SettingsText.parse(others);
       Map<String, String> stored = RuleSettings.toStore(ofRules);
       requireReadableByAll(stored);
       requireReadableByAll(change.ingest());
       requireReadableByAll(change.history());
+      if (!ofPlacement.isEmpty()) {
+        changePlacement(ofPlacement);
+      }
       if (!ofRules.isEmpty()) {
         changeRules(stored);
       }
@@ -150,6 +164,31 @@ public record SettingsEndpoint(
     } catch (StoreUnavailable e) {
       return askAgain(String.valueOf(e.getMessage()));
     }
+  }
+
+  private static Map<String, String> take(
+      Collection<String> names, Map<String, List<String>> from, HttpRequest request) {
+    Map<String, String> taken = new TreeMap<>();
+    for (String name : names) {
+      if (from.remove(name) != null) {
+        taken.put(name, request.parameter(name));
+      }
+    }
+    return taken;
+  }
+
+  private void changePlacement(Map<String, String> texts)
+      throws StoreUnavailable, InterruptedException {
+    for (int tries = 0; tries < PLACEMENT_TRIES_MAX; tries++) {
+      ShardMap shards = table.confirmed(BARRIER_LIMIT);
+      Placement present = shards.placement();
+      Placement changed = PlacementSettings.changed(present, shards.members(), texts);
+      if (changed.equals(present) || store.update(changed)) {
+        var _ = table.confirmed(BARRIER_LIMIT); // waits until this node has applied it
+        return;
+      }
+    }
+    throw new StoreUnavailable("the placement table keeps changing");
   }
 
   /** Parses the rule settings from the key-values under {@link #RULES}. */

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>With a fixed number of copies, the rules run in order of urgency, each over all shards, so
  * that repair gets a free receiver before balancing does. A shard has one move at a time, and a
  * node receives one shard at a time. The shards of a split in progress are left alone.
+ *
+ * <p>Moves come to an end: spreading reduces the pairs of copies that share a zone, and balancing
+ * makes the nodes more even without adding such a pair.
  */
 public final class Planner {
   /** Each replica costs threads, memory and fsyncs of its own. */
@@ -35,6 +38,9 @@ public final class Planner {
   /** A move is cancelled when its receiver has been silent this long; a restart takes less. */
   static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
+  /** With fewer, the next failure stops the shard. */
+  private static final int SAFE_COPIES = 3;
+
   private static final Comparator<NodeLoad> EMPTIEST_FIRST =
       Comparator.comparingInt(NodeLoad::shards)
           .thenComparing(NodeLoad::isReceiving)
@@ -42,14 +48,16 @@ public final class Planner {
 
   private final Survey survey;
 
-  /** The eligible nodes. */
+  /** The eligible nodes, without those whose replicas are to be replaced. */
   private final Map<String, NodeLoad> nodes = new TreeMap<>();
 
   private final Map<Integer, ShardRow> changed = new HashMap<>();
 
   private Planner(Survey survey) {
     this.survey = survey;
-    survey.eligible().forEach(id -> nodes.put(id, new NodeLoad(id, survey)));
+    survey.eligible().stream()
+        .filter(id -> survey.table().isOnAllNodes() || !survey.isDead(id))
+        .forEach(id -> nodes.put(id, new NodeLoad(id, survey)));
   }
 
   /** The next table; equal to the present one if there is nothing to do now. */
@@ -66,12 +74,13 @@ public final class Planner {
       openRows().forEach(this::followMembers);
     } else {
       openRows().stream().filter(survey::isMoving).forEach(this::cancelIfStuck);
-      restingRows().forEach(row -> vacate(row, node -> !survey.members().contains(node)));
+      restingRows().forEach(row -> vacate(row, this::isGone));
       restingRows().forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
       restingRows().forEach(this::correctCopies);
       if (table.split() == null && !table.goal().isInLastRound()) {
+        restingRows().stream().filter(this::mayBalance).forEach(this::spread);
         restingRows().stream()
-            .filter(this::mayBalance)
+            .filter(row -> table.policy().balance() && mayBalance(row))
             .sorted(Comparator.comparingInt(row -> -fullest(row).shards()))
             .toList()
             .forEach(this::balance);
@@ -79,6 +88,7 @@ public final class Planner {
     }
     return table
         .withRows(table.rows().stream().map(row -> changed.getOrDefault(row.shard(), row)).toList())
+        .withZones(survey.zones())
         .withDraining(table.draining().stream().filter(survey.members()::contains).toList());
   }
 
@@ -144,6 +154,10 @@ public final class Planner {
     }
   }
 
+  private boolean isGone(String node) {
+    return !survey.members().contains(node) || survey.isDead(node);
+  }
+
   private boolean isUsable(String node) {
     return nodes.containsKey(node)
         && survey.silence().getOrDefault(node, Duration.ZERO).compareTo(SILENCE_MAX) < 0;
@@ -165,7 +179,8 @@ public final class Planner {
     if (row.wanted().size() > (isGoneForGood ? 1 : copies())) {
       replace(row, leaving, null);
     } else {
-      freeReceiver(row).ifPresent(receiver -> move(row, leaving, receiver));
+      freeReceiver(row, leaving, isGone(leaving))
+          .ifPresent(receiver -> move(row, leaving, receiver));
     }
   }
 
@@ -175,13 +190,14 @@ public final class Planner {
 
   private void correctCopies(ShardRow row) {
     if (row.wanted().size() < copies()) {
-      freeReceiver(row).ifPresent(receiver -> move(row, null, receiver));
+      freeReceiver(row, null, row.wanted().size() < SAFE_COPIES)
+          .ifPresent(receiver -> move(row, null, receiver));
     } else if (row.wanted().size() > copies()) {
       String leaving =
           row.wanted().stream()
               .filter(node -> !survey.votes(node, row.shard()))
               .findFirst()
-              .orElseGet(() -> fullest(row).id());
+              .orElseGet(() -> mostCrowded(row).id());
       replace(row, leaving, null);
     }
   }
@@ -193,20 +209,52 @@ public final class Planner {
             .allMatch(node -> nodes.containsKey(node) && survey.votes(node, row.shard()));
   }
 
+  private void spread(ShardRow row) {
+    String giver = mostCrowded(row).id();
+    int before = survey.neighbors(giver, row.wanted());
+    freeReceiver(row, giver, false)
+        .filter(receiver -> survey.neighbors(receiver.id(), without(row, giver)) < before)
+        .ifPresent(receiver -> move(row, giver, receiver));
+  }
+
   /** Waits for the emptiest node, since a copy to any other might have to move again. */
   private void balance(ShardRow row) {
-    NodeLoad giver = fullest(row);
-    receivers(row)
-        .min(EMPTIEST_FIRST)
-        .filter(receiver -> !receiver.isReceiving() && giver.shards() - receiver.shards() >= 2)
-        .ifPresent(receiver -> move(row, giver.id(), receiver));
+    List<NodeLoad> receivers = receivers(row).toList();
+    for (NodeLoad giver : givers(row).sorted(EMPTIEST_FIRST.reversed()).toList()) {
+      List<String> staying = without(row, giver.id());
+      int before = survey.neighbors(giver.id(), staying);
+      Optional<NodeLoad> receiver =
+          receivers.stream()
+              .filter(node -> giver.shards() - node.shards() >= 2)
+              .filter(node -> survey.neighbors(node.id(), staying) <= before)
+              .min(EMPTIEST_FIRST)
+              .filter(node -> !node.isReceiving());
+      if (receiver.isPresent()) {
+        move(row, giver.id(), receiver.get());
+        return;
+      }
+    }
   }
 
   private NodeLoad fullest(ShardRow row) {
-    return nodes.values().stream()
-        .filter(node -> row.wanted().contains(node.id()))
-        .max(EMPTIEST_FIRST)
-        .orElseThrow();
+    return givers(row).max(EMPTIEST_FIRST).orElseThrow();
+  }
+
+  /** The fullest node of the zone that has the most copies. */
+  private NodeLoad mostCrowded(ShardRow row) {
+    return givers(row).max(byNeighbors(row.wanted()).thenComparing(EMPTIEST_FIRST)).orElseThrow();
+  }
+
+  private Comparator<NodeLoad> byNeighbors(List<String> copies) {
+    return Comparator.comparingInt(node -> survey.neighbors(node.id(), copies));
+  }
+
+  private static List<String> without(ShardRow row, @Nullable String leaving) {
+    return row.wanted().stream().filter(node -> !node.equals(leaving)).toList();
+  }
+
+  private Stream<NodeLoad> givers(ShardRow row) {
+    return row.wanted().stream().flatMap(node -> Stream.ofNullable(nodes.get(node)));
   }
 
   private Stream<NodeLoad> receivers(ShardRow row) {
@@ -214,8 +262,16 @@ public final class Planner {
     return nodes.values().stream().filter(node -> isRidOf(node.id(), row) && node.hasRoomFor(size));
   }
 
-  private Optional<NodeLoad> freeReceiver(ShardRow row) {
-    return receivers(row).filter(node -> !node.isReceiving()).min(EMPTIEST_FIRST);
+  /** Waits for a node in the best zone, unless a copy is missing: that may move again later. */
+  private Optional<NodeLoad> freeReceiver(
+      ShardRow row, @Nullable String leaving, boolean isRepair) {
+    return receivers(row)
+        .filter(node -> !isRepair || !node.isReceiving())
+        .min(
+            byNeighbors(without(row, leaving))
+                .thenComparing(NodeLoad::isReceiving)
+                .thenComparing(EMPTIEST_FIRST))
+        .filter(node -> !node.isReceiving());
   }
 
   private List<String> voters(ShardRow row) {
@@ -233,11 +289,7 @@ public final class Planner {
 
   private void replace(ShardRow row, @Nullable String from, @Nullable String to) {
     Optional.ofNullable(from).map(nodes::get).ifPresent(NodeLoad::giveUp);
-    want(
-        row,
-        Stream.concat(
-                row.wanted().stream().filter(node -> !node.equals(from)), Stream.ofNullable(to))
-            .toList());
+    want(row, Stream.concat(without(row, from).stream(), Stream.ofNullable(to)).toList());
   }
 
   private void want(ShardRow row, List<String> wanted) {
@@ -261,7 +313,7 @@ public final class Planner {
               + table.replicas()
               + " copies, and "
               + table.draining()
-              + " are being removed already. Add a node first, or accept fewer copies with --force");
+              + " are draining already. Add a node first");
     }
     for (ShardRow row : table.rows()) {
       if (!row.wanted().contains(leaving.id()) || row.wanted().size() > table.replicas()) {
@@ -283,7 +335,7 @@ public final class Planner {
                 + " copies, and every other node has one already, is down or draining,"
                 + " or lacks room (disk, Head, or "
                 + SHARDS_PER_NODE_MAX
-                + " shards). Add a node first, or accept fewer copies with --force");
+                + " shards). Add a node first");
       }
       receiver.get().receive(size);
     }

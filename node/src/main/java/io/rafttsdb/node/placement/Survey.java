@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * What shard 0's leader knows about the cluster at one moment. Nodes are named by their member ids.
@@ -35,6 +36,40 @@ public record Survey(
             .filter(id -> !table.draining().contains(id))
             .sorted()
             .toList();
+  }
+
+  /**
+   * Whether the node has been silent for {@code replace_after}. Nobody is while over a third of the
+   * members are silent: that is more likely a network failure, and repair would overload the rest.
+   */
+  public boolean isDead(String node) {
+    Duration limit = table.policy().replaceAfter();
+    return limit != null
+        && silence.getOrDefault(node, Duration.ZERO).compareTo(limit) >= 0
+        && silence.size() * 3 <= members.all().size();
+  }
+
+  /** The zone that the node names now, or else the one that it named last. */
+  String zone(String node) {
+    NodeReport report = reports.get(node);
+    return report == null ? table.zoneOf(node) : report.zone();
+  }
+
+  Map<String, String> zones() {
+    return members.all().stream()
+        .map(Member::id)
+        .filter(node -> !zone(node).isEmpty())
+        .collect(Collectors.toMap(node -> node, this::zone));
+  }
+
+  /** How many of the others are in the node's zone. */
+  int neighbors(String node, List<String> others) {
+    String zone = zone(node);
+    int count = 0;
+    for (String other : others) {
+      count += !other.equals(node) && zone(other).equals(zone) ? 1 : 0;
+    }
+    return count;
   }
 
   Optional<ReplicaReport> replica(String node, int shard) {

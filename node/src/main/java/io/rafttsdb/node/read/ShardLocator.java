@@ -5,6 +5,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 
 /** Gives each read of a node its {@link ShardSet}. Thread-safe. */
 public final class ShardLocator implements MetricSource {
@@ -28,8 +30,13 @@ public final class ShardLocator implements MetricSource {
   final boolean isRemoteOnly;
   final LongAdder retries = new LongAdder();
 
+  /** After this long with a holder in another zone, those in this node's zone get another try. */
+  private static final Duration DETOUR_MAX = Duration.ofMinutes(1);
+
   /** The member that last answered for each shard. Keeping to it keeps cached results valid. */
-  private final Map<Integer, String> preferred = new ConcurrentHashMap<>();
+  private final Map<Integer, Preference> preferred = new ConcurrentHashMap<>();
+
+  private record Preference(String memberId, long sinceNanos) {}
 
   /**
    * With {@code isRemoteOnly} even local shards are read over HTTP, preferably from other nodes.
@@ -74,17 +81,32 @@ public final class ShardLocator implements MetricSource {
   /** The holders of a shard, in the order in which to ask them. */
   List<Member> candidates(ShardMap map, int shard) {
     String self = map.self().id();
-    String last = preferred.get(shard);
+
     List<Member> holders = new ArrayList<>(map.holders(shard));
     Collections.rotate(holders, self.hashCode() + shard); // spreads the nodes over the replicas
+    Placement placement = map.hasStoredPlacement() ? map.placement() : null;
+    Predicate<String> isNear =
+        id -> placement == null || placement.zoneOf(id).equals(placement.zoneOf(self));
+    Preference last = preferred.get(shard);
+    if (last != null
+        && !isNear.test(last.memberId)
+        && System.nanoTime() - last.sinceNanos > DETOUR_MAX.toNanos()
+        && holders.stream().map(Member::id).anyMatch(isNear)) {
+      preferred.remove(shard);
+    }
+    Preference kept = preferred.get(shard);
     holders.sort(
         Comparator.comparing((Member each) -> each.id().equals(self) == isRemoteOnly)
-            .thenComparing(each -> !each.id().equals(last)));
+            .thenComparing(each -> kept == null || !each.id().equals(kept.memberId))
+            .thenComparing(each -> !isNear.test(each.id())));
     return holders;
   }
 
   void prefer(int shard, Member member) {
-    preferred.put(shard, member.id());
+    preferred.merge(
+        shard,
+        new Preference(member.id(), System.nanoTime()),
+        (earlier, now) -> earlier.memberId.equals(now.memberId) ? earlier : now);
   }
 
   @Override

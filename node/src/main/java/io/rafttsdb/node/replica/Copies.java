@@ -1,6 +1,7 @@
 package io.rafttsdb.node.replica;
 
 import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -36,6 +37,9 @@ final class Copies {
 
   /** By shard, whether its leader last said that this node is a member. The job writes it too. */
   private final Map<Integer, Boolean> isMember = new ConcurrentHashMap<>();
+
+  /** The last one seen, since there is no table while shard 0 restarts. The job writes it. */
+  private volatile MovePolicy policy = MovePolicy.DEFAULT;
 
   private @Nullable Job<Boolean> job;
   private int lastShard = -1;
@@ -112,7 +116,11 @@ final class Copies {
 
   /** Asked again for each piece of a file. */
   private long bytesPerSecond() {
-    return setups.limits().pullBytesPerSecond();
+    ShardMap shards = table.current();
+    if (shards.hasStoredPlacement()) {
+      policy = shards.placement().policy();
+    }
+    return policy.moveBytesPerSecond();
   }
 
   /** Publishes the copy if it is complete. Returns the shard whose attempt has ended, if any. */

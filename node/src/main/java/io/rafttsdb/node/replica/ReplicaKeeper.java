@@ -223,7 +223,7 @@ public final class ReplicaKeeper implements AutoCloseable {
         continue;
       }
       int shard = replica.shard();
-      if (replica.isDismissed()) {
+      if (replica.isDismissed() && shard != Placement.HOME_SHARD) {
         dismissed.add(shard);
         setbacks.note(shard, reason, DISMISSED_PAUSE);
       } else {
@@ -244,6 +244,11 @@ public final class ReplicaKeeper implements AutoCloseable {
     if (replica.isWaitingToBegin()
         && replica.membership().present().contains(replica.self().id())) {
       return Optional.of("restarting to finish joining the cluster");
+    }
+    if (replica.shard() == Placement.HOME_SHARD
+        && (table.current().hasStoredPlacement() || replica.isDismissed())
+        && replica.membership().isDemoted()) {
+      return Optional.of("restarting as a listener");
     }
     // A dismissal from shard 0 is one from the cluster, which MembershipWatch handles.
     return replica.isDismissed() && replica.shard() != Placement.HOME_SHARD

@@ -4,11 +4,13 @@ import static io.rafttsdb.node.placement.SimulatedCluster.id;
 import static io.rafttsdb.node.placement.SimulatedCluster.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -100,6 +102,58 @@ final class PlannerTest {
     cluster.settle();
     assertThat(cluster.shardsOn(id(0))).isZero();
     assertThat(cluster.table.draining()).isEmpty();
+  }
+
+  private void kill(int node) {
+    cluster.down.add(id(node));
+    cluster.dead.add(id(node));
+  }
+
+  @Test
+  void aDeadNodeIsReplacedAndRefilledWhenItReturns() {
+    cluster.members.add(id(3));
+    cluster.settle();
+    cluster.down.add(id(0));
+    assertThat(counts()).containsOnly(9L);
+    kill(0);
+    cluster.table = cluster.table.withPolicy(new MovePolicy(true, null, 1));
+    assertThat(counts()).containsOnly(9L);
+    cluster.table = cluster.table.withPolicy(MovePolicy.DEFAULT);
+    assertThat(counts()).containsExactly(0L, 12L, 12L, 12L);
+    cluster.down.clear();
+    assertThat(counts()).containsOnly(9L);
+  }
+
+  @Test
+  void nothingIsReplacedWhileOverAThirdOfTheNodesAreSilent() {
+    cluster.members.addAll(List.of(id(3), id(4)));
+    kill(0);
+    cluster.down.add(id(4));
+    assertThat(counts()).containsExactly(12L, 12L, 12L, 0L, 0L);
+    cluster.down.remove(id(4));
+    assertThat(counts()).containsExactly(0L, 9L, 9L, 9L, 9L);
+  }
+
+  @Test
+  void zonesComeBeforeBalanceAndAreSpreadEvenWithoutIt() {
+    cluster.members.addAll(List.of(id(3), id(4), id(5)));
+    cluster.zones.putAll(Map.of(id(4), "b", id(5), "c"));
+    cluster.table = cluster.table.withPolicy(new MovePolicy(false, null, 1));
+    assertThat(counts()).endsWith(0L, 12L, 12L);
+    cluster.table = cluster.table.withPolicy(MovePolicy.DEFAULT);
+    assertThat(counts()).containsExactly(3L, 3L, 3L, 3L, 12L, 12L);
+    assertThat(cluster.copiesMade).isEqualTo(27);
+  }
+
+  @Test
+  void forecastsCountTheRateAndTheReceivers() {
+    cluster.size = new ReplicaReport.Size(1, 0, 640 << 20, 1, 0, 0);
+    cluster.members.addAll(List.of(id(3), id(4), id(5)));
+    cluster.table = cluster.table.withDraining(List.of(id(0)));
+    assertThat(MoveForecast.ofDrain(cluster.survey(), id(0)).text())
+        .isEqualTo("12 replicas (7680 MiB) left, about 52s");
+    assertThat(MoveForecast.ofFill(cluster.survey(), id(3)).text())
+        .isEqualTo("7 replicas (4480 MiB) left, about 1m31s");
   }
 
   @Test

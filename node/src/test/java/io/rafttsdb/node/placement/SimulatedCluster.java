@@ -13,6 +13,7 @@ import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Piece;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,13 +38,28 @@ final class SimulatedCluster {
   final Map<String, Long> spareDisk = new HashMap<>();
   final Map<String, Long> headLimit = new HashMap<>();
   Size size = new Size(1, 10, 100, 100, 0, 0);
+  final Map<String, String> zones = new HashMap<>();
+
+  /** The nodes that are down and have been so for {@code replace_after}. */
+  final Set<String> dead = new HashSet<>();
+
   Placement table;
   int copiesMade;
 
   private final Random random;
   private final Map<Integer, Group> groups = new TreeMap<>();
 
+  /** The table that a node has read and has yet to act on. */
+  private final Map<String, Read> read = new HashMap<>();
+
+  private final Map<String, Long> actedRevision = new HashMap<>();
+  private Map<String, NodeReport> earlierReports = Map.of();
+  private long revision;
+
+  private record Read(Placement table, long revision) {}
+
   private static final class Group {
+    long rowRevision;
     List<String> voters;
     List<String> listeners = List.of();
     String leader;
@@ -61,11 +77,20 @@ final class SimulatedCluster {
   }
 
   SimulatedCluster(long seed, int nodes, int shards, int replicas) {
+    this(seed, nodes, shards, replicas, nodes);
+  }
+
+  /** Each shard starts on {@code copies} consecutive nodes. */
+  SimulatedCluster(long seed, int nodes, int shards, int replicas, int copies) {
     random = new Random(seed);
     IntStream.range(0, nodes).forEach(node -> members.add(id(node)));
     List<ShardRow> rows =
         IntStream.range(0, shards)
-            .mapToObj(i -> new ShardRow(i + 1, new Piece(i, shards), members, members, ""))
+            .mapToObj(i -> {
+              List<String> first =
+                  IntStream.range(i, i + copies).mapToObj(node -> id(node % nodes)).toList();
+              return new ShardRow(i + 1, new Piece(i, shards), first, first, "");
+            })
             .toList();
     rows.forEach(row -> groups.put(row.shard(), new Group(row.wanted())));
     table = new Placement(new UUID(1, 2), 1, replicas, shards + 1, rows, null, ScaleGoal.NONE);
@@ -87,6 +112,34 @@ final class SimulatedCluster {
     requireNonNull(groups.get(shard)).replicas.computeIfPresent(node, (_, _) -> State.LOST);
   }
 
+  /** Loses those of the node's replicas whose groups keep a majority of intact ones. */
+  void loseDirectories(String node) {
+    groups.forEach((shard, group) -> {
+      if (group.voters.size() >= 3
+          && table.row(shard).orElseThrow().wanted().size() >= 3
+          && !group.replicas.containsValue(State.LOST)) {
+        lose(node, shard);
+      }
+    });
+  }
+
+  /** Deposes all leaders, so that silence counts from the start. */
+  void elect() {
+    groups.values().forEach(group -> group.leader = "");
+    dead.clear();
+  }
+
+  private void store(Placement next) {
+    revision++;
+    for (int i = 0; i < next.rows().size(); i++) {
+      ShardRow row = next.rows().get(i);
+      if (!row.equals(table.rows().get(i))) {
+        requireNonNull(groups.get(row.shard())).rowRevision = revision;
+      }
+    }
+    table = next;
+  }
+
   Survey survey() {
     Map<String, NodeReport> reports = new TreeMap<>();
     members.stream()
@@ -96,7 +149,11 @@ final class SimulatedCluster {
         table,
         new Membership(1, true, members.stream().map(SimulatedCluster::member).toList(), List.of()),
         reports,
-        down.stream().collect(Collectors.toMap(node -> node, _ -> Planner.SILENCE_MAX)));
+        down.stream()
+            .collect(
+                Collectors.toMap(
+                    node -> node,
+                    node -> dead.contains(node) ? Duration.ofDays(1) : Planner.SILENCE_MAX)));
   }
 
   private NodeReport report(String node) {
@@ -118,7 +175,12 @@ final class SimulatedCluster {
       }
     });
     return new NodeReport(
-        node, 1, spareDisk.getOrDefault(node, ROOM), headLimit.getOrDefault(node, ROOM), replicas);
+        node,
+        actedRevision.getOrDefault(node, 0L),
+        spareDisk.getOrDefault(node, ROOM),
+        headLimit.getOrDefault(node, ROOM),
+        replicas,
+        zones.getOrDefault(node, ""));
   }
 
   /** Runs until nothing changes, and checks that every group then matches its row. */
@@ -138,17 +200,26 @@ final class SimulatedCluster {
     Map<String, NodeReport> reports = survey().reports();
     for (ShardRow row : table.rows()) {
       Group group = requireNonNull(groups.get(row.shard()));
-      isChanged |= random.nextDouble() < probability && lead(row, group, reports);
-      for (String node : reports.keySet()) {
-        isChanged |= random.nextDouble() < probability && keep(row, group, node);
-      }
+      isChanged |=
+          random.nextDouble() < probability
+              && lead(row, group, random.nextDouble() < probability ? reports : earlierReports);
+    }
+    earlierReports = reports;
+    for (String node : reports.keySet()) {
+      read.putIfAbsent(node, new Read(table, revision));
+      isChanged |= random.nextDouble() < probability && keep(node);
     }
     return isChanged;
   }
 
   boolean plan() {
     Placement before = table;
-    table = Planner.next(survey());
+    Survey survey = survey();
+    Placement next = Planner.next(survey);
+    if (next.equals(before)) {
+      return false;
+    }
+    store(next);
     for (ShardRow row : before.rows()) {
       List<String> added = new ArrayList<>(table.row(row.shard()).orElseThrow().holders());
       assertThat(added.containsAll(row.holders())).as("the planner keeps all holders").isTrue();
@@ -156,10 +227,12 @@ final class SimulatedCluster {
       if (!added.isEmpty() && !table.isOnAllNodes()) {
         assertThat(added).hasSize(1);
         assertThat(row.holders()).as("one move at a time").isEqualTo(row.wanted());
-        assertThat(table.rows()).filteredOn(each -> isArriving(added.getFirst(), each)).hasSize(1);
+        assertThat(table.rows())
+            .filteredOn(each -> survey.hasLeader(each) && isArriving(added.getFirst(), each))
+            .hasSize(1);
       }
     }
-    return !table.equals(before);
+    return true;
   }
 
   private boolean isArriving(String node, ShardRow row) {
@@ -170,29 +243,57 @@ final class SimulatedCluster {
   private boolean lead(ShardRow row, Group group, Map<String, NodeReport> reports) {
     List<String> alive =
         group.voters.stream()
-            .filter(node -> reports.containsKey(node) && group.replicas.get(node) == State.RUNNING)
+            .filter(node ->
+                members.contains(node)
+                    && !down.contains(node)
+                    && group.replicas.get(node) == State.RUNNING)
             .toList();
+    if (alive.size() <= group.voters.size() / 2) {
+      group.leader = "";
+      return false;
+    }
     if (!alive.contains(group.leader)) {
       group.leader = alive.get(random.nextInt(alive.size()));
       return true;
     }
-    switch (new GroupView(row, 1, group.leader, group.voters, group.listeners, 1, reports).next()) {
+    switch (new GroupView(
+            row, group.rowRevision, group.leader, group.voters, group.listeners, 1, reports)
+        .next()) {
       case GroupStep.Rest _, GroupStep.Wait _ -> {
         return false;
       }
       case GroupStep.HandOver(List<String> successors) -> group.leader = successors.getFirst();
       case GroupStep.Shrink(List<String> holders) ->
-          table = table.withRow(row.withNodes(row.wanted(), holders));
+          store(table.withRow(row.withNodes(row.wanted(), holders)));
       case GroupStep.Change(List<String> voters, List<String> listeners) -> {
         assertThat(voters).contains(group.leader).allMatch(group::has);
         assertThat(voters)
             .as("no copy goes before its successor votes")
             .hasSizeGreaterThanOrEqualTo(Math.min(alive.size(), 3));
+        long kept =
+            group.voters.stream()
+                .filter(node -> members.contains(node) && group.replicas.get(node) == State.RUNNING)
+                .count();
+        assertThat((long) voters.size())
+            .as("nor does the copy of a node that is down")
+            .isGreaterThanOrEqualTo(Math.min(kept, table.replicas()));
+        assertThat(group.replicas).containsKeys(voters.toArray(String[]::new));
         group.voters = voters;
         group.listeners = listeners;
       }
     }
     return true;
+  }
+
+  /** Acts on a table that may have changed since the node read it. */
+  private boolean keep(String node) {
+    Read known = requireNonNull(read.remove(node));
+    boolean isChanged = actedRevision.getOrDefault(node, 0L) != revision;
+    for (ShardRow row : known.table.rows()) {
+      isChanged |= keep(row, requireNonNull(groups.get(row.shard())), node);
+    }
+    actedRevision.put(node, known.revision);
+    return isChanged;
   }
 
   private boolean keep(ShardRow row, Group group, String node) {

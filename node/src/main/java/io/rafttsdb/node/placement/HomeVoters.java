@@ -1,0 +1,132 @@
+package io.rafttsdb.node.placement;
+
+import static java.util.Objects.requireNonNull;
+
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the voters of shard 0 once shards have a fixed number of copies: a pure function of a
+ * {@link Survey}. Voters keep their votes unless they are dead and a listener can take over, or
+ * unless there are three zones and the loss of theirs would leave no majority.
+ */
+public final class HomeVoters {
+  /** Listeners are promoted until shard 0 has this many voters. */
+  public static final int WANTED = 5;
+
+  /** With fewer zones, one always has half of the votes. */
+  private static final int ZONES_MIN = 3;
+
+  /** In order of preference. */
+  private enum Claim {
+    LEADER,
+    VOTER,
+    SILENT_VOTER,
+    LISTENER,
+    DEAD_VOTER
+  }
+
+  private final Survey survey;
+  private final String leader;
+  private final List<String> voters;
+
+  private HomeVoters(Survey survey, String leader) {
+    this.survey = survey;
+    this.leader = leader;
+    this.voters = survey.members().voters().stream().map(Member::id).toList();
+  }
+
+  /** The voters after the next change, which are the present ones if there is nothing to do. */
+  public static List<Member> next(Survey survey, String leader) {
+    Membership members = survey.members();
+    boolean isReplacing =
+        members.all().stream().map(Member::name).distinct().count() < members.all().size();
+    if (survey.table().isOnAllNodes()
+        || survey.table().split() != null
+        || !members.settled()
+        || isReplacing) {
+      return members.voters();
+    }
+    List<String> next = new HomeVoters(survey, leader).step();
+    return members.all().stream().filter(member -> next.contains(member.id())).toList();
+  }
+
+  /** Ratis refuses a change in which half of the voters are new, so it may take several. */
+  private List<String> step() {
+    List<String> target = target();
+    List<String> coming = target.stream().filter(node -> !voters.contains(node)).toList();
+    List<String> going =
+        voters.stream()
+            .filter(node -> !target.contains(node))
+            .sorted(Comparator.comparing(this::claim).reversed())
+            .toList();
+    List<String> next = new ArrayList<>(voters);
+    if (going.isEmpty()) {
+      coming.stream().limit(Math.max(1, voters.size() - 1)).forEach(next::add);
+    } else if (coming.isEmpty()) {
+      // A smaller group can't spare a vote, and a listener that is late may make it unnecessary.
+      return Stream.concat(
+                  target.stream(), survey.eligible().stream().filter(node -> !survey.isDead(node)))
+              .allMatch(this::isReady)
+          ? target
+          : voters;
+    } else {
+      next.set(next.indexOf(going.getFirst()), coming.getFirst());
+    }
+    return next;
+  }
+
+  private List<String> target() {
+    List<String> candidates =
+        Stream.concat(voters.stream(), survey.eligible().stream().filter(this::isReady))
+            .distinct()
+            .toList();
+    int most = Math.min(candidates.size(), Math.max(WANTED, voters.size()));
+    for (int size = most; size >= ZONES_MIN; size--) {
+      List<String> spread = choose(candidates, size, (size - 1) / 2);
+      if (spread.size() == size) {
+        return spread;
+      }
+    }
+    return choose(candidates, most, most);
+  }
+
+  private List<String> choose(List<String> candidates, int size, int perZoneMax) {
+    List<String> chosen = new ArrayList<>();
+    for (int seat = 0; seat < size; seat++) {
+      candidates.stream()
+          .filter(node -> !chosen.contains(node) && survey.neighbors(node, chosen) < perZoneMax)
+          .min(
+              Comparator.comparing(this::claim)
+                  .thenComparingInt(node -> survey.neighbors(node, chosen)))
+          .ifPresent(chosen::add);
+    }
+    return chosen;
+  }
+
+  private boolean isReady(String node) {
+    return survey
+            .replica(node, Placement.HOME_SHARD)
+            .filter(replica -> replica.group().isReady())
+            .isPresent()
+        && requireNonNull(survey.reports().get(node)).revision() >= survey.table().revision();
+  }
+
+  private Claim claim(String node) {
+    if (node.equals(leader)) {
+      return Claim.LEADER;
+    }
+    if (!voters.contains(node)) {
+      return Claim.LISTENER;
+    }
+    if (survey.isDead(node)) {
+      return Claim.DEAD_VOTER;
+    }
+    return survey.reports().containsKey(node) ? Claim.VOTER : Claim.SILENT_VOTER;
+  }
+}
