@@ -4,10 +4,19 @@ imagePullPolicy: IfNotPresent
 # For example [{ name: my-registry }].
 imagePullSecrets: []
 
-# 1, 3, 5 or 7. Changing it later also takes `add-node` or `remove-node`: see deploy/README.md.
+# The number of pods: 1, 3, 5 or 7, or any number up to 9 if shardReplicas is 3 or 5.
+# Changing it later also takes `add-node` or `remove-node`: see deploy/README.md.
 replicas: 3
 # To lower replicas, list the nodes that you have removed with `remove-node`, such as [raft-tsdb-3, raft-tsdb-4].
 removedNodes: []
+
+# The shards of a new cluster, and the copies of each: 3, 5 or all (one in every pod). They split no existing cluster:
+# run `raft-tsdb scale-out` for that. Keep shardReplicas true to the cluster, since it tells how many pods may be down.
+shards: 1
+shardReplicas: all
+# Spreads the pods over zones, and gives each node the label topology.kubernetes.io/zone of its pod as its zone.
+# Pods get that label only with the feature gate PodTopologyLabelsAdmission: see deploy/README.md.
+zoneAware: false
 
 # For each node. Memory is both request and limit, since an overcommitted machine would kill nodes.
 cpu: "1"

@@ -9,3 +9,6 @@ nodeSelector: { disk: ssd }
 tolerations: [{ key: database, operator: Exists }]
 serviceMonitor: { enabled: true, labels: { release: prometheus }, userSecret: scraper }
 alerts: { enabled: true, labels: { release: prometheus } }
+shards: 2
+shardReplicas: 3
+zoneAware: true

@@ -85,7 +85,9 @@ class Pod:
                         "--unshare-user", "--uid", str(self.spec["securityContext"]["runAsUser"]), "--cap-drop", "ALL"]
         for mount in self.container["volumeMounts"]:
             self.sandbox += self.mount(mount)
-        fields = {"metadata.name": self.name}
+        # A kubelet gives the empty string for a label that the pod lacks.
+        zone = "" if self.name == NAMES[0] else "zone-" + self.name[-1]
+        fields = {"metadata.name": self.name, "metadata.labels['topology.kubernetes.io/zone']": zone}
         for variable in self.container["env"]:
             value = variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
             self.sandbox += ["--setenv", variable["name"], value]

@@ -42,10 +42,13 @@ def start_pods(api, namespace, image):
 
 def wrong_values():
     for values, refusal in [("replicas=2", "replicas"), ("security.tlsSecrte=a", "tlsSecrte"), ("security.usersSecret=a", "set both"),
+                            ("replicas=6", "set shardReplicas"), ("shardReplicas=5", "raise replicas"), ("shards=17", "16 shards"),
                             ("removedNodes={release-name-raft-tsdb-2}", "take it out of removedNodes"),
                             ("security.tlsSecret=a,security.usersSecret=b,serviceMonitor.enabled=true", "needs a user")]:
         helm("template", CHART, "--set", values, refusal=refusal)
     passed("wrong values are refused")
+    assert "members - others <= 1" in helm("template", CHART, "--set", "replicas=6,shards=6,shardReplicas=3")
+    passed("with three copies on six pods, the preStop hook asks for all five others")
 
 
 def upgrade(api, earlier, current):
@@ -94,6 +97,7 @@ def all_options(api, image):
     operator = "apis/monitoring.coreos.com/v1"
     scrape = api.get("secure", "servicemonitors/raft-tsdb", operator)["spec"]["endpoints"][0]
     url = f"{scrape['scheme']}://{scrape['tlsConfig']['serverName']}:9090"
+    until("two shards", lambda: len(json.loads(http(f"{url}/api/v1/cluster/placement", **access))["shards"]) == 2)
     write(url, "secure", **access)
     assert count_written(f"https://{pods[2].host}:9090", **access) == 1
     assert "raft_tsdb_ready" in http(f"{url}/metrics", **access)
@@ -109,7 +113,7 @@ def all_options(api, image):
     Path("alerts.yaml").write_text(json.dumps(rules))
     image.cli("rules", "check", "alerts.yaml")
     until("a backup", lambda: any(file.parent.suffix != ".tmp" for file in Path("secure/backups").glob("*/raft-tsdb.json")))
-    passed("TLS, users, valid alerts and a backup")
+    passed("TLS, users, shards, valid alerts and a backup")
     return pods
 
 

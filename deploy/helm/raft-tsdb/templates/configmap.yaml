@@ -1,4 +1,6 @@
 {{- $name := include "raft-tsdb.name" . -}}
+{{- /* 0 for all. */ -}}
+{{- $copies := int .Values.shardReplicas -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -17,6 +19,15 @@ data:
         {{- end }}
       ]
       storage.path = /var/lib/raft-tsdb/data
+      {{- if gt (int .Values.shards) 1 }}
+      shards = {{ int .Values.shards }}
+      {{- end }}
+      {{- with $copies }}
+      replicas = {{ . }}
+      {{- end }}
+      {{- if .Values.zoneAware }}
+      zone = ${POD_ZONE}
+      {{- end }}
       {{- if eq .Values.blockEncoding "dense" }}
       # Lossless and several times smaller, but Prometheus opens such blocks only after `raft-tsdb convert`.
       storage.block-encoding = dense
@@ -40,4 +51,9 @@ data:
       {{- end }}
     }
   wait-for-majority: |
-    {{- .Files.Get "files/wait-for-majority" | trim | nindent 4 }}
+    {{- $script := .Files.Get "files/wait-for-majority" }}
+    {{- with $copies }}
+      {{- /* Any pods may share a shard, so fewer than half of its copies may be down, this pod included. */}}
+      {{- $script = replace "others > members / 2" (printf "members - others <= %d" (div . 2)) $script }}
+    {{- end }}
+    {{- $script | trim | nindent 4 }}

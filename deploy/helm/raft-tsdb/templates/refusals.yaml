@@ -2,8 +2,19 @@
 {{- if ne (empty .Values.security.tlsSecret) (empty .Values.security.usersSecret) }}
   {{- fail "TLS and users go together: set both security.tlsSecret and security.usersSecret" }}
 {{- end }}
+{{- $pods := int .Values.replicas }}
+{{- $copies := int .Values.shardReplicas }}
+{{- if and (not $copies) (not (has $pods (list 1 3 5 7))) }}
+  {{- fail "with a copy in every pod, replicas must be 1, 3, 5 or 7: for other numbers, set shardReplicas to 3 or 5" }}
+{{- end }}
+{{- if gt $copies $pods }}
+  {{- fail (printf "shardReplicas=%d needs at least as many pods: raise replicas" $copies) }}
+{{- end }}
+{{- if gt (mul (int .Values.shards) (default $pods $copies)) (mul 16 $pods) }}
+  {{- fail "a pod can hold 16 shards: lower shards, or set shardReplicas and raise replicas" }}
+{{- end }}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $maxReplicas := 7 }}
+{{- $maxReplicas := 9 }}
 {{- range until $maxReplicas }}
   {{- $pod := printf "%s-%d" $name . }}
   {{- $removed := has $pod $.Values.removedNodes }}

@@ -49,6 +49,14 @@ spec:
               labelSelector:
                 matchLabels: { app.kubernetes.io/name: {{ $name }} }
       {{- end }}
+      {{- if .Values.zoneAware }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: {{ $name }} }
+      {{- end }}
       containers:
         - name: raft-tsdb
           image: {{ .Values.image }}
@@ -60,6 +68,10 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            {{- if .Values.zoneAware }}
+            - name: POD_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            {{- end }}
             - name: RAFT_TSDB_JAVA_OPTS
               value: {{ quote .Values.javaOptions }}
           ports:
