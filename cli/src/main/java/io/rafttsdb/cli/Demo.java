@@ -20,13 +20,16 @@ import java.net.ServerSocket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +56,10 @@ final class Demo {
 
   private final DemoLayout layout;
   private final boolean keepsData;
+
+  /** Whether the cluster is new, and has yet to make its shards. */
+  private final boolean splits;
+
   private final boolean selfMonitoring;
   private final Optional<DemoPair> pair;
   private final DemoScreen screen;
@@ -74,6 +81,9 @@ final class Demo {
       PrintWriter out) {
     this.layout = layout;
     this.keepsData = keepsData;
+    this.splits =
+        !layout.counts().isOnAllNodes()
+            && Files.notExists(layout.configuration(layout.members().getFirst()));
     this.selfMonitoring = selfMonitoring;
     this.screen = new DemoScreen(layout, out);
     this.pair =
@@ -87,6 +97,14 @@ final class Demo {
   int run() throws ConfigError, IOException, InterruptedException {
     checkPorts();
     screen.opening(keepsData);
+    if (splits) {
+      screen.say(
+          "The new cluster first splits itself into "
+              + Humanize.count(layout.counts().shards(), "shard")
+              + " with "
+              + layout.counts().replicas()
+              + " copies each.");
+    }
     layout.writeConfigurations(selfMonitoring);
     Runtime.getRuntime().addShutdownHook(new Thread(this::stopAll, "stop"));
     try {
@@ -136,8 +154,7 @@ final class Demo {
       return;
     }
     for (MemberAddress member : layout.members()) {
-      NodeProcess node =
-          NodeProcess.start(member, layout.configuration(member), layout.log(member));
+      NodeProcess node = NodeProcess.start(member, layout);
       nodes.add(node);
       var _ = node.process.onExit().thenRun(() -> nodeEnded(node));
     }
@@ -179,7 +196,8 @@ final class Demo {
       List<DemoTable.Row> answering = rows.stream().filter(row -> row.status() != null).toList();
       if (answering.size() == living
           && answering.stream().allMatch(DemoTable.Row::isReady)
-          && answering.stream().anyMatch(DemoTable.Row::leads)) {
+          && answering.stream().anyMatch(DemoTable.Row::leads)
+          && (!splits || living < rows.size() || new DemoTable(rows).isSpread(layout.counts()))) {
         screen.ready(
             new DemoTable(rows), Duration.ofNanos(System.nanoTime() - start), selfMonitoring);
         return true;
@@ -205,11 +223,13 @@ final class Demo {
         isLast = ended.getCount() == 0; // draw once more, to show the final state
         List<DemoTable.Row> rows = ask(client);
         boolean readsRate = redraws++ % REDRAWS_PER_RATE == 0 || rate.perSecond() == 0;
+        StringBuilder metrics = new StringBuilder();
         for (DemoTable.Row row : rows) {
-          if (readsRate && row.leads()) {
-            rate.add(System.nanoTime(), metrics(http, row.member()));
+          if (readsRate && row.leadsAnyShard()) {
+            metrics.append(metrics(http, row.member()));
           }
         }
+        rate.add(System.nanoTime(), metrics.toString());
         List<Line> lines = new DemoTable(rows).running(rate.perSecond(), layout);
         pair.ifPresent(
             senders -> lines.addAll(List.of(Line.of(""), Line.of("  HA pair: " + senders))));
@@ -300,23 +320,26 @@ final class Demo {
     private static final long WINDOW_NANOS = 20_000_000_000L;
 
     private static final Pattern STORED =
-        Pattern.compile(
-            "^raft_tsdb_samples_stored_total(?:\\{.*})? ([0-9.eE+]+)", Pattern.MULTILINE);
+        Pattern.compile("^raft_tsdb_samples_stored_total(\\{.*}|) ([0-9.eE+]+)", Pattern.MULTILINE);
 
     private final Deque<Count> counts = new ArrayDeque<>();
 
+    private final Map<String, Double> byShard = new HashMap<>();
+
     private record Count(long nanos, double samples) {}
 
-    /** Takes the {@code /metrics} response of any node; all nodes count the same samples. */
+    /**
+     * Takes the {@code /metrics} responses of any nodes; a shard's replicas count the same samples.
+     */
     void add(long nanos, String metrics) {
-      double samples = 0;
+      if (metrics.isEmpty()) {
+        return;
+      }
       Matcher shard = STORED.matcher(metrics);
       while (shard.find()) {
-        samples += Double.parseDouble(shard.group(1));
+        byShard.merge(shard.group(1), Double.parseDouble(shard.group(2)), Math::max);
       }
-      if (!counts.isEmpty() && samples < counts.getLast().samples) {
-        return; // from a node that lags behind
-      }
+      double samples = byShard.values().stream().mapToDouble(Double::doubleValue).sum();
       counts.add(new Count(nanos, samples));
       while (nanos - counts.getFirst().nanos > WINDOW_NANOS) {
         counts.removeFirst();
@@ -340,11 +363,18 @@ final class Demo {
     private static final int TAIL_BYTES = 16 << 10;
     private static final int LAST_LINES = 12;
 
-    /** Starts the node and appends its output to {@code log}. */
-    static NodeProcess start(MemberAddress member, Path configuration, Path log)
-        throws IOException {
+    /** Of the machine's memory, for all heaps: what three JVMs take by default. */
+    private static final int HEAPS_PERCENT = 75;
+
+    /** Starts the node and appends its output to its log. */
+    static NodeProcess start(MemberAddress member, DemoLayout layout) throws IOException {
+      Path configuration = layout.configuration(member);
+      Path log = layout.log(member);
       List<String> command = new ArrayList<>();
       command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+      if (layout.members().size() > 3) { // first, so that the user's options override it
+        command.add("-XX:MaxRAMPercentage=" + HEAPS_PERCENT / layout.members().size());
+      }
       command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
       command.addAll(
           List.of("-cp", System.getProperty("java.class.path"), RaftTsdb.class.getName()));

@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.config.ShardCounts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import picocli.CommandLine.Spec;
       "  raft-tsdb demo",
       "  raft-tsdb demo --nodes 5 --port 19090",
       "  raft-tsdb demo --shards 4            four Raft groups, each with a leader",
+      "  raft-tsdb demo --nodes 6 --shards 6 --replicas 3    each node has half of the data",
       "  raft-tsdb demo --data ./demo-data    keeps its data for the next start",
       "  raft-tsdb demo --ha-pair             shows the failover of an HA pair"
     })
@@ -39,6 +41,12 @@ final class DemoCommand implements Callable<Integer> {
       paramLabel = "N",
       description = "Number of shards, 1 to 16 (default: 1, or what DIR holds).")
   private @Nullable Integer shards;
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "N",
+      description = "Copies of each shard: 3, 5 or all (default: all, or what DIR holds).")
+  private @Nullable String replicas;
 
   @Option(
       names = "--port",
@@ -95,22 +103,26 @@ final class DemoCommand implements Callable<Integer> {
     DemoLayout existing = DemoLayout.existing(directory);
     if (existing == null) {
       return DemoLayout.of(
-          directory,
-          nodes == null ? NODES_DEFAULT : nodes,
-          shards == null ? 1 : shards,
-          port == null ? PORT_DEFAULT : port);
+              directory,
+              nodes == null ? NODES_DEFAULT : nodes,
+              shards == null ? 1 : shards,
+              port == null ? PORT_DEFAULT : port)
+          .withReplicas(replicas == null ? "all" : replicas);
     }
     int hasNodes = existing.members().size();
     int hasPort = existing.port();
+    ShardCounts has = existing.counts();
     if ((nodes != null && nodes != hasNodes)
-        || (shards != null && shards != existing.shards())
+        || (shards != null && shards != has.shards())
+        || (replicas != null && !replicas.equals(ShardCounts.replicasText(has.replicas())))
         || (port != null && port != hasPort)) {
       throw new ConfigError(
           directory
               + " holds a cluster of --nodes "
               + hasNodes
               + " --shards "
-              + existing.shards()
+              + has.shards()
+              + (has.isOnAllNodes() ? "" : " --replicas " + has.replicas())
               + " --port "
               + hasPort
               + ", which can't be changed: omit these options, or use another --data");

@@ -5,7 +5,9 @@ import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.storage.api.Refusal;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,13 +19,14 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The ports and files of a demo. Node i serves HTTP on loopback port P+i-1 and Raft on P+1000+i-1,
  * and keeps its files in the subdirectory {@code nodeI}.
  */
-record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
+record DemoLayout(Path directory, List<MemberAddress> members, ShardCounts counts) {
 
   static final int RAFT_PORT_OFFSET = 1000;
   private static final String HOST = "127.0.0.1";
@@ -57,7 +60,21 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
       members.add(
           new MemberAddress("node" + (i + 1), http, http.withPort(http.port() + RAFT_PORT_OFFSET)));
     }
-    return new DemoLayout(directory, members, shards);
+    return new DemoLayout(directory, members, new ShardCounts(shards, ShardCounts.ALL_NODES));
+  }
+
+  DemoLayout withReplicas(String replicas) throws ConfigError {
+    ShardCounts changed;
+    try {
+      changed = new ShardCounts(counts.shards(), ShardCounts.parseReplicas(replicas));
+    } catch (IllegalArgumentException e) {
+      throw new ConfigError("--replicas " + replicas + ", expected 3, 5 or all", e);
+    }
+    Optional<Refusal> refusal = changed.refusal(members.size());
+    if (refusal.isPresent()) {
+      throw new ConfigError("--replicas " + replicas + ": " + refusal.get().reason());
+    }
+    return new DemoLayout(directory, members, changed);
   }
 
   /** The layout that an earlier demo left in a directory; null if there is none. */
@@ -67,8 +84,8 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
       return null;
     }
     NodeConfig config = ConfigReader.read(file, Map.of());
-    Integer shards = config.shards();
-    return new DemoLayout(directory, config.members(), shards == null ? 1 : shards);
+
+    return new DemoLayout(directory, config.members(), config.firstCounts());
   }
 
   int port() {
@@ -143,7 +160,10 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
       text.append("\", raft = \"").append(member.raft()).append("\" }\n");
     }
     text.append("  ]\n");
-    text.append("  shards = ").append(shards).append('\n');
+    text.append("  shards = ").append(counts.shards()).append('\n');
+    if (!counts.isOnAllNodes()) {
+      text.append("  replicas = ").append(counts.replicas()).append('\n');
+    }
     text.append("  storage.path = ").append(quoted(nodeDirectory(self).resolve("data")));
     text.append("\n  admin-api = true\n  self-monitoring.enabled = ").append(selfMonitoring);
     if (selfMonitoring) {

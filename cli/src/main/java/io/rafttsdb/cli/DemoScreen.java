@@ -7,6 +7,7 @@ import io.rafttsdb.cli.DemoScreen.DemoTable.Row;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines.Line;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.ShardCounts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -20,6 +21,8 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Help.Ansi;
 
@@ -328,6 +331,29 @@ final class DemoScreen {
         return role("").equals("leader");
       }
 
+      boolean leadsAnyShard() {
+        return roles().contains("leader");
+      }
+
+      /** By shard number. */
+      private List<String> roles() {
+        return status == null
+            ? List.of()
+            : status.shards().stream().map(NodeStatus.ShardStatus::role).toList();
+      }
+
+      /** Without shard 0, which every node has. */
+      private IntStream shards() {
+        List<String> roles = roles();
+        return IntStream.range(1, roles.size()).filter(shard -> !roles.get(shard).equals("none"));
+      }
+
+      private String shardsText() {
+        return shards()
+            .mapToObj(shard -> shard + (roles().get(shard).equals("leader") ? "*" : ""))
+            .collect(Collectors.joining(" "));
+      }
+
       private boolean isDown() {
         return status == null && !isAlive;
       }
@@ -370,6 +396,19 @@ final class DemoScreen {
           .stripTrailing();
     }
 
+    /** Whether the shards of a new cluster exist, and their surplus copies are gone. */
+    boolean isSpread(ShardCounts counts) {
+      return IntStream.rangeClosed(1, counts.shards())
+          .allMatch(shard -> {
+            List<Row> holders =
+                nodes.stream()
+                    .filter(node -> node.shards().anyMatch(held -> held == shard))
+                    .toList();
+            return holders.size() == counts.replicas()
+                && holders.stream().anyMatch(node -> node.roles().get(shard).equals("leader"));
+          });
+    }
+
     /** The table during start-up, with what each node is waiting for. */
     List<Line> starting() {
       List<Line> lines = table(node -> node.live("starting"));
@@ -405,6 +444,12 @@ final class DemoScreen {
             !isMajority
                 ? ", and the others are not a majority"
                 : leader.isPresent() ? ", the others keep running" : ", the others elect a leader";
+        ShardCounts counts = layout.counts();
+        if (isMajority
+            && !counts.isOnAllNodes()
+            && nodes.stream().filter(Row::isDown).count() > counts.replicas() / 2) {
+          others = ", with enough others that a shard may have no majority";
+        }
         lines.add(Line.of("  " + member.name() + " is down" + others + "."));
         lines.add(Line.of("  Start it again, in another terminal:"));
         lines.add(new Line(startCommand(layout.configuration(member)), "", true));
@@ -421,6 +466,13 @@ final class DemoScreen {
       List<Line> lines = new ArrayList<>();
       lines.add(new Line(HEAD, "bold", false));
       nodes.forEach(node -> lines.add(line.apply(node)));
+      if (nodes.stream().anyMatch(node -> node.isReady() && node.roles().contains("none"))) {
+        for (int i = 0; i < lines.size(); i++) {
+          String shards = i == 0 ? "SHARDS" : nodes.get(i - 1).shardsText();
+          String text = String.format(Locale.ROOT, "%-68s %s", lines.get(i).text(), shards);
+          lines.set(i, new Line(text.stripTrailing(), lines.get(i).style(), false));
+        }
+      }
       return lines;
     }
   }

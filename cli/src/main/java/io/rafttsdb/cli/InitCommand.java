@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.security.NodeAuthority;
 import io.rafttsdb.node.security.User;
 import io.rafttsdb.node.security.User.Role;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "  raft-tsdb init node1=b1.example.org node2=b2.example.org node3=b3.example.org",
       "  raft-tsdb init --data /var/lib/raft-tsdb a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
+      "  raft-tsdb init --shards 8 --replicas 3 a=host1 b=host2 c=host3 d=host4",
       "  raft-tsdb init a=127.0.0.1:9091 b=127.0.0.1:9092 c=127.0.0.1:9093"
     })
 final class InitCommand implements Callable<Integer> {
@@ -80,6 +82,28 @@ final class InitCommand implements Callable<Integer> {
               + " the first node.")
   private @Nullable String loadBalancer;
 
+  @Option(
+      names = "--shards",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "Number of shards (default: ${DEFAULT-VALUE}).")
+  private int shards;
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "N",
+      defaultValue = "all",
+      description = "Copies of each shard: 3, 5 or all (default: ${DEFAULT-VALUE}).")
+  private String replicas;
+
+  @Option(
+      names = "--zone",
+      paramLabel = "NODE=ZONE",
+      split = ",",
+      description =
+          "The rack or availability zone of each node. A shard's copies go to different zones.")
+  private Map<String, String> zones = new LinkedHashMap<>();
+
   @Spec private CommandSpec spec;
 
   @Override
@@ -92,7 +116,12 @@ final class InitCommand implements Callable<Integer> {
         nodes.entrySet().stream()
             .map(node -> InitPlan.member(node.getKey(), node.getValue()))
             .toList();
-    InitPlan plan = new InitPlan(members, dataDirectory);
+    InitPlan plan =
+        new InitPlan(
+            members,
+            dataDirectory,
+            new ShardCounts(shards, ShardCounts.parseReplicas(replicas)),
+            zones);
     Optional<Address> shared =
         Optional.ofNullable(loadBalancer)
             .map(text -> InitPlan.httpAddress("--load-balancer", text));
@@ -187,6 +216,22 @@ final class InitCommand implements Callable<Integer> {
     }
     out.println("2. Check the cluster:");
     out.println("     . " + shown("admin.env") + " && " + program + " status");
+    if (!plan.joiners().isEmpty()) {
+      out.println("   The first " + plan.founders().size() + " nodes create it. Add the others:");
+    }
+    for (MemberAddress node : plan.joiners()) {
+      out.println(
+          "     "
+              + program
+              + " add-node "
+              + node.name()
+              + " --http "
+              + InitTemplates.shellWord(node.http().toString()));
+    }
+    if (!plan.counts().isOnAllNodes()
+        && shards * plan.counts().replicas() < plan.members().size()) {
+      out.println("   Some nodes will hold no series, since there are too few --shards.");
+    }
     out.println("3. Add " + shown("prometheus/remote_write.yml") + " to prometheus.yml,");
     out.println("   and copy the folder's two other files beside prometheus.yml.");
     out.println("4. Copy the contents of " + shown("grafana") + " to /etc/grafana/provisioning.");

@@ -3,11 +3,13 @@ package io.rafttsdb.cli;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +17,13 @@ import org.jspecify.annotations.Nullable;
  * The cluster that {@code init} was asked for, checked before any file is written.
  *
  * @param dataDirectory the same on every machine; null for one beside each node's configuration
+ * @param zones by node name; of all nodes or of none
  */
-record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
+record InitPlan(
+    List<MemberAddress> members,
+    @Nullable Path dataDirectory,
+    ShardCounts counts,
+    Map<String, String> zones) {
 
   private static final int HTTP_PORT_DEFAULT = 9090;
   private static final int RAFT_PORT_OFFSET = 1000;
@@ -27,9 +34,25 @@ record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
 
   InitPlan {
     members = List.copyOf(members);
+    zones = Map.copyOf(zones);
     require(
-        members.size() <= NodeConfig.MEMBERS_MAX,
-        "expected at most " + NodeConfig.MEMBERS_MAX + " nodes, got " + members.size());
+        members.size() <= (counts.isOnAllNodes() ? NodeConfig.MEMBERS_MAX : ShardCounts.NODES_MAX),
+        "expected at most "
+            + NodeConfig.MEMBERS_MAX
+            + " nodes, or "
+            + ShardCounts.NODES_MAX
+            + " with --replicas 3 or 5, got "
+            + members.size());
+    counts
+        .refusal(Math.min(members.size(), NodeConfig.MEMBERS_MAX))
+        .ifPresent(refusal -> {
+          throw new IllegalArgumentException(refusal.reason());
+        });
+    List<String> names = members.stream().map(MemberAddress::name).toList();
+    require(
+        zones.isEmpty() || zones.keySet().equals(Set.copyOf(names)),
+        "--zone must name each of the nodes " + names + ", and no other");
+    zones.values().forEach(NodeConfig::checkZone);
     Set<Address> addresses = new HashSet<>();
     for (MemberAddress member : members) {
       require(
@@ -50,6 +73,16 @@ record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
           members.stream().map(InitPlan::machine).distinct().count() == members.size(),
           "nodes on one machine can't share a data directory: leave out --data");
     }
+  }
+
+  /** The nodes that create the cluster. */
+  List<MemberAddress> founders() {
+    return members.stream().limit(NodeConfig.MEMBERS_MAX).toList();
+  }
+
+  /** The nodes that are added to it afterwards. */
+  List<MemberAddress> joiners() {
+    return members.stream().skip(NodeConfig.MEMBERS_MAX).toList();
   }
 
   /** Parses {@code HOST} or {@code HOST:PORT}. */

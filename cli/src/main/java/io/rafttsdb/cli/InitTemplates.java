@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static com.typesafe.config.ConfigUtil.quoteString;
 
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.ShardCounts;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -42,7 +43,7 @@ final class InitTemplates {
           members = [
         %4$s
           ]
-
+        %6$s
           # The node's user must be able to write here. The systemd unit allows /var/lib/raft-tsdb.
           storage.path = %5$s
 
@@ -72,8 +73,29 @@ final class InitTemplates {
         node.name(),
         InitPlan.listenAddress(node.http()),
         InitPlan.listenAddress(node.raft()),
-        plan.members().stream().map(InitTemplates::member).collect(Collectors.joining("\n")),
-        data == null ? "${RAFT_TSDB_CONFIG_DIR}\"/data\"" : quoteString(data.toString()));
+        plan.founders().stream().map(InitTemplates::member).collect(Collectors.joining("\n")),
+        data == null ? "${RAFT_TSDB_CONFIG_DIR}\"/data\"" : quoteString(data.toString()),
+        placement(plan, node));
+  }
+
+  private static String placement(InitPlan plan, MemberAddress node) {
+    StringBuilder text = new StringBuilder();
+    if (plan.joiners().contains(node)) {
+      text.append("\n  # This node is not among them, and waits for `raft-tsdb add-node`.\n");
+      text.append("  join = true\n");
+    }
+    ShardCounts counts = plan.counts();
+    if (!counts.equals(ShardCounts.DEFAULT)) {
+      text.append("\n  # These are the initial values: change them with `raft-tsdb scale-out`.\n");
+      text.append("  shards = " + counts.shards() + "\n");
+      text.append("  replicas = " + ShardCounts.replicasText(counts.replicas()) + "\n");
+    }
+    String zone = plan.zones().get(node.name());
+    if (zone != null) {
+      text.append("\n  # The copies of a shard go to different zones.\n");
+      text.append("  zone = " + quoteString(zone) + "\n");
+    }
+    return text.toString();
   }
 
   private static String member(MemberAddress member) {

@@ -15,6 +15,7 @@ import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -111,7 +112,7 @@ final class TrainCommand implements Callable<Integer> {
 
     TrainingRun(Path directory, InstantSource clock) throws IOException {
       this.clock = clock;
-      layout = new DemoLayout(directory, members(), 1);
+      layout = new DemoLayout(directory, members(), ShardCounts.DEFAULT);
       layout.writeConfigurations(true);
     }
 

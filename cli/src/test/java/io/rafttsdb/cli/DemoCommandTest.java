@@ -25,6 +25,8 @@ final class DemoCommandTest {
     "--nodes, 0, 'expected 1 to 9'",
     "--nodes, -1, 'expected 1 to 9'",
     "--nodes, 10, 'expected 1 to 9'",
+    "--replicas, 2, 'expected 3, 5 or all'",
+    "--replicas, 5, 'need at least as many nodes'",
     "--shards, 0, 'expected 1 to 16'",
     "--shards, 17, 'expected 1 to 16'",
     "--port, 0, 'expected 1 to 64533'",
@@ -77,7 +79,7 @@ final class DemoCommandTest {
   @Test
   void generatedConfigurationIsReadByNodesAndTheNextStart() throws Exception {
     Path odd = directory.resolve("with \"quotes\", blanks and \\");
-    DemoLayout layout = DemoLayout.of(odd, 5, 2, 19_090);
+    DemoLayout layout = DemoLayout.of(odd, 5, 2, 19_090).withReplicas("3");
 
     layout.writeConfigurations(false);
 

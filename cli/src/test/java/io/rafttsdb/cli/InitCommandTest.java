@@ -8,7 +8,9 @@ import io.rafttsdb.node.Node;
 import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.security.Authorities;
 import java.io.IOException;
 import java.net.BindException;
@@ -26,6 +28,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -119,7 +123,9 @@ final class InitCommandTest {
     InitPlan plan =
         new InitPlan(
             List.of(InitPlan.member("a", "a.example.org"), InitPlan.member("b", "[2001:db8::1]")),
-            Path.of("/var/lib/a \"b\""));
+            Path.of("/var/lib/a \"b\""),
+            ShardCounts.DEFAULT,
+            Map.of());
     String text = InitTemplates.node(plan, plan.members().getFirst());
 
     NodeConfig config =
@@ -130,6 +136,24 @@ final class InitCommandTest {
     assertThat(config.httpBind()).hasToString("0.0.0.0:9090");
     assertThat(config.raftBind()).hasToString("0.0.0.0:10090");
     assertThat(config.storagePath()).isEqualTo(plan.dataDirectory());
+  }
+
+  @Test
+  void nodesBeyondTheNinthJoinLater() throws Exception {
+    List<MemberAddress> members =
+        IntStream.range(0, 12).mapToObj(i -> InitPlan.member("n" + i, "host" + i)).toList();
+    Map<String, String> zones =
+        members.stream()
+            .collect(Collectors.toMap(MemberAddress::name, node -> "rack-" + node.name()));
+    InitPlan plan = new InitPlan(members, null, new ShardCounts(24, 3), zones);
+
+    for (MemberAddress node : members) {
+      Path file = Files.writeString(directory.resolve("node.conf"), InitTemplates.node(plan, node));
+      NodeConfig config = ConfigReader.read(file, Map.of());
+      assertThat(config.join()).isEqualTo(members.indexOf(node) >= 9);
+      assertThat(config.firstCounts()).isEqualTo(plan.counts());
+      assertThat(config.zone()).isEqualTo("rack-" + node.name());
+    }
   }
 
   @Test
@@ -146,6 +170,10 @@ final class InitCommandTest {
   @ParameterizedTest
   @CsvSource({
     "a=h a=i, twice",
+    "--replicas=3 a=a b=b, at least as many nodes",
+    "--replicas=2 a=a, or all replicas",
+    "--shards=17 a=a, choose 16 shards",
+    "--zone=a=x a=a b=b, each of the nodes",
     "a=h b=h, two nodes would listen on h:9090",
     "a=h b=h:10090, two nodes would listen on h:10090",
     "a=h b=localhost, loopback",

@@ -4,6 +4,7 @@ import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.placement.HomeVoters;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Refusal;
@@ -15,7 +16,7 @@ import java.util.Set;
 final class MembershipRules {
 
   /** The limit of members once shards have a fixed number of copies. */
-  static final int PLACED_MEMBERS_MAX = 48;
+  static final int PLACED_MEMBERS_MAX = ShardCounts.NODES_MAX;
 
   private MembershipRules() {}
 

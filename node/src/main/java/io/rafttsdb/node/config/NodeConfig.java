@@ -95,9 +95,7 @@ public record NodeConfig(
     if (leaderPriority < 0 || leaderPriority > LEADER_PRIORITY_MAX) {
       throw wrong("leader-priority", leaderPriority, "0 to " + LEADER_PRIORITY_MAX);
     }
-    if (!zone.matches("[A-Za-z0-9._-]{0,63}")) {
-      throw wrong("zone", zone, "at most 63 letters, digits, dots, hyphens and underscores");
-    }
+    checkZone(zone);
     if (groupCommitWaitMax.compareTo(GROUP_COMMIT_WAIT_LIMIT) > 0) {
       throw wrong("group-commit-wait-max", groupCommitWaitMax, "0 to 500ms");
     }
@@ -120,6 +118,12 @@ public record NodeConfig(
   private static IllegalArgumentException wrong(String key, Object value, String expected) {
     return new IllegalArgumentException(
         key + " of " + ConfigText.text(value) + ", expected " + expected);
+  }
+
+  public static void checkZone(String zone) {
+    if (!zone.matches("[A-Za-z0-9._-]{0,63}")) {
+      throw wrong("zone", zone, "at most 63 letters, digits, dots, hyphens and underscores");
+    }
   }
 
   private static void checkBackups(BackupPolicy backups, Path storagePath) {

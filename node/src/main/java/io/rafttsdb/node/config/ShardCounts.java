@@ -16,6 +16,11 @@ public record ShardCounts(int shards, int replicas) {
 
   public static final int ALL_NODES = 0;
 
+  public static final ShardCounts DEFAULT = new ShardCounts(1, ALL_NODES);
+
+  /** The limit of members once shards have a fixed number of copies. */
+  public static final int NODES_MAX = 48;
+
   private static final int PER_NODE_MAX = ReplicaConfig.SHARDS_MAX;
 
   public ShardCounts {
@@ -32,7 +37,8 @@ public record ShardCounts(int shards, int replicas) {
       case "all" -> ALL_NODES;
       case "3" -> 3;
       case "5" -> 5;
-      default -> throw new IllegalArgumentException("expected 3, 5 or all, got \"" + text + "\"");
+      default ->
+          throw new IllegalArgumentException("expected 3, 5 or all replicas, got \"" + text + "\"");
     };
   }
 
