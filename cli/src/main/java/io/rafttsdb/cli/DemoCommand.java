@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
       "  raft-tsdb demo",
       "  raft-tsdb demo --nodes 5 --port 19090",
       "  raft-tsdb demo --shards 4            four Raft groups, each with a leader",
-      "  raft-tsdb demo --nodes 6 --shards 6 --replicas 3    each node has half of the data",
+      "  raft-tsdb demo --nodes 6 --shards 6 --replicas 3    half the data on each",
       "  raft-tsdb demo --data ./demo-data    keeps its data for the next start",
       "  raft-tsdb demo --ha-pair             shows the failover of an HA pair"
     })

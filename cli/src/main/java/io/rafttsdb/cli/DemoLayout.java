@@ -72,7 +72,7 @@ record DemoLayout(Path directory, List<MemberAddress> members, ShardCounts count
     }
     Optional<Refusal> refusal = changed.refusal(members.size());
     if (refusal.isPresent()) {
-      throw new ConfigError("--replicas " + replicas + ": " + refusal.get().reason());
+      throw new ConfigError("--replicas " + replicas + ", but " + refusal.get().reason());
     }
     return new DemoLayout(directory, members, changed);
   }

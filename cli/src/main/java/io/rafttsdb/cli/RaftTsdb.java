@@ -63,6 +63,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       BenchCommand.class,
       RecoveryCommands.Recover.class,
       RecoveryCommands.Repair.class,
+      RecoverShardCommand.class,
       DropBlockCommand.class,
       TrainCommand.class,
       RaftTsdb.CompletionCommand.class,

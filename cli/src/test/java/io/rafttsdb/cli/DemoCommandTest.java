@@ -26,7 +26,7 @@ final class DemoCommandTest {
     "--nodes, -1, 'expected 1 to 9'",
     "--nodes, 10, 'expected 1 to 9'",
     "--replicas, 2, 'expected 3, 5 or all'",
-    "--replicas, 5, 'need at least as many nodes'",
+    "--replicas, 5, 'but 5 replicas need at least as many nodes'",
     "--shards, 0, 'expected 1 to 16'",
     "--shards, 17, 'expected 1 to 16'",
     "--port, 0, 'expected 1 to 64533'",

@@ -92,6 +92,8 @@ class EveryCommandTest {
     assertThat(launcher.run(0, "verify", "--url", url).lines().filter(l -> l.endsWith("same")))
         .hasSize(3);
     assertThat(launcher.run(0, "drop-block", "--url", url)).contains("No block is known");
+    assertThat(launcher.run(5, "recover-shard", "0", "--url", url))
+        .contains("are recovered with raft-tsdb recover");
   }
 
   private Path aBackupIsMade(NodeProcess node, String url) throws Exception {

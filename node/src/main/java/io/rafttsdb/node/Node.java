@@ -66,6 +66,7 @@ import io.rafttsdb.node.rules.Rules;
 import io.rafttsdb.node.scale.ConfiguredScale;
 import io.rafttsdb.node.scale.PlacementEndpoint;
 import io.rafttsdb.node.scale.PlacementMetrics;
+import io.rafttsdb.node.scale.RecoverShardEndpoint;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
 import io.rafttsdb.node.scale.SplitCoordinator;
 import io.rafttsdb.node.schedule.Rounds;
@@ -437,6 +438,7 @@ public final class Node implements AutoCloseable {
     members.register(router);
     new PlacementEndpoint(table, peers).register(router);
     new ScaleOutEndpoint(table, store, peers).register(router);
+    new RecoverShardEndpoint(store, peers).register(router);
 
     new BootstrapEndpoints(bootstrap).register(router);
     starts.register(router);

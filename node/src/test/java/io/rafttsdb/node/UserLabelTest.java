@@ -152,6 +152,7 @@ final class UserLabelTest {
           "/api/v1/cluster/read",
           "/api/v1/cluster/restore",
           "/api/v1/cluster/scale-out",
+          "/api/v1/cluster/recover-shard",
           "/api/v1/cluster/placement",
           "/api/v1/cluster/scrub",
           "/api/v1/cluster/settings",

@@ -256,7 +256,11 @@ public final class ReplicaRecovery implements Closeable {
     List<Report> reports = new ArrayList<>();
     for (Map.Entry<Integer, SalvagedShard> each : kept.entrySet()) {
       reports.add(report(each.getKey(), each.getValue()));
-      write(each.getValue(), to, each.getKey());
+      each.getValue()
+          .writeReplica(
+              to.directories.apply(each.getKey()),
+              ReplicaConfig.groupId(to.clusterId, each.getKey()),
+              to.self);
     }
     isFinished = true;
     return reports;
@@ -329,15 +333,5 @@ public final class ReplicaRecovery implements Closeable {
         head.seriesCount(),
         (int) shard.manifest().parts().stream().filter(ManifestPart::isBuilt).count(),
         salvaged.report());
-  }
-
-  /** Writes all that a start reads: the state first, then the files that make it a member's. */
-  private static void write(SalvagedShard salvaged, NewNode node, int shard) throws IOException {
-    Path directory = node.directories.apply(shard);
-    UUID group = ReplicaConfig.groupId(node.clusterId, shard);
-    CommitMark written = salvaged.writeSnapshot(group, node.self);
-    HardState.begin(PreparedShard.logDirectory(directory, group), written.term());
-    ConfiguredSettings.OF_OTHERS.write(directory); // the server's flags are not known here
-    written.write(directory);
   }
 }

@@ -4,6 +4,7 @@ import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.log.CommitMark;
+import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardRecovery;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -439,6 +440,14 @@ final class SalvagedShard implements Closeable {
     List<String> damage = new ArrayList<>(replica.damage());
     damage.addAll(storage.damage());
     return new DamageReport(damage, lost, warnings);
+  }
+
+  /** Writes all that a start reads: the state first, then the files that make it a member's. */
+  void writeReplica(Path directory, UUID group, Member self) throws IOException {
+    CommitMark written = writeSnapshot(group, self);
+    HardState.begin(PreparedShard.logDirectory(directory, group), written.term());
+    ConfiguredSettings.OF_OTHERS.write(directory); // the server's flags are not known here
+    written.write(directory);
   }
 
   /** Writes the state as a snapshot that comes after everything in the old directory. */

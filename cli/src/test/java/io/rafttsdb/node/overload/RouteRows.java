@@ -368,6 +368,7 @@ final class RouteRows {
         "POST /api/v1/cluster/leader",
         "GET /api/v1/cluster/placement",
         "GET,POST,DELETE /api/v1/cluster/scale-out",
+        "GET,POST /api/v1/cluster/recover-shard",
         "POST /api/v1/cluster/members",
         "DELETE /api/v1/cluster/members/{name}",
         "POST,DELETE /api/v1/cluster/members/{name}/drain",

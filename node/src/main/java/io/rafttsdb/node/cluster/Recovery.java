@@ -3,12 +3,14 @@ package io.rafttsdb.node.cluster;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.Routes;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaRecovery;
 import io.rafttsdb.raft.ReplicaRepair.StoppedNode;
 import io.rafttsdb.raft.log.DirectoryLock;
@@ -24,7 +26,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -72,14 +73,14 @@ public final class Recovery {
       }
     }
     if (old.isShapeKnown()) {
-      requireShards(config, old.shards());
+      requireShards(config, old.shards(), hasScaledOut);
     }
     List<DirectoryLock> locks = new ArrayList<>();
     try {
       for (Path each : from) {
         locks.add(DirectoryLock.take(each));
       }
-      return recover(old, found, config, acceptLoss, random, progress);
+      return recover(old, found, hasScaledOut, config, acceptLoss, random, progress);
     } finally {
       for (DirectoryLock lock : locks) {
         lock.close();
@@ -87,21 +88,23 @@ public final class Recovery {
     }
   }
 
-  private static void requireShards(NodeConfig config, int initialShards) throws StartRefused {
+  private static void requireShards(NodeConfig config, int initialShards, boolean hasScaledOut)
+      throws StartRefused {
     Integer asked = config.shards();
-    if (asked != null && asked != initialShards) {
+    if (asked != null && (hasScaledOut ? asked < initialShards : asked != initialShards)) {
       throw new StartRefused(
           "shards is "
               + asked
               + " in the configuration, the lost cluster had "
               + initialShards
-              + ": a recovered cluster must have the same number. It is the number from before any scale-out");
+              + ": a recovered cluster must have the same number");
     }
   }
 
   private static Recovered recover(
       OldMember old,
       Map<Integer, List<Path>> found,
+      boolean hasScaledOut,
       NodeConfig config,
       boolean acceptLoss,
       RandomGenerator random,
@@ -129,7 +132,7 @@ public final class Recovery {
             old.isShapeKnown()
                 ? old.shards()
                 : initialShards(replicas, found.keySet(), old, config);
-        requireShards(config, initialShards);
+        requireShards(config, initialShards, hasScaledOut);
         reports =
             replicas.finish(choose(replicas, found.keySet(), initialShards, node), acceptLoss);
       }
@@ -181,7 +184,10 @@ public final class Recovery {
     for (int shard : found) {
       ShardReader state = replicas.read(shard);
       if (state.manifest().piece().isPresent()) {
-        return Math.clamp(Objects.requireNonNullElse(config.shards(), 1), last + 1, shard);
+        ShardCounts counts = config.firstCounts();
+        int configured =
+            counts.isOnAllNodes() ? Math.min(counts.shards(), ReplicaConfig.SHARDS_MAX) : 1;
+        return Math.clamp(configured, last + 1, shard);
       }
       if (state.settings() != null) {
         Optional<Piece> piece =

@@ -8,6 +8,7 @@ import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
@@ -202,6 +203,9 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
             throw new Cancelled(
                 verb + leaving.name() + " was cancelled by add-node or drain-node --cancel");
           }
+          if (forced && splitIn(shards).isPresent() && strandsSplit(survey(shards), leaving)) {
+            return Optional.empty();
+          }
           List<Integer> held = shardsOf(leaving.id()::equals, shards);
           return held.isEmpty()
                   || splitIn(shards).isPresent()
@@ -225,6 +229,17 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         .map(row -> "shard " + row.shard() + " has no leader")
         .or(() -> Planner.drainRefusal(survey, leaving).map(Refusal::reason))
         .orElseGet(() -> MoveForecast.ofDrain(survey, leaving.id()).text());
+  }
+
+  /**
+   * A split whose children have lost their majority ends only by recover-shard, after this removal.
+   */
+  private static boolean strandsSplit(Survey survey, Member leaving) {
+    ShardSplit split = survey.table().split();
+    return split != null
+        && !survey.reports().containsKey(leaving.id())
+        && survey.table().rows().stream()
+            .anyMatch(row -> split.children().contains(row.shard()) && !survey.hasLeader(row));
   }
 
   private static boolean isHopeless(Survey survey, Member leaving) {

@@ -53,6 +53,7 @@ public final class ReplicaKeeper implements AutoCloseable {
   private final Setbacks setbacks = new Setbacks();
   private final Forks forks;
   private final Copies copies;
+  private final Rebuilds rebuilds;
   private final Set<Integer> dismissed = new HashSet<>();
 
   /** The newest table that was acted on. Shard 0 replays older ones after a restart. */
@@ -75,6 +76,7 @@ public final class ReplicaKeeper implements AutoCloseable {
     this.afterNewReplica = afterNewReplica;
     this.forks = new Forks(directories, setbacks, woken::release);
     this.copies = new Copies(table, setups, directories, setbacks, woken::release);
+    this.rebuilds = new Rebuilds(setups, directories, setbacks, woken::release);
     this.thread =
         Thread.ofPlatform()
             .name(setups.self().name() + "-replicas")
@@ -113,6 +115,7 @@ public final class ReplicaKeeper implements AutoCloseable {
       }
       copies.cancelUnlessAmong(List.of());
       attempt(forks::cancel);
+      attempt(() -> rebuilds.cancelUnlessAmong(List.of()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -133,25 +136,29 @@ public final class ReplicaKeeper implements AutoCloseable {
   private void round() throws IOException, InterruptedException {
     stopStuckReplicas();
     forks.collect();
+    rebuilds.collect();
     // If the copy failed, the old replica runs again: its group may need it to elect a leader.
     copies.collect().ifPresent(dismissed::remove);
 
     Placement next = newestOf(table.current());
-    ReplicaPlan plan = cancelJobsOutside(plan(next));
+    ReplicaPlan plan = stopWorkOutside(plan(next));
     startReplicas(plan.shards(Step.START), next != null);
-    if (!plan.shards(Step.DELETE).isEmpty() || forks.canBegin(plan.shards(Step.FORK))) {
+    if (!plan.shards(Step.DELETE).isEmpty()
+        || forks.canBegin(plan.shards(Step.FORK))
+        || rebuilds.canBegin(plan.shards(Step.REBUILD))) {
       ShardMap confirmed = confirmedTable().orElse(null);
       if (confirmed == null) {
         return;
       }
       next = confirmed.placement();
-      plan = cancelJobsOutside(plan(next));
+      plan = stopWorkOutside(plan(next));
       for (int shard : plan.shards(Step.DELETE)) {
         delete(shard);
       }
       if (forks.canBegin(plan.shards(Step.FORK))) {
         forks.begin(confirmed, plan.shards(Step.FORK));
       }
+      rebuilds.beginOneOf(confirmed, plan.shards(Step.REBUILD));
     }
     placement = next;
     copies.beginOneOf(plan.shards(Step.COPY));
@@ -210,9 +217,15 @@ public final class ReplicaKeeper implements AutoCloseable {
     return directories.has(shard) ? Stage.FORKED : Stage.ABSENT;
   }
 
-  private ReplicaPlan cancelJobsOutside(ReplicaPlan plan) throws IOException, InterruptedException {
+  private ReplicaPlan stopWorkOutside(ReplicaPlan plan) throws IOException, InterruptedException {
     forks.cancelUnlessAmong(plan.shards(Step.FORK));
     copies.cancelUnlessAmong(plan.shards(Step.COPY));
+    rebuilds.cancelUnlessAmong(plan.shards(Step.REBUILD));
+    for (int shard : plan.shards(Step.HOLD)) {
+      if (raft.replica(shard).isPresent()) {
+        stop(shard);
+      }
+    }
     return plan;
   }
 
@@ -343,7 +356,7 @@ public final class ReplicaKeeper implements AutoCloseable {
   private @Nullable State state(int shard, Step step) {
     Stage stage = stage(shard);
     return switch (step) {
-      case AWAIT_SEAL, FORK -> State.FORKING;
+      case AWAIT_SEAL, FORK, REBUILD -> State.FORKING;
       case START -> State.STARTING;
       case COPY -> {
         boolean wasMember = stage == Stage.FORKED || directories.hasStarted(shard);
@@ -351,7 +364,7 @@ public final class ReplicaKeeper implements AutoCloseable {
             ? State.LOST
             : State.COPYING;
       }
-      case KEEP, DELETE ->
+      case KEEP, HOLD, DELETE ->
           switch (stage) {
             case RUNNING -> State.RUNNING;
             case FORKED -> State.FORKED;

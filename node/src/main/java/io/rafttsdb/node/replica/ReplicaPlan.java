@@ -2,6 +2,7 @@ package io.rafttsdb.node.replica;
 
 import io.rafttsdb.node.replica.LocalShard.Stage;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.raft.ReplicaConfig;
@@ -22,11 +23,16 @@ record ReplicaPlan(Map<Integer, Step> steps) {
     FORK,
     /** Get a copy, once the leader confirms that its group lacks this node. */
     COPY,
+    /** Stop the replica of a lost shard, and keep its files. */
+    HOLD,
+    /** Build the successor of a lost shard. */
+    REBUILD,
     DELETE
   }
 
   /**
-   * Forks and deletions may be carried out only if the table comes from a linearizable read.
+   * Forks, rebuilds and deletions may be carried out only if the table comes from a linearizable
+   * read.
    *
    * @param table null if there is none to go by
    * @param local the shards of which the node has any trace
@@ -52,6 +58,14 @@ record ReplicaPlan(Map<Integer, Step> steps) {
   private static Step ofHolder(
       String self, Placement table, int shard, Map<Integer, LocalShard> local) {
     LocalShard own = local.getOrDefault(shard, LocalShard.NOTHING);
+    for (ShardRebuild rebuild : table.rebuilds()) {
+      if (shard == rebuild.from()) {
+        return Step.HOLD;
+      }
+      if (shard == rebuild.into() && table.row(shard).isEmpty()) {
+        return own.stage() == Stage.ABSENT ? Step.REBUILD : Step.KEEP;
+      }
+    }
     ShardSplit split = table.split();
     // A second fork of a child that has run would be a voter without its memory.
     if (split != null

@@ -74,6 +74,9 @@ final class SplitChecks {
     if (!view.members().settled() || isJoining || isLeaving) {
       return Refusal.because("a node is joining or leaving the cluster");
     }
+    if (row.rebuild() != null) {
+      return Refusal.because("shard " + row.shard() + " is being recovered");
+    }
     if (!row.wanted().equals(row.holders())) {
       return Refusal.because("shard " + row.shard() + " is moving");
     }

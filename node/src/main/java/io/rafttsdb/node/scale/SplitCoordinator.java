@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries a scale-out through. It runs on every node: the leader of shard 0 changes the table, and
- * each shard's leader follows it. All progress is in the table and the shards, so a new leader just
- * continues.
+ * Carries a scale-out, or the recovery of a shard, through. It runs on every node: the leader of
+ * shard 0 changes the table, and each shard's leader follows it. All progress is in the table and
+ * the shards, so a new leader just continues.
  */
 public final class SplitCoordinator implements MetricSource, AutoCloseable {
 
@@ -89,6 +89,9 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
       }
       pause.observe(sealed(shards) > 0, System.nanoTime());
       seals.round(shards);
+      if (!placement.rebuilds().isEmpty() && shards.home().takesWrites()) {
+        advanceRebuilds(shards);
+      }
       if (SplitPlanner.isActive(placement) && shards.home().takesWrites() && advance(shards)) {
         return Duration.ZERO;
       }
@@ -143,6 +146,17 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
       note(step.text());
     }
     return true;
+  }
+
+  private void advanceRebuilds(ShardMap shards) throws StoreUnavailable, InterruptedException {
+    Placement before = shards.placement();
+    Placement next = RebuildPlanner.next(ClusterView.collect(shards, peers));
+    if (!next.equals(before) && store.update(next)) {
+      next.rows().stream()
+          .filter(row -> before.row(row.shard()).isEmpty())
+          .forEach(row ->
+              log.warn("shard {} takes over piece {} from a lost shard", row.shard(), row.piece()));
+    }
   }
 
   private void note(String text) {

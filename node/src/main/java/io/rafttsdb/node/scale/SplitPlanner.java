@@ -199,8 +199,10 @@ final class SplitPlanner {
   private static Step end(ClusterView view, ShardSplit split, Duration inStep) {
     // A child without a leader may need the vote of a node that has yet to fork it.
     for (int child : split.children()) {
-      if (view.replicas(child)
-          .noneMatch(each -> each.group().isLeader() && each.group().isReady())) {
+      boolean isRecovered = view.placement().row(child).isEmpty();
+      if (!isRecovered
+          && view.replicas(child)
+              .noneMatch(each -> each.group().isLeader() && each.group().isReady())) {
         return Step.waiting("waiting for shard " + child + " to elect a leader");
       }
     }

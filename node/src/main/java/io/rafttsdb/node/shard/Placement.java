@@ -104,7 +104,18 @@ public record Placement(
   public boolean isHolder(String memberId, int shard) {
     return shard == HOME_SHARD
         || row(shard).filter(row -> row.holders().contains(memberId)).isPresent()
-        || (split != null && split.involves(shard) && split.parent().holders().contains(memberId));
+        || (split != null && split.involves(shard) && split.parent().holders().contains(memberId))
+        || rows.stream().anyMatch(row -> row.holdsForRebuild(memberId, shard));
+  }
+
+  /** The recoveries of lost shards that are in progress. */
+  public List<ShardRebuild> rebuilds() {
+    return rows.stream().flatMap(row -> Optional.ofNullable(row.rebuild()).stream()).toList();
+  }
+
+  public Placement withNextShardUsed() {
+    return new Placement(
+        clusterId, revision, replicas, nextShard + 1, rows, split, goal, draining, zones, policy);
   }
 
   /** Replaces the row of the same shard. */

@@ -46,13 +46,25 @@ public final class PlacementFormat {
   }
 
   private static JsonObject writeRow(ShardRow row) {
+    ShardRebuild rebuild = row.rebuild();
+    JsonObject json =
+        new JsonObject()
+            .with("shard", row.shard())
+            .with("piece", row.piece().index())
+            .with("of", row.piece().count())
+            .with("wanted", row.wanted())
+            .with("holders", row.holders())
+            .with("forkHash", row.forkHash());
+    return rebuild == null ? json : json.with("rebuild", writeRebuild(rebuild));
+  }
+
+  private static JsonObject writeRebuild(ShardRebuild rebuild) {
     return new JsonObject()
-        .with("shard", row.shard())
-        .with("piece", row.piece().index())
-        .with("of", row.piece().count())
-        .with("wanted", row.wanted())
-        .with("holders", row.holders())
-        .with("forkHash", row.forkHash());
+        .with("from", rebuild.from())
+        .with("into", rebuild.into())
+        .with("survivor", rebuild.survivor())
+        .with("keepers", rebuild.keepers())
+        .with("acceptsLoss", rebuild.acceptsLoss());
   }
 
   private static JsonObject writeSplit(ShardSplit split) {
@@ -120,7 +132,17 @@ public final class PlacementFormat {
         new Piece((int) json.number("piece"), (int) json.number("of")),
         json.texts("wanted"),
         json.texts("holders"),
-        json.text("forkHash"));
+        json.text("forkHash"),
+        json.has("rebuild") ? readRebuild(json.object("rebuild")) : null);
+  }
+
+  private static ShardRebuild readRebuild(JsonObject json) throws IOException {
+    return new ShardRebuild(
+        (int) json.number("from"),
+        (int) json.number("into"),
+        json.text("survivor"),
+        json.texts("keepers"),
+        json.bool("acceptsLoss"));
   }
 
   private static ShardSplit readSplit(JsonObject json) throws IOException {

@@ -2,6 +2,7 @@ package io.rafttsdb.node.scale;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.scale.SealDuty.Action;
 import io.rafttsdb.node.scale.SplitPlanner.Step;
 import io.rafttsdb.node.shard.NodeReport;
@@ -152,6 +153,43 @@ final class SplitPlannerTest {
         .forEach((shards, reason) ->
             assertThat(SplitChecks.ofGoal(goal(shards), view()).orElseThrow().reason())
                 .contains(reason));
+  }
+
+  @Test
+  void aSecondRoundBeginsOnceTheFirstShardsAreSpread() {
+    List<String> six = List.of("a-1", "b-1", "c-1", "d-1", "e-1", "f-1");
+    ScaleGoal goal =
+        new ConfiguredScale(null, null, () -> Optional.of(new ShardCounts(24, 3)))
+            .firstGoal(six.size())
+            .orElseThrow();
+    ShardRow first = new ShardRow(1, new Piece(0, 2), six, six, "x");
+    ShardRow second = new ShardRow(2, new Piece(1, 2), six, six, "y");
+    table =
+        new Placement(
+            table.clusterId(), 1, Placement.ALL_NODES, 3, List.of(first, second), null, goal);
+
+    advance(Duration.ZERO);
+    assertThat(table.replicas()).isEqualTo(3);
+    assertWaits(Duration.ZERO, "spreading 2 shards");
+    table =
+        table.withRow(first.withNodes(VOTERS, VOTERS)).withRow(second.withNodes(VOTERS, VOTERS));
+    assertWaits(Duration.ZERO, "would have 24 shards");
+
+    table = table.withRow(second.withNodes(six.subList(3, 6), six.subList(3, 6)));
+    advance(Duration.ZERO);
+    plan();
+    assertThat(Objects.requireNonNull(table.split()).children()).hasSize(12);
+  }
+
+  @Test
+  void anEditedFileOnlyCausesAWarning() {
+    table = table.withGoal(ScaleGoal.NONE);
+    ConfiguredScale edited =
+        new ConfiguredScale(6, 3, () -> Optional.of(new ShardCounts(2, ShardCounts.ALL_NODES)));
+
+    assertThat(edited.firstGoal(3)).isEmpty();
+    assertThat(edited.warning(table).orElseThrow()).contains("scale-out --shards 6 --replicas 3");
+    assertThat(new ConfiguredScale(1, null, edited.founded()).warning(table)).isEmpty();
   }
 
   private static ScaleGoal goal(int shards) {

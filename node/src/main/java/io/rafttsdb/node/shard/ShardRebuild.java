@@ -1,0 +1,26 @@
+package io.rafttsdb.node.shard;
+
+import java.util.List;
+
+/**
+ * A {@code recover-shard} in progress. The lost group's members may have voted for entries that the
+ * survivor lacks, so its piece continues under a new number, as a new Raft group.
+ *
+ * @param from the shard that has lost its majority
+ * @param into its successor, which takes over the row once it is on the survivor's disk
+ * @param survivor the member that builds the successor, and is its first voter
+ * @param keepers the members that keep their stopped replicas of {@code from} until the end
+ * @param acceptsLoss whether the survivor's files may be damaged or missing
+ */
+public record ShardRebuild(
+    int from, int into, String survivor, List<String> keepers, boolean acceptsLoss) {
+
+  public ShardRebuild {
+    keepers = List.copyOf(keepers);
+  }
+
+  /** Stands in for the hash of a fork. Only one node builds the successor, so none is compared. */
+  public String forkHash() {
+    return "recovered-from-" + from;
+  }
+}
