@@ -56,7 +56,7 @@ function notes({ nodes, shards, replicas, scaleOut }: Placement): (HTMLElement |
           )}: ${text}.`,
         )
       : null;
-  const short = shards.filter((shard) => shard.copies < shard.wantedCopies);
+  const short = shards.filter((shard) => shard.copies < shard.wantedCopies && !shard.paused);
   const why = (shard: Shard) => `${shard.copies} of ${shard.wantedCopies} copies, because ${shard.whyMissing}`;
   return [
     h("p", {}, `${many(shards.length, "shard")} on ${many(nodes.length, "node")}, with ${copies}.${sizes}`),

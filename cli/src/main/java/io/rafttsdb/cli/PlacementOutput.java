@@ -172,7 +172,7 @@ final class PlacementOutput {
     } else if (!shard.has("leader")) {
       problems.add("no leader, so writes and queries fail");
     }
-    if (isShort(shard)) {
+    if (isShort(shard) && !shard.bool("paused")) {
       problems.add(copies(shard) + " copies, because " + shard.text("whyMissing"));
     }
     return problems;

@@ -79,7 +79,7 @@ record PlacementReport(
             .with("name", member.name())
             .with("http", member.httpAddress())
             .with("role", view.members().isVoter(member) ? "voter" : "listener")
-            .with("zone", table.zones().getOrDefault(id, ""))
+            .with("zone", report == null ? table.zoneOf(id) : report.zone())
             .with("draining", table.draining().contains(id))
             .with("up", report != null)
             .with("shards", held);
