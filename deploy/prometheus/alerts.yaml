@@ -124,8 +124,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has reached its connection limit"
           description: Allow the process more open files (LimitNOFILE of systemd, ulimit -n), or reduce the number of client connections.
+      # An idle log, such as that of shard 0 after a split, keeps its last percentile.
       - alert: RaftTsdbDiskSlow
-        expr: raft_tsdb_raft_fsync_p99_seconds > 0.1 unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: |-
+          raft_tsdb_raft_fsync_p99_seconds > 0.1 unless increase(raft_tsdb_raft_fsyncs_total[5m]) == 0
+          unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -100,3 +100,6 @@ RaftTsdbUndecodableEntry: { 'raft_tsdb_raft_entries_malformed_total{shard="0"}':
   raft_tsdb_raft_term{shard="0"}: 1+1x12 13x32
   raft_tsdb_raft_listeners{shard="0"}: 0+1x12 12x32
   raft_tsdb_raft_voters{shard="0"}: 5x45
+"quiet: the last fsync of an idle shard was slow":
+  raft_tsdb_raft_fsync_p99_seconds{shard="0"}: 0.2x24
+  raft_tsdb_raft_fsyncs_total{shard="0"}: 40 41x23
