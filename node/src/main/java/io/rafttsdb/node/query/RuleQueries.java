@@ -26,11 +26,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the queries of rules. They share the memory and limits of other queries, but not their
@@ -54,7 +56,16 @@ public final class RuleQueries {
   /** An entry in a set, and the object of its labels. */
   private static final long FOUND_BYTES = 96;
 
+  private static final Duration STALL_TIME = Duration.ofSeconds(1);
+
+  /** After a longer wait for the shards, the caller's idea of the present is outdated. */
+  private static final Duration VIEW_WAIT_MAX = Duration.ofSeconds(15);
+
+  /** Set from a request for a view until any such request succeeds. */
+  private final AtomicReference<@Nullable Deadline> stall = new AtomicReference<>();
+
   private final Reads reads;
+
   private final PromQl engine;
   private final PushDown pushDown;
   private final QueryLimits limits;
@@ -99,12 +110,27 @@ public final class RuleQueries {
             });
   }
 
+  /** Whether this node's latest attempts at rules have failed to reach some shard. */
+  public boolean isStalled() {
+    Deadline limit = stall.get();
+    return limit != null && limit.left().isZero();
+  }
+
   /** The group's own time begins only when it has its permit and its memory. */
   private ShardedStorage storage(Duration groupTimeout) throws ApiError, InterruptedException {
     Duration timeout = groupTimeout.plus(Permits.WAIT_MAX).plus(MEMORY_WAIT);
+    Deadline fresh = Deadline.after(VIEW_WAIT_MAX);
+    stall.compareAndSet(null, Deadline.after(STALL_TIME));
     try {
       ShardedStorage storage = reads.view(Demand.OF_RULE, timeout).storage();
-      storage.awaitHome(); // it has the groups' slots and alerts
+      // Shard 0 has the groups' slots and alerts. And if rules that select nothing went on while a
+      // shard is down, the watchdog alert would hide that all the others fail.
+      storage.awaitAll();
+      stall.set(null);
+      if (fresh.left().isZero()) {
+        throw ApiError.unavailable("a shard has only just become available; retrying");
+      }
+
       return storage;
     } catch (ApiError.Unchecked | MemoryRefused | ReadCanceled e) {
       throw ApiError.of(e);

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.read.FindLabels;
 import io.rafttsdb.node.read.SelectSeries;
@@ -84,8 +85,10 @@ final class ShardedStorage {
     return shards.allLocal();
   }
 
-  /** See {@link ShardSet#awaitHome}. */
-  void awaitHome() {
+  /** Waits until every shard can be read, including those on other nodes and shard 0. */
+  void awaitAll() throws ApiError, InterruptedException {
+    shards.awaitRemote();
+
     ShardReader _ = shards.awaitHome();
   }
 

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.read;
 
+import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.shard.Placement;
@@ -114,6 +115,17 @@ public final class ShardSet {
   /** Waits for the local replicas, so that the read does not do that while it holds a permit. */
   void prepare() throws ApiError, InterruptedException {
     prepare(sources, RequestBudget.UNLIMITED);
+  }
+
+  /** Waits until the shards on other nodes can be read too. */
+  public void awaitRemote() throws ApiError, InterruptedException {
+    Predicate<ShardSource> isRemote = source -> !source.isExpectedHere();
+    try {
+      new Round<>(new Probe(), null, RequestBudget.UNLIMITED, ShardAnswer::close, isRemote)
+          .run(sources);
+    } catch (MemoryRefused e) {
+      // Busy holders are not down.
+    }
   }
 
   private void prepare(List<ShardSource> shards, RequestBudget budget)

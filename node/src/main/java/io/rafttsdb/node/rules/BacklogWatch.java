@@ -35,8 +35,9 @@ final class BacklogWatch {
   }
 
   /** The map must not be empty. */
-  void observe(ShardMap shards, long nowMs) {
-    if (shards.home().leader() != null) {
+  void observe(ShardMap shards, boolean areReadsStalled, long nowMs) {
+    // Once shards have voters of their own, any of them can be down while shard 0 has a leader.
+    if (shards.home().leader() != null && !(areReadsStalled && shards.hasStoredPlacement())) {
       backlog.available(nowMs);
     }
     shards.localReplicas().forEach(each -> backlog.saw(each.takeOldestWrittenMs(), nowMs));

@@ -190,7 +190,7 @@ final class RuleScheduler implements AutoCloseable {
 
   private void watchWrites(ShardMap shards) {
     boolean werePaused = jobs.watch.areWritesPaused();
-    jobs.watch.observe(shards, clock.millis());
+    jobs.watch.observe(shards, queries.isStalled(), clock.millis());
     if (werePaused && !jobs.watch.areWritesPaused() && shards.home().isLeader()) {
       store.applied().forEach(group -> state.outbox().adopt(group.key()));
     }
