@@ -141,12 +141,15 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     List<NodeState> states = stage.watch().states();
     List<Verdict> verdicts = new ArrayList<>(others);
     CHECKERS.forEach(checker -> verdicts.add(checker.check(history)));
-    if (shards == 1 && stage.cluster().node(1).shards().size() == 1) {
+    boolean isSplit = stage.cluster().node(1).shards().size() > shards;
+    if (shards == 1 && !isSplit) {
       CHECKERS_OF_ONE_SHARD.forEach(checker -> verdicts.add(checker.check(history)));
     }
     if (rounds.size() >= ROUNDS_FOR_ALL_FEATURES && rounds.getLast().isPassed()) {
       verdicts.add(FeatureUse.everyFeatureIsUsed(history));
-      verdicts.add(FeatureUse.groupCommitIsUsed(load.observations().heldSeconds()));
+      if (!isSplit) { // else there are too few agents for it
+        verdicts.add(FeatureUse.groupCommitIsUsed(load.observations().heldSeconds()));
+      }
       verdicts.add(FeatureUse.bothEncodingsAreUsed(load.observations().encodingsSeen()));
     }
     verdicts.add(NodeChecks.oneLeaderPerTerm(states));

@@ -60,7 +60,11 @@ public final class Workloads implements AutoCloseable {
   /** Long, since a change of the limits resets their counts and could hide a wrong one. */
   private static final Duration SETTINGS_PAUSE = Duration.ofSeconds(25);
 
+  /** A request costs an entry or a barrier in each of six shards, and all nodes share a machine. */
+  private static final int SCALING_SLOWNESS = 5;
+
   private final Path directory;
+  private final int slowness;
 
   private final Recorder recorder;
   private final InstantSource clock;
@@ -87,7 +91,8 @@ public final class Workloads implements AutoCloseable {
    * Starts the clients that need no particular settings.
    *
    * @param directory receives the copies of backups, and the blocks to import
-   * @param hasHistory whether to begin with some minutes of samples, which are counted throughout
+   * @param isScaling whether to send fewer requests, and to begin with some minutes of samples,
+   *     which are counted throughout
    */
   public Workloads(
       Cluster cluster,
@@ -95,8 +100,9 @@ public final class Workloads implements AutoCloseable {
       InstantSource clock,
       Path directory,
       long seed,
-      boolean hasHistory) {
+      boolean isScaling) {
     this.directory = directory;
+    this.slowness = isScaling ? SCALING_SLOWNESS : 1;
 
     this.recorder = recorder;
     this.clock = clock;
@@ -104,34 +110,36 @@ public final class Workloads implements AutoCloseable {
     this.nodes =
         cluster.nodes().stream().map(node -> new NodeClient(node.name(), node, http)).toList();
     this.library = cluster.client();
-    if (hasHistory) {
+    if (isScaling) {
       FixedCountClient counter = new FixedCountClient(client("history counter"));
       counter.writeHistory();
-      start(counter, DUEL_PAUSE);
+      start(counter, DUEL_PAUSE.multipliedBy(slowness));
     }
     for (int i = 0; i < WRITE_CLIENTS; i++) {
-      start(batchWriter(i), WRITE_PAUSE);
+      start(batchWriter(i), WRITE_PAUSE.multipliedBy(slowness));
     }
     for (int i = 0; i < READERS; i++) {
-      start(new BatchReader(client("reader " + i)), READ_PAUSE);
+      start(new BatchReader(client("reader " + i)), READ_PAUSE.multipliedBy(slowness));
     }
     Registers registers = new Registers(clock);
     for (int i = 0; i < REGISTER_CLIENTS; i++) {
-      start(new RegisterClient(client("register client " + i), registers), READ_PAUSE);
+      start(
+          new RegisterClient(client("register client " + i), registers),
+          READ_PAUSE.multipliedBy(slowness));
     }
     for (int i = 0; i < CounterClient.COUNTERS; i++) {
-      start(new CounterClient(client("counter client " + i), i), READ_PAUSE);
+      start(new CounterClient(client("counter client " + i), i), READ_PAUSE.multipliedBy(slowness));
     }
     for (int i = 1; i <= DUEL_CLIENTS; i++) {
-      start(new DuelClient(client("rival " + i), i), DUEL_PAUSE);
+      start(new DuelClient(client("rival " + i), i), DUEL_PAUSE.multipliedBy(slowness));
     }
-    start(new DeleteClient(client("deleter"), deletable), DUEL_PAUSE);
+    start(new DeleteClient(client("deleter"), deletable), DUEL_PAUSE.multipliedBy(slowness));
     backups = new BackupClient(client("backups"), directory, deletable);
     start(backups, BACKUP_PAUSE);
     settings = new SettingsClient(client("settings"));
     observations = new Observations(client("observer"));
     for (int i = 0; i < HaSenderClient.SENDERS; i++) {
-      start(new HaSenderClient(client("replica " + i), i), READ_PAUSE);
+      start(new HaSenderClient(client("replica " + i), i), READ_PAUSE.multipliedBy(slowness));
     }
   }
 
@@ -140,12 +148,12 @@ public final class Workloads implements AutoCloseable {
     settings.setUp();
     tagged = List.of(Kind.values());
     List<Kind> mixed = List.of(Kind.OUT_OF_ORDER, Kind.HISTOGRAM, Kind.EXEMPLAR, Kind.STARTED);
-    start(new TaggedWriter(client("feature writer"), mixed), TAGGED_PAUSE);
+    start(new TaggedWriter(client("feature writer"), mixed), TAGGED_PAUSE.multipliedBy(slowness));
     start(new TaggedWriter(client("limited writer"), List.of(Kind.LIMITED)), LIMITED_PAUSE);
-    start(new TaggedReader(client("feature reader")), DUEL_PAUSE);
+    start(new TaggedReader(client("feature reader")), DUEL_PAUSE.multipliedBy(slowness));
     start(new ImportClient(client("importer"), directory.resolve("imports")), IMPORT_PAUSE);
     start(settings, SETTINGS_PAUSE);
-    for (int i = 0; i < AgentClient.AGENTS; i++) {
+    for (int i = 0; i < AgentClient.AGENTS / slowness; i++) {
       start(new AgentClient(client("agent " + i), i), Duration.ZERO);
     }
   }
