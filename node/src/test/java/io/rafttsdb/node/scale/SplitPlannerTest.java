@@ -147,6 +147,28 @@ final class SplitPlannerTest {
   }
 
   @Test
+  void cancellingEndsASplitWhoseChildrenHaveLostTheirMajority() {
+    plan();
+    forked("a-1", "x", "y");
+    forked("b-1", "x", "y");
+    advance(Duration.ZERO);
+    reports.clear();
+    report(
+        "a-1",
+        Stream.of(2, 3)
+            .map(child -> new ReplicaReport(child, State.RUNNING, "", "", Group.NONE, Size.NONE))
+            .toList());
+    assertWaits(Duration.ofDays(1), "to elect a leader");
+
+    table = SplitPlanner.aborted(table, "cancelled");
+    assertWaits(Duration.ofMinutes(9), "to elect a leader");
+    advance(SplitPlanner.LATE_FORKS_WAIT);
+
+    assertThat(table.split()).isNull();
+    assertThat(table.rows()).map(ShardRow::shard).containsExactly(2, 3, 1);
+  }
+
+  @Test
   void goalsThatCanNotBeReachedAreRefused() {
     assertThat(SplitChecks.ofGoal(goal(16), view())).isEmpty();
     Map.of(1, "multiple of 2", 5, "multiple of 2", 18, "would have 18 shards", 98, "at most 96")
