@@ -7,6 +7,8 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.DataDirectory;
+import io.rafttsdb.node.cluster.Identity;
+import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.ShardMap;
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -46,6 +49,7 @@ final class SplitRecoveryTest {
 
   private static ImportCluster cluster;
   private static NodesInProcess nodes;
+  private static UUID clusterId;
 
   @BeforeAll
   static void split() throws Exception {
@@ -75,6 +79,8 @@ final class SplitRecoveryTest {
     keepCopy("sealed");
     nodes.scaleOut(2);
     cluster.write("later", SERIES);
+    cluster.ran("settings", "balance=off", "replace_after=never", "move_rate=2MB");
+    clusterId = shards.clusterId();
     nodes.stop(0);
     ImportCluster.copy(nodes.dataOf(0), root.resolve("after"));
     storeSwitchedTable(shards);
@@ -234,8 +240,28 @@ final class SplitRecoveryTest {
             "taken from", second + "/shard-0", first + "/shard-1", second + "/shard-2");
 
     assertWholeWithLaterWritesOf(1, 2);
+    assertThat(nodes.shards(0).placement().policy())
+        .isEqualTo(new MovePolicy(false, null, 2 << 20));
     assertThat(refusal("--from=" + first, "--from=" + directory.resolve("new")))
         .contains("only directories of one cluster");
+  }
+
+  @Test
+  void theLeftoverOfAFormerHolderNeedsAcceptLoss() throws Exception {
+    Path former = assemble("sealed", "forks", "forks");
+    Files.delete(former.resolve("identity"));
+    try (DataDirectory data = DataDirectory.open(directory.resolve("gone"), "gone")) {
+      data.save(new Identity.Removed(clusterId, "gone", "0123456789abcdef"));
+      Files.copy(data.path().resolve("identity"), former.resolve("identity"));
+    }
+    String survivor = "--from=" + assemble("after", "-", "after");
+
+    assertThat(refusal(survivor, "--from=" + former))
+        .contains("since shard 1 left gone-", "(n0-")
+        .doesNotContain("shard-2 has");
+    recover(survivor, "--from=" + former, "--accept-loss");
+
+    assertWholeWithLaterWritesOf(2);
   }
 
   @Test

@@ -37,6 +37,10 @@ public record Member(String name, String incarnation, String raftAddress, String
 
   /** Identity in the Raft group: {@code name-incarnation}. */
   public String id() {
+    return idOf(name, incarnation);
+  }
+
+  public static String idOf(String name, String incarnation) {
     return name + "-" + incarnation;
   }
 

@@ -111,6 +111,11 @@ public final class ReplicaRecovery implements Closeable {
     return salvaged(shard).storage.shard();
   }
 
+  /** The directory of that replica. */
+  public Path sourceOf(int shard) throws IOException, DirectoryRefused {
+    return salvaged(shard).replica.directory();
+  }
+
   /** Whether a shard's group has ever had a leader, unlike a fork that waits for the switch. */
   public boolean hasRun(int shard) throws IOException, DirectoryRefused {
     ReadableLog log = salvaged(shard).replica.log();

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -87,7 +88,8 @@ final class SplitRecovery {
     List<ShardRow> rows = new ArrayList<>();
     chosen.forEach((shard, piece) -> rows.add(new ShardRow(shard, piece, holders, holders, "")));
     int copies = chosen.containsKey(Placement.HOME_SHARD) ? Placement.ALL_NODES : old.replicas();
-    return new Placement(clusterId, KeyValue.ABSENT, copies, nextShard, rows, null, ScaleGoal.NONE);
+    return new Placement(clusterId, KeyValue.ABSENT, copies, nextShard, rows, null, ScaleGoal.NONE)
+        .withPolicy(old.policy());
   }
 
   /** Of a child without an image only blocks are left, while its parent has the Head too. */
@@ -139,6 +141,41 @@ final class SplitRecovery {
     chosen.put(shard, piece);
     if (shard < old.nextShard() && old.row(shard).isEmpty()) {
       noteStandIn(shard, shard);
+    }
+    noteIfLeftOver(shard);
+  }
+
+  /** A node that was replaced or removed while it was down keeps replicas of any age. */
+  private void noteIfLeftOver(int shard) throws IOException, DirectoryRefused {
+    ShardRow row = old.row(shard).orElse(null);
+    ShardSplit split = old.split();
+    if (!old.isStored() || row == null || (split != null && split.involves(shard))) {
+      return; // nothing moves during a split
+    }
+    memberOf(replicas.sourceOf(shard).resolveSibling(""))
+        .filter(member -> !old.isHolder(member, shard))
+        .ifPresent(member ->
+            replicas.noteLoss(
+                shard,
+                "those written since shard "
+                    + shard
+                    + " left "
+                    + member
+                    + "; later deletes are undone too. Add a --from for a node that still had it ("
+                    + String.join(", ", row.holders())
+                    + ")"));
+  }
+
+  private static Optional<String> memberOf(Path data) throws IOException {
+    try {
+      return switch (DataDirectory.identityOf(data).orElse(null)) {
+        case Identity.Joined joined -> Optional.of(joined.self().inRaft().id());
+        case Identity.Removed removed ->
+            Optional.of(Member.idOf(removed.name(), removed.incarnation()));
+        case null, default -> Optional.empty();
+      };
+    } catch (StartRefused unreadable) {
+      return Optional.empty(); // a recovery can do without the identity file
     }
   }
 
