@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -197,12 +198,17 @@ final class SplitPlanner {
   }
 
   private static Step end(ClusterView view, ShardSplit split, Duration inStep) {
-    // A child without a leader may need the vote of a node that has yet to fork it.
+    // A child without a leader may need the vote of a node that has yet to fork it. If those
+    // nodes are lost, the operator cancels, since members can't be removed during a split.
+    boolean isGivenUp =
+        !view.placement().goal().isPending() && inStep.compareTo(LATE_FORKS_WAIT) >= 0;
+    Predicate<ReplicaReport> suffices =
+        each ->
+            isGivenUp
+                ? each.state() == State.RUNNING
+                : each.group().isLeader() && each.group().isReady();
     for (int child : split.children()) {
-      boolean isRecovered = view.placement().row(child).isEmpty();
-      if (!isRecovered
-          && view.replicas(child)
-              .noneMatch(each -> each.group().isLeader() && each.group().isReady())) {
+      if (view.replicas(child).noneMatch(suffices)) {
         return Step.waiting("waiting for shard " + child + " to elect a leader");
       }
     }
