@@ -103,6 +103,9 @@ final class MembersCommandTest {
     notDone(asked(first, "remove-node", "node1"), "node1 is the last voter");
     notDone(asked(first, "remove-node", "node2"), "no member node2");
     notDone(asked(first, "replace-node", "node2"), "no member node2");
+    notDone(asked(first, "drain-node", "node2"), "no member node2");
+    notDone(asked(first, "drain-node", "node1"), "have nowhere to go");
+    done(asked(first, "drain-node", "node1", "--cancel"), "node1 is not draining");
     notDone(asked(first, "move-leader"), "there is no other voter");
 
     String http = "localhost:" + second.http; // it does not know this name itself

@@ -149,7 +149,11 @@ final class SettingsCommandTest {
             "external_url                 ",
             "external_labels              ",
             "alert_relabel_configs        ",
-            "alertmanagers                ");
+            "alertmanagers                ",
+            "replicas                     all",
+            "balance                      on",
+            "replace_after                30m",
+            "move_rate                    64MB");
     for (int node = 0; node < 2; node++) {
       Program.Run changed =
           asked(node, "retention_time=" + (30 + node) + "d", "out_of_order_window=30m");
