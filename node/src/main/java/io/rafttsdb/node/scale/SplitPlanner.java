@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -198,17 +197,12 @@ final class SplitPlanner {
   }
 
   private static Step end(ClusterView view, ShardSplit split, Duration inStep) {
-    // A child without a leader may need the vote of a node that has yet to fork it. If those
-    // nodes are lost, the operator cancels, since members can't be removed during a split.
-    boolean isGivenUp =
-        !view.placement().goal().isPending() && inStep.compareTo(LATE_FORKS_WAIT) >= 0;
-    Predicate<ReplicaReport> suffices =
-        each ->
-            isGivenUp
-                ? each.state() == State.RUNNING
-                : each.group().isLeader() && each.group().isReady();
+    // A child without a leader may need the vote of a node that has yet to fork it.
     for (int child : split.children()) {
-      if (view.replicas(child).noneMatch(suffices)) {
+      boolean isRecovered = view.placement().row(child).isEmpty();
+      if (!isRecovered
+          && view.replicas(child)
+              .noneMatch(each -> each.group().isLeader() && each.group().isReady())) {
         return Step.waiting("waiting for shard " + child + " to elect a leader");
       }
     }

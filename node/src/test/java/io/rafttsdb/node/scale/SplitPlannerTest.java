@@ -147,25 +147,20 @@ final class SplitPlannerTest {
   }
 
   @Test
-  void cancellingEndsASplitWhoseChildrenHaveLostTheirMajority() {
+  void aSplitDoesNotWaitForAChildThatWasRecoveredUnderAnotherNumber() {
     plan();
     forked("a-1", "x", "y");
     forked("b-1", "x", "y");
     advance(Duration.ZERO);
-    reports.clear();
-    report(
-        "a-1",
-        Stream.of(2, 3)
-            .map(child -> new ReplicaReport(child, State.RUNNING, "", "", Group.NONE, Size.NONE))
-            .toList());
-    assertWaits(Duration.ofDays(1), "to elect a leader");
+    report("a-1", List.of(running(3, Size.NONE)));
+    assertWaits(Duration.ofDays(1), "shard 2 to elect a leader");
 
-    table = SplitPlanner.aborted(table, "cancelled");
-    assertWaits(Duration.ofMinutes(9), "to elect a leader");
+    List<ShardRow> rows = new ArrayList<>(table.rows());
+    rows.set(0, new ShardRow(4, new Piece(0, 4), VOTERS, VOTERS, ""));
+    table = table.withRows(rows);
     advance(SplitPlanner.LATE_FORKS_WAIT);
 
     assertThat(table.split()).isNull();
-    assertThat(table.rows()).map(ShardRow::shard).containsExactly(2, 3, 1);
   }
 
   @Test
