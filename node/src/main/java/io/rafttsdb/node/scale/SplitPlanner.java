@@ -100,10 +100,18 @@ final class SplitPlanner {
       return Step.waiting(text);
     }
     return SplitChecks.ofGoal(goal, view)
-        .map(full -> Step.waiting(text + "; for now " + full.reason()))
+        .map(full -> Step.waiting(text + "; for now " + full.reason() + zonesHint(placement)))
         .orElseGet(() ->
             new Step(
                 placement.withGoal(goal.withFirstRound(goal.shards())), "the shards are spread"));
+  }
+
+  /** The founders' check of the goal can't know each other's zones, and assumes an even spread. */
+  private static String zonesHint(Placement placement) {
+    return placement.zones().isEmpty()
+        ? ""
+        : ". Each shard is spread over the zones: if this lasts, add nodes to the smallest zone,"
+            + " or keep the present shards with raft-tsdb scale-out --cancel";
   }
 
   private static Step switchOrAbort(ClusterView view, ShardSplit split, Duration inStep) {

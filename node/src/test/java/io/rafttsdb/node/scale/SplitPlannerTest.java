@@ -191,6 +191,8 @@ final class SplitPlannerTest {
     table =
         table.withRow(first.withNodes(VOTERS, VOTERS)).withRow(second.withNodes(VOTERS, VOTERS));
     assertWaits(Duration.ZERO, "would have 24 shards");
+    table = table.withZones(Map.of("a-1", "small"));
+    assertWaits(Duration.ZERO, "add nodes to the smallest zone");
 
     table = table.withRow(second.withNodes(six.subList(3, 6), six.subList(3, 6)));
     advance(Duration.ZERO);
