@@ -61,21 +61,25 @@ public record GroupView(
     return intact.size() < voters.size() ? lacksMajority(intact) : new GroupStep.Rest();
   }
 
-  /** Voters leave in the change that promotes the last of their successors. */
+  /** Voters leave in the change that promotes the last of their successors, if Ratis allows it. */
   private GroupStep swap(List<String> ready) {
     if (!hasCompleteMajority(row.wanted())) {
       return lacksMajority(row.wanted());
     }
     if (isWanted(leader)) {
-      return new GroupStep.Change(row.wanted(), List.of());
+      return 2 * ready.size() < row.wanted().size()
+          ? new GroupStep.Change(row.wanted(), List.of())
+          : promote(ready);
     }
     List<String> successors = only(voters, node -> isWanted(node) && isComplete(node));
     return successors.isEmpty() ? promote(ready) : new GroupStep.HandOver(successors);
   }
 
+  /** Ratis refuses a change in which half of the voters are new, except from one voter to two. */
   private GroupStep promote(List<String> ready) {
+    List<String> promoted = ready.stream().limit(Math.max(1, voters.size() - 1)).toList();
     return new GroupStep.Change(
-        both(voters, ready), only(listeners, node -> !ready.contains(node)));
+        both(voters, promoted), only(listeners, node -> !promoted.contains(node)));
   }
 
   private GroupStep lacksMajority(List<String> next) {

@@ -66,7 +66,7 @@ public final class HomeVoters {
             .sorted(Comparator.comparing(this::claim).reversed())
             .toList();
     List<String> next = new ArrayList<>(voters);
-    if (going.isEmpty()) {
+    if (going.isEmpty() || voters.size() <= 2) {
       coming.stream().limit(Math.max(1, voters.size() - 1)).forEach(next::add);
     } else if (coming.isEmpty()) {
       // A smaller group can't spare a vote, and a listener that is late may make it unnecessary.

@@ -88,6 +88,15 @@ final class GroupViewTest {
   }
 
   @Test
+  void fewerThanHalfOfTheVotersAreNewInOneChange() {
+    assertThat(next("abc", "abc", "a", "bc")).isEqualTo(change("ab", "c"));
+    assertThat(next("abcde", "abcde", "ab", "cde")).isEqualTo(change("abc", "de"));
+    assertThat(next("ac", "abc", "ab", "c")).isEqualTo(change("abc", ""));
+    assertThat(next("ade", "abcde", "abc", "de")).isEqualTo(change("abcde", ""));
+    assertThat(next("a", "ab", "ab", "")).isEqualTo(change("a", ""));
+  }
+
+  @Test
   void aLostVoterLeavesTheGroupButStaysAHolder() {
     report("c", REVISION, State.LOST, -1, 0);
     assertThat(next("abc", "abc", "abc", "")).isEqualTo(change("ab", ""));

@@ -32,6 +32,7 @@ final class HomeVotersTest {
     "AAABC, -1, AaaBC",
     "AAAAAbbc, -1, AAaaaBBC",
     "AAAbc, -1, AaaBC",
+    "AAbc, -1, AaBC",
     "AAAAAa, 1, AaAAAA",
     "AABBCac, 4, AABBcaC",
     "AABBCa, 4, AABBCa",

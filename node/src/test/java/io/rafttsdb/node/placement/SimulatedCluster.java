@@ -277,6 +277,11 @@ final class SimulatedCluster {
         assertThat((long) voters.size())
             .as("nor does the copy of a node that is down")
             .isGreaterThanOrEqualTo(Math.min(kept, table.replicas()));
+        assertThat(voters)
+            .filteredOn(group.voters::contains)
+            .as("Ratis refuses a change in which half of the voters are new")
+            .hasSizeGreaterThan(
+                group.voters.size() == 1 && voters.size() == 2 ? 0 : voters.size() / 2);
         assertThat(group.replicas).containsKeys(voters.toArray(String[]::new));
         group.voters = voters;
         group.listeners = listeners;
