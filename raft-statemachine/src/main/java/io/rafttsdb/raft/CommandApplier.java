@@ -54,6 +54,17 @@ final class CommandApplier {
   /** Called after an entry that may have sealed the shard, or changed the placement table. */
   volatile Runnable afterPlacementChange = () -> {};
 
+  /** Empty for shard 0, the only one of most clusters. */
+  private final String logPrefix;
+
+  CommandApplier() {
+    this(0);
+  }
+
+  CommandApplier(int shard) {
+    this.logPrefix = shard == 0 ? "" : "shard " + shard + ", ";
+  }
+
   AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
         tsdb.isSealedOrReleased() && !passesSeal(tsdb, command)
@@ -165,7 +176,7 @@ final class CommandApplier {
         command instanceof LogCommand.ClusterVersion(int version)
             && version < ClusterVersions.KNOWN;
     if (!isStep) {
-      LOG.info("entry {}: {}", index, CommandText.of(command, result));
+      LOG.info("{}entry {}: {}", logPrefix, index, CommandText.of(command, result));
     }
     LOG.debug("entry {}: {}: {}", index, command, result);
     return AppliedEntry.of(result);

@@ -50,7 +50,7 @@ final class PreparedShard {
   final LogCheck.Checked log;
   final AtomicReference<ConsistencyCheck.Status> consistency =
       new AtomicReference<>(ConsistencyCheck.Status.CONSISTENT);
-  final CommandApplier applier = new CommandApplier();
+  final CommandApplier applier;
   final StateHashes hashes = new StateHashes();
   final StampWatch stamps;
   final SnapshotInstaller installer;
@@ -71,6 +71,7 @@ final class PreparedShard {
       throws IOException, DirectoryRefused {
     this.setup = checked.setup;
     this.config = setup.config();
+    this.applier = new CommandApplier(config.shard());
     this.names = names;
     this.fatal = new ReplicaFaultListener(fatalHandler);
     Path directory = config.directory();
