@@ -232,10 +232,12 @@ final class SplitPlanner {
   }
 
   private static boolean isFinished(ClusterView view, ShardSplit split, String voter) {
-    return childrenOn(view, split, voter).stream()
-            .filter(child -> child.group().isReady() || child.state() == State.LOST)
-            .count()
-        == split.children().size();
+    return split.children().stream()
+        .filter(child -> view.placement().row(child).isPresent())
+        .allMatch(child ->
+            view.replica(voter, child)
+                .filter(replica -> replica.group().isReady() || replica.state() == State.LOST)
+                .isPresent());
   }
 
   private static String childrenText(ShardSplit split) {

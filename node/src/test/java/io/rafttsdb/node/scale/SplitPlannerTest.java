@@ -152,13 +152,13 @@ final class SplitPlannerTest {
     forked("a-1", "x", "y");
     forked("b-1", "x", "y");
     advance(Duration.ZERO);
-    report("a-1", List.of(running(3, Size.NONE)));
+    VOTERS.forEach(voter -> report(voter, List.of(running(3, Size.NONE))));
     assertWaits(Duration.ofDays(1), "shard 2 to elect a leader");
 
     List<ShardRow> rows = new ArrayList<>(table.rows());
     rows.set(0, new ShardRow(4, new Piece(0, 4), VOTERS, VOTERS, ""));
     table = table.withRows(rows);
-    advance(SplitPlanner.LATE_FORKS_WAIT);
+    advance(Duration.ZERO);
 
     assertThat(table.split()).isNull();
   }
