@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * The same random samples in a real Prometheus and in a node, and the same random queries to both.
  * The node has them in the Head, in blocks of both encodings, and in dense blocks. {@code
  * -Drafttsdb.queries} says how many, {@code -Drafttsdb.queries.seed} from which seed on. {@code
- * -Drafttsdb.queries.remote} sets another number for the cluster with remote shards.
+ * -Drafttsdb.queries.remote} sets another number for the clusters with remote shards.
  */
 class PrometheusQueriesTest {
 
@@ -74,8 +75,41 @@ class PrometheusQueriesTest {
             .start()
             .nodes();
     store(theirs, nodes.getFirst().http());
+    compareAcrossNodes("remote shards", theirs, nodes);
+  }
+
+  /** The other nodes have some of the shards each, so they mix local and remote results. */
+  @Test
+  void aNodeWithoutDataAnswersAlikeWithTheBitsOfAllOthers() throws Exception {
+    URI theirs = startPrometheus();
+    List<NodeProcess> nodes =
+        workshop
+            .cluster(5, "shards = 3", "replicas = 3", "enable-feature = " + EXPERIMENTAL)
+            .start()
+            .nodes();
+    NodeProcess empty = nodes.getFirst();
+    Duration limit = Duration.ofMinutes(3);
+    empty.await(
+        "three shards have three copies each",
+        limit,
+        () ->
+            nodes.stream()
+                        .flatMap(node -> node.shards().stream())
+                        .filter(shard -> shard > 0)
+                        .count()
+                    == 9
+                && empty.get("/api/v1/cluster/settings").body().contains("\"replicas\" : \"3\""));
+    assertThat(empty.change("POST", "members/" + empty.name() + "/drain").statusCode())
+        .isEqualTo(200);
+    empty.await("it has only shard 0", limit, () -> empty.shards().equals(List.of(0)));
+    store(theirs, empty.http());
+    compareAcrossNodes("a node without data", theirs, nodes);
+  }
+
+  private void compareAcrossNodes(String storage, URI theirs, List<NodeProcess> nodes)
+      throws Exception {
     int queries = Integer.getInteger("rafttsdb.queries.remote", queries());
-    compare("remote shards", theirs, nodes.stream().map(NodeProcess::http).toList(), queries);
+    compare(storage, theirs, nodes.stream().map(NodeProcess::http).toList(), queries);
     List<String> counters =
         nodes
             .getFirst()
