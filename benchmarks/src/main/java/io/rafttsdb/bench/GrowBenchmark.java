@@ -49,6 +49,7 @@ final class GrowBenchmark {
     Path data = given.path("--data", "data");
     Path backups = data.resolve("grow-backup");
     DurableFiles.delete(backups);
+    Files.createDirectories(backups);
     long samples;
     try (LocalNodes nodes = new LocalNodes(data.resolve("grow"), SHARDS)) {
       new GrowBenchmark(nodes).grow(workload, given.number("--seconds", 30));

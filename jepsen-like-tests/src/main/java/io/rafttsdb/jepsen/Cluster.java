@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen;
 
+import java.util.stream.Stream;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Ground.Member;
@@ -27,7 +28,8 @@ public final class Cluster implements AutoCloseable {
   private final Ground ground;
   private final List<String> settings;
   private final List<NodeProcess> nodes = new ArrayList<>();
-  private final HttpClient http =
+  private final List<NodeProcess> retired = new ArrayList<>();
+ private final HttpClient http =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(2))
@@ -110,6 +112,17 @@ public final class Cluster implements AutoCloseable {
 
   public List<NodeProcess> nodes() {
     return nodes;
+  }
+
+  /** Kills a node that was removed from the cluster, and takes it out of {@link #nodes}. */
+  public void retire(NodeProcess node) {
+    node.kill();
+    nodes.remove(node);
+    retired.add(node);
+  }
+
+  public List<NodeProcess> presentAndRetired() {
+    return Stream.concat(nodes.stream(), retired.stream()).toList();
   }
 
   /** The node with the given number, counting from 1. */

@@ -34,7 +34,7 @@ public enum Scaling {
 
   private static final int SHARDS = 6;
   private static final int FAULTS_PER_PHASE = 4;
-  private static final Duration STEP_MAX = Duration.ofMinutes(6);
+  private static final Duration STEP_MAX = Duration.ofMinutes(4);
   private static final String CLUSTER = "/api/v1/cluster/";
 
   private static final Fault SPLITTING = step("split", Scaling::split);
@@ -123,9 +123,9 @@ public enum Scaling {
   private static Remedy shrink(Scene scene, RandomGenerator random) {
     for (Victim victim : Victim.values()) {
       NodeProcess node = scene.cluster().nodes().getLast();
-      changeWithCrash(scene, random, victim, "DELETE", "members/" + node.name() + "?wait=200ms");
-      node.kill();
-      scene.cluster().nodes().remove(node);
+      changeWithCrash(scene, random, victim, "POST", "members/" + node.name() + "/drain?wait=200ms");
+ awaitDone(scene, "DELETE", "members/" + node.name());
+      scene.cluster().retire(node);
       awaitEven(scene);
     }
     return () -> {};

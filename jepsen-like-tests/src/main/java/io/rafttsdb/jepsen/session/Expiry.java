@@ -57,7 +57,7 @@ final class Expiry {
       stage.startNodes();
       load.lastReads().read();
       load.observations().states();
-      load.observations().divergenceInLogs();
+      load.observations().divergenceInLogs(stage.cluster().nodes());
       History history = stage.recorder().history();
       return run.result(
           stage,

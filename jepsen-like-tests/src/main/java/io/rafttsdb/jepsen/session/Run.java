@@ -136,7 +136,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     if (rounds.stream().allMatch(Round::isPassed)) {
       rounds.add(end(stage, load));
     }
-    load.observations().divergenceInLogs();
+    load.observations().divergenceInLogs(stage.cluster().presentAndRetired());
     History history = stage.recorder().history();
     List<NodeState> states = stage.watch().states();
     List<Verdict> verdicts = new ArrayList<>(others);

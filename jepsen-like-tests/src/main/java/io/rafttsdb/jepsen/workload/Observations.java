@@ -124,9 +124,7 @@ public final class Observations {
   }
 
   /** Records what the nodes have logged about diverged replicas, in all their starts. */
-  public void divergenceInLogs() {
-    for (NodeClient node : client.nodes()) {
-      add(node.name(), divergence(node.process().output()));
+  public void divergenceInLogs(List<NodeProcess> nodes) { for (NodeProcess node : nodes) { add(node.name(), divergence(node.output()));
     }
   }
 
