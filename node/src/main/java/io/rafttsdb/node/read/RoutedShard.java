@@ -64,7 +64,8 @@ final class RoutedShard implements ShardSource {
   @Override
   public boolean isExpectedHere() {
     return !read.node.isRemoteOnly
-        && (!map.hasStoredPlacement() || map.placement().isHolder(map.self().id(), shard));
+        && (!map.hasStoredPlacement() || map.placement().isHolder(map.self().id(), shard))
+        && !ShardLocator.isLeaving(map, shard, map.self().id());
   }
 
   @Override

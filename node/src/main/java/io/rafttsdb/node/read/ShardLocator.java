@@ -96,10 +96,20 @@ public final class ShardLocator implements MetricSource {
     }
     Preference kept = preferred.get(shard);
     holders.sort(
-        Comparator.comparing((Member each) -> each.id().equals(self) == isRemoteOnly)
+        Comparator.comparing((Member each) -> isLeaving(map, shard, each.id()))
+            .thenComparing(each -> each.id().equals(self) == isRemoteOnly)
             .thenComparing(each -> kept == null || !each.id().equals(kept.memberId))
             .thenComparing(each -> !isNear.test(each.id())));
     return holders;
+  }
+
+  /**
+   * Such a holder is asked last. It is not told when it has left the group, and a read would wait
+   * there for entries that never come.
+   */
+  static boolean isLeaving(ShardMap map, int shard, String memberId) {
+    return map.hasStoredPlacement()
+        && map.placement().row(shard).filter(row -> !row.wanted().contains(memberId)).isPresent();
   }
 
   void prefer(int shard, Member member) {

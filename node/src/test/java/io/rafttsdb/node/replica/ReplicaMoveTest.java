@@ -74,6 +74,11 @@ class ReplicaMoveTest {
       // The giver has slept through its removal, and is wanted again with its old directory.
       int last = others.getLast();
       move(nodes, nodes.shards(last).self().id(), giverId);
+      await("a leaving voter reads from those that stay")
+          .atMost(LIMIT)
+          .until(() ->
+              nodes.get(last, "/api/v1/labels").statusCode() == 200
+                  && kept.metricSum(last, "remote_shard_received_bytes_total") > 0);
       nodes.start(giver);
       await().atMost(LIMIT).until(() -> Files.notExists(kept.directory(last, SHARD)));
       assertThat(kept.awaitVoter(giver, SHARD)).isEqualTo(2 * KeptReplicas.SERIES);
