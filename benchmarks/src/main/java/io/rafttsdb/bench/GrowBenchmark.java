@@ -32,7 +32,7 @@ final class GrowBenchmark {
   private static final int SHARDS = 6;
   private static final int WRITERS = 12;
   private static final int READERS = 6;
-  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final double MIB = 1 << 20;
 
   private final InstantSource clock = InstantSource.system();
@@ -45,7 +45,7 @@ final class GrowBenchmark {
   public static void main(String[] arguments) throws Exception {
     Arguments given = Arguments.parse(arguments, "--series", "--samples", "--seconds", "--data");
     Workload workload =
-        new Workload("grow", given.number("--series", 10_000), given.number("--samples", 2_000));
+        new Workload("grow", given.number("--series", 10_000), given.number("--samples", 1_400));
     Path data = given.path("--data", "data");
     Path backups = data.resolve("grow-backup");
     DurableFiles.delete(backups);
@@ -70,14 +70,22 @@ final class GrowBenchmark {
       throws IOException, InterruptedException, ExecutionException {
     nodes.found(NODES);
     System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
-    IngestRun.write(workload, nodes.url(0), clock);
+    var _ =
+        IngestRun.write(
+            workload,
+            workload.requestsPerStep(),
+            sender -> List.of(nodes.url(sender % NODES)),
+            clock,
+            () -> {});
     nodes.startSpares(NODES);
     IngestRun.Action rest = () -> TimeUnit.SECONDS.sleep(seconds);
     measure("warming up", rest);
     nodes.await("blocks to be built", () -> nodes.highest("raft_tsdb_blocks_pending") == 0);
     measure("three nodes", rest);
-    measure("moving", nodes::addSpares);
+    measure("growing", nodes::addSpares);
     measure("six nodes", rest);
+    // Now the receivers' JVMs are warm, as in a cluster that has run for a while.
+    measure("moving again", nodes::drainAndRefillLast);
   }
 
   /** Writes and queries through the first three nodes for as long as the action takes. */

@@ -63,15 +63,29 @@ final class LocalNodes implements AutoCloseable {
   /** Returns once they have their share. */
   void addSpares() throws IOException, InterruptedException {
     for (; members < processes.size(); members++) {
-      String target = "/api/v1/cluster/members?name=" + name(members) + "&http=" + http(members);
-      await(
-          name(members) + " to be added",
-          () -> {
-            new NodeBlocks(url(0)).post(target);
-            return true;
-          });
+      add(members);
     }
     awaitEven();
+  }
+
+  void drainAndRefillLast() throws IOException, InterruptedException {
+    change("members/" + name(members - 1) + "/drain");
+    add(members - 1);
+    awaitEven();
+  }
+
+  private void add(int node) throws IOException, InterruptedException {
+    change("members?name=" + name(node) + "&http=" + http(node));
+  }
+
+  /** Not by the command line, whose JVM would disturb a measurement. */
+  private void change(String target) throws IOException, InterruptedException {
+    await(
+        target,
+        () -> {
+          new NodeBlocks(url(0)).post("/api/v1/cluster/" + target);
+          return true;
+        });
   }
 
   private void start(int nodes, String settings) throws IOException, InterruptedException {

@@ -1,6 +1,5 @@
 package io.rafttsdb.jepsen;
 
-import java.util.stream.Stream;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Ground.Member;
@@ -15,6 +14,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -29,7 +29,7 @@ public final class Cluster implements AutoCloseable {
   private final List<String> settings;
   private final List<NodeProcess> nodes = new ArrayList<>();
   private final List<NodeProcess> retired = new ArrayList<>();
- private final HttpClient http =
+  private final HttpClient http =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(2))

@@ -123,8 +123,9 @@ public enum Scaling {
   private static Remedy shrink(Scene scene, RandomGenerator random) {
     for (Victim victim : Victim.values()) {
       NodeProcess node = scene.cluster().nodes().getLast();
-      changeWithCrash(scene, random, victim, "POST", "members/" + node.name() + "/drain?wait=200ms");
- awaitDone(scene, "DELETE", "members/" + node.name());
+      changeWithCrash(
+          scene, random, victim, "POST", "members/" + node.name() + "/drain?wait=200ms");
+      awaitDone(scene, "DELETE", "members/" + node.name());
       scene.cluster().retire(node);
       awaitEven(scene);
     }

@@ -124,7 +124,9 @@ public final class Observations {
   }
 
   /** Records what the nodes have logged about diverged replicas, in all their starts. */
-  public void divergenceInLogs(List<NodeProcess> nodes) { for (NodeProcess node : nodes) { add(node.name(), divergence(node.output()));
+  public void divergenceInLogs(List<NodeProcess> nodes) {
+    for (NodeProcess node : nodes) {
+      add(node.name(), divergence(node.output()));
     }
   }
 
