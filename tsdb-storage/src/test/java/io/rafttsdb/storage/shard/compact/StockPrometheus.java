@@ -54,6 +54,7 @@ public final class StockPrometheus implements AutoCloseable {
     List<String> log = new ArrayList<>();
     try {
       URI http = null;
+      boolean isReady = false;
       BufferedReader lines = process.inputReader(UTF_8);
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         log.add(line);
@@ -61,7 +62,8 @@ public final class StockPrometheus implements AutoCloseable {
         if (listening.find()) {
           http = URI.create("http://" + listening.group(1));
         }
-        if (http != null && line.contains("Server is ready")) {
+        isReady |= line.contains("Server is ready"); // the two lines come in either order
+        if (http != null && isReady) {
           Thread.ofVirtual().start(() -> lines.lines().forEach(rest -> {}));
           return new StockPrometheus(process, http);
         }
