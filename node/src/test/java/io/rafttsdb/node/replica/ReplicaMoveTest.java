@@ -98,7 +98,7 @@ class ReplicaMoveTest {
     try (NodesInProcess nodes = new NodesInProcess(root, 2, "shards = 2")) {
       KeptReplicas kept = new KeptReplicas(nodes);
       nodes.start(0, nodes.dataOf(0), nodes.alone(0));
-      for (int hoursAgo = 4; hoursAgo >= 0; hoursAgo--) {
+      for (int hoursAgo = 6; hoursAgo >= 0; hoursAgo--) {
         kept.write(0, Duration.ofHours(hoursAgo));
       }
       await().atMost(LIMIT).until(() -> kept.metricSum(0, "blocks") >= 2);
