@@ -148,7 +148,8 @@ final class PeerWatch {
 
   /**
    * A member without an appender gets no entries. One whose appender was restarted gets them, but
-   * Ratis goes on counting majorities by what the former appender knew.
+   * Ratis goes on counting majorities by what the former appender knew. A leader elected during a
+   * removal keeps the appender of the removed member, and then fails to add it again.
    */
   private Optional<Member> impaired(List<Appender> appenders) {
     for (Appender each : appenders) {
@@ -169,7 +170,10 @@ final class PeerWatch {
         return Optional.of(each);
       }
     }
-    return Optional.empty();
+    return appenders.stream()
+        .filter(each -> !each.isOfNewcomer() && !present.contains(each.getFollowerId().toString()))
+        .map(each -> Member.of(each.getFollower().getPeer()))
+        .findFirst();
   }
 
   /** Replaces the connections of one Ratis server, which its shards share. Thread-safe. */

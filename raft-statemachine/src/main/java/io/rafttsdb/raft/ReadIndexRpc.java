@@ -157,6 +157,10 @@ public final class ReadIndexRpc implements RpcType {
       return member != null && leader.isFollowerBootstrapping(follower);
     }
 
+    boolean isOfNewcomer() {
+      return getLeaderState().isFollowerBootstrapping(getFollower());
+    }
+
     /**
      * Ratis 3.3.0 takes a member that joined as a listener for a newcomer until the term ends, and
      * stops replicating to all newcomers when a later join times out. No public method clears that

@@ -6,6 +6,7 @@ import static io.rafttsdb.raft.TestCluster.samples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import java.net.InetAddress;
@@ -123,6 +124,27 @@ class MembershipTest {
   private void handOver(int to) throws Exception {
     cluster.leader().membership().transfer(cluster.members.get(to), LIMIT);
     await().atMost(PATIENCE).until(() -> cluster.leaderIndex() == to);
+  }
+
+  @Test
+  void aLeaderElectedDuringARemovalStopsReplicatingToTheRemovedMember() throws Exception {
+    cluster.startAll().awaitReady();
+    int leader = cluster.leaderIndex();
+    int staying = (leader + 1) % 3;
+    int leaving = (leader + 2) % 3;
+    List<Member> rest = votersWithout(leaving);
+    RaftGroupAdmin admin = cluster.leader().membership();
+    cluster.stop(leaving);
+    cluster.stop(staying);
+    assertThatThrownBy(() -> admin.change(admin.present(), rest, List.of(), () -> true))
+        .isInstanceOf(ReplicaFailure.class);
+    assumeFalse(admin.present().settled(), "the leader stepped down before the change began");
+
+    cluster.start(staying);
+
+    await()
+        .atMost(LIMIT.multipliedBy(2))
+        .untilAsserted(() -> assertThat(cluster.leader().membership().contacts()).hasSize(1));
   }
 
   /** The deadlock itself needs the timer to wake up within the append that promotes the node. */

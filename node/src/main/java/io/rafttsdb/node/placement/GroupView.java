@@ -3,6 +3,8 @@ package io.rafttsdb.node.placement;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,6 +14,9 @@ import java.util.stream.Stream;
 /**
  * What a shard's leader knows, from which its next step follows as a pure function. Nodes are named
  * by their member ids.
+ *
+ * <p>A change adds or removes one voter, so that old and new majorities overlap. Joint consensus
+ * does not make more safe, since a new leader of Ratis leaves it before it is committed.
  *
  * @param row read linearizably while this node led
  * @param rowRevision of a table since which the row is unchanged. Older reports are ignored, as
@@ -33,9 +38,10 @@ public record GroupView(
     if (useful.size() < listeners.size()) {
       return new GroupStep.Change(voters, useful);
     }
-    List<String> intact = only(voters, node -> node.equals(leader) || !isLost(node));
-    if (intact.size() < voters.size() && hasCompleteMajority(intact)) {
-      return new GroupStep.Change(intact, listeners);
+    List<String> lost = only(voters, node -> !node.equals(leader) && isLost(node));
+    List<String> rest = lost.isEmpty() ? voters : without(voters, lost.getFirst());
+    if (!lost.isEmpty() && hasCompleteMajority(rest)) {
+      return new GroupStep.Change(rest, listeners);
     }
     List<String> holders = only(row.holders(), node -> isWanted(node) || voters.contains(node));
     if (holders.size() < row.holders().size()) {
@@ -58,28 +64,35 @@ public record GroupView(
     if (!pending.isEmpty()) {
       return new GroupStep.Wait(pending + " must receive the log and every block");
     }
-    return intact.size() < voters.size() ? lacksMajority(intact) : new GroupStep.Rest();
+    return lost.isEmpty() ? new GroupStep.Rest() : lacksMajority(rest);
   }
 
-  /** Voters leave in the change that promotes the last of their successors, if Ratis allows it. */
+  /** Voters leave once all their successors vote. */
   private GroupStep swap(List<String> ready) {
     if (!hasCompleteMajority(row.wanted())) {
       return lacksMajority(row.wanted());
     }
-    if (isWanted(leader)) {
-      return 2 * ready.size() < row.wanted().size()
-          ? new GroupStep.Change(row.wanted(), List.of())
-          : promote(ready);
+    if (!isWanted(leader)) {
+      List<String> successors = only(voters, node -> isWanted(node) && isComplete(node));
+      return successors.isEmpty() ? promote(ready) : new GroupStep.HandOver(successors);
     }
-    List<String> successors = only(voters, node -> isWanted(node) && isComplete(node));
-    return successors.isEmpty() ? promote(ready) : new GroupStep.HandOver(successors);
+    if (!ready.isEmpty()) {
+      return promote(ready);
+    }
+    // One that is down goes first, since the group may need the others for its majority.
+    String leaving =
+        Collections.min(
+            only(voters, node -> !isWanted(node)), Comparator.comparing(this::isComplete));
+    return new GroupStep.Change(without(voters, leaving), listeners);
   }
 
-  /** Ratis refuses a change in which half of the voters are new, except from one voter to two. */
   private GroupStep promote(List<String> ready) {
-    List<String> promoted = ready.stream().limit(Math.max(1, voters.size() - 1)).toList();
     return new GroupStep.Change(
-        both(voters, promoted), only(listeners, node -> !promoted.contains(node)));
+        both(voters, ready.subList(0, 1)), without(listeners, ready.getFirst()));
+  }
+
+  private static List<String> without(List<String> nodes, String one) {
+    return only(nodes, node -> !node.equals(one));
   }
 
   private GroupStep lacksMajority(List<String> next) {

@@ -56,7 +56,7 @@ public final class HomeVoters {
     return members.all().stream().filter(member -> next.contains(member.id())).toList();
   }
 
-  /** Ratis refuses a change in which half of the voters are new, so it may take several. */
+  /** Adds or removes one voter, for the reason given in {@link GroupView}. */
   private List<String> step() {
     List<String> target = target();
     List<String> coming = target.stream().filter(node -> !voters.contains(node)).toList();
@@ -66,19 +66,20 @@ public final class HomeVoters {
             .sorted(Comparator.comparing(this::claim).reversed())
             .toList();
     List<String> next = new ArrayList<>(voters);
-    if (going.isEmpty() || voters.size() <= 2) {
-      coming.stream().limit(Math.max(1, voters.size() - 1)).forEach(next::add);
-    } else if (coming.isEmpty()) {
-      // A smaller group can't spare a vote, and a listener that is late may make it unnecessary.
-      return Stream.concat(
-                  target.stream(), survey.eligible().stream().filter(node -> !survey.isDead(node)))
-              .allMatch(this::isReady)
-          ? target
-          : voters;
-    } else {
-      next.set(next.indexOf(going.getFirst()), coming.getFirst());
+    if (going.isEmpty() || (!coming.isEmpty() && voters.size() < WANTED)) {
+      coming.stream().limit(1).forEach(next::add);
+      return next;
     }
-    return next;
+    next.remove(going.getFirst());
+    if (!coming.isEmpty()) {
+      return next.stream().filter(this::isReady).count() > next.size() / 2 ? next : voters;
+    }
+    // A smaller group can't spare a vote, and a listener that is late may make it unnecessary.
+    return Stream.concat(
+                target.stream(), survey.eligible().stream().filter(node -> !survey.isDead(node)))
+            .allMatch(this::isReady)
+        ? next
+        : voters;
   }
 
   private List<String> target() {

@@ -53,7 +53,8 @@ final class GroupViewTest {
   @Test
   void aMoveAddsAListenerSwapsItInAndThenReleasesTheOldNode() {
     assertThat(next("abd", "abcd", "abc", "")).isEqualTo(change("abc", "d"));
-    assertThat(next("abd", "abcd", "abc", "d")).isEqualTo(change("abd", ""));
+    assertThat(next("abd", "abcd", "abc", "d")).isEqualTo(change("abcd", ""));
+    assertThat(next("abd", "abcd", "abcd", "")).isEqualTo(change("abd", ""));
     assertThat(next("abd", "abcd", "abd", "")).isEqualTo(new GroupStep.Shrink(nodes("abd")));
     assertThat(next("abd", "abd", "abd", "")).isEqualTo(new GroupStep.Rest());
   }
@@ -76,7 +77,7 @@ final class GroupViewTest {
   @Test
   void votersLeaveOnlyIfAMajorityOfTheRestHasEveryBlock() {
     reports.remove("b");
-    assertThat(next("abc", "abcde", "abcde", "")).isEqualTo(change("abc", ""));
+    assertThat(next("abc", "abcde", "abcde", "")).isEqualTo(change("abce", ""));
     report("c", REVISION, State.RUNNING, COMMIT, 1);
     assertThat(next("abc", "abcde", "abcde", "")).isInstanceOf(GroupStep.Wait.class);
   }
@@ -88,12 +89,14 @@ final class GroupViewTest {
   }
 
   @Test
-  void fewerThanHalfOfTheVotersAreNewInOneChange() {
+  void aChangeAddsOrRemovesOneVoter() {
     assertThat(next("abc", "abc", "a", "bc")).isEqualTo(change("ab", "c"));
     assertThat(next("abcde", "abcde", "ab", "cde")).isEqualTo(change("abc", "de"));
     assertThat(next("ac", "abc", "ab", "c")).isEqualTo(change("abc", ""));
-    assertThat(next("ade", "abcde", "abc", "de")).isEqualTo(change("abcde", ""));
+    assertThat(next("ade", "abcde", "abc", "de")).isEqualTo(change("abcd", "e"));
     assertThat(next("a", "ab", "ab", "")).isEqualTo(change("a", ""));
+    reports.remove("e");
+    assertThat(next("abc", "abcde", "abcde", "")).isEqualTo(change("abcd", ""));
   }
 
   @Test
@@ -101,6 +104,10 @@ final class GroupViewTest {
     report("c", REVISION, State.LOST, -1, 0);
     assertThat(next("abc", "abc", "abc", "")).isEqualTo(change("ab", ""));
     assertThat(next("abc", "abc", "ab", "")).isInstanceOf(GroupStep.Wait.class);
+    report("b", REVISION, State.LOST, -1, 0);
+    assertThat(next("abc", "abc", "abc", ""))
+        .as("a lost majority")
+        .isInstanceOf(GroupStep.Wait.class);
   }
 
   @Test

@@ -41,7 +41,7 @@ final class HomeVotersTest {
   })
   void votesGoToLiveNodesAcrossZones(String before, int dead, String after) {
     String nodes = before;
-    for (int step = 0; step < 4; step++) {
+    for (int step = 0; step < 8; step++) {
       nodes = next(nodes, dead);
     }
     assertThat(nodes).isEqualTo(after).isEqualTo(next(nodes, dead));
@@ -76,7 +76,7 @@ final class HomeVotersTest {
                 reports,
                 dead < 0 ? Map.of() : Map.of(id(dead), Duration.ofDays(1))),
             id(0));
-    assertThat(next).filteredOn(voters::contains).hasSizeGreaterThan(next.size() / 2);
+    SimulatedCluster.assertOneVoterChanges(voters, next);
     return IntStream.range(0, nodes.length())
         .mapToObj(SimulatedCluster::id)
         .map(id ->

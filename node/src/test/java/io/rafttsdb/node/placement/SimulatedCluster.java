@@ -277,17 +277,20 @@ final class SimulatedCluster {
         assertThat((long) voters.size())
             .as("nor does the copy of a node that is down")
             .isGreaterThanOrEqualTo(Math.min(kept, table.replicas()));
-        assertThat(voters)
-            .filteredOn(group.voters::contains)
-            .as("Ratis refuses a change in which half of the voters are new")
-            .hasSizeGreaterThan(
-                group.voters.size() == 1 && voters.size() == 2 ? 0 : voters.size() / 2);
+        assertOneVoterChanges(group.voters, voters);
         assertThat(group.replicas).containsKeys(voters.toArray(String[]::new));
         group.voters = voters;
         group.listeners = listeners;
       }
     }
     return true;
+  }
+
+  static <T> void assertOneVoterChanges(List<T> before, List<T> after) {
+    long kept = before.stream().filter(after::contains).count();
+    assertThat(before.size() + after.size() - 2 * kept)
+        .as("voters that differ between %s and %s", before, after)
+        .isLessThanOrEqualTo(1);
   }
 
   /** Acts on a table that may have changed since the node read it. */
