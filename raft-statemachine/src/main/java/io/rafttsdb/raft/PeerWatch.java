@@ -149,7 +149,7 @@ final class PeerWatch {
   /**
    * A member without an appender gets no entries. One whose appender was restarted gets them, but
    * Ratis goes on counting majorities by what the former appender knew. A leader elected during a
-   * removal keeps the appender of the removed member, and then fails to add it again.
+   * removal keeps the appender of the removed member, which would poll it for the whole term.
    */
   private Optional<Member> impaired(List<Appender> appenders) {
     for (Appender each : appenders) {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -98,13 +99,30 @@ public final class ReadIndexRpc implements RpcType {
     @Override
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower) {
-      ReadIndexQuorum quorum = quorums.of(division.getGroup().getGroupId());
+      dropAppenderOf(follower.getId(), state);
+      ReadIndexQuorum quorum = quorums.of(division.getMemberId().getGroupId());
       Duration limit = PeerWatch.silenceLimit(division);
       Leader leader =
           new Leader(state, quorum, Silence.ofSmallRequests(limit), Silence.ofLargeRequests(limit));
       Appender appender = new Appender(division, leader, follower);
       quorum.addFollower(state, appender, channelTo(follower.getPeer()));
       return appender;
+    }
+
+    /**
+     * A leader of Ratis 3.3.0 that is elected while a member changes between listener and voter
+     * makes an appender for each role, and fails on the duplicate. So would every later leader. It
+     * counts the replies to the second one, and no public method removes the first.
+     */
+    private static void dropAppenderOf(RaftPeerId follower, LeaderState state) {
+      Predicate<LogAppender> isEarlier = each -> each.getFollowerId().equals(follower);
+      try {
+        Method drop = state.getClass().getDeclaredMethod("stopAndRemoveSenders", Predicate.class);
+        drop.setAccessible(true);
+        drop.invoke(state, isEarlier);
+      } catch (ReflectiveOperationException e) {
+        throw new LinkageError("this version of Ratis can't remove a log appender", e);
+      }
     }
   }
 

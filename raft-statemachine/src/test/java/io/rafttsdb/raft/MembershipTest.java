@@ -147,6 +147,29 @@ class MembershipTest {
         .untilAsserted(() -> assertThat(cluster.leader().membership().contacts()).hasSize(1));
   }
 
+  @Test
+  void aLeaderCanBeElectedDuringAPromotion() throws Exception {
+    cluster = new TestCluster(root, 2);
+    cluster.startAll().awaitReady();
+    int third = cluster.startStranger();
+    makeListener(third);
+    int follower = 1 - cluster.leaderIndex();
+    List<Member> voters = votersWith(third);
+    RaftGroupAdmin admin = cluster.leader().membership();
+    cluster.stop(follower);
+    assertThatThrownBy(() -> admin.change(admin.present(), voters, List.of(), () -> true))
+        .isInstanceOf(ReplicaFailure.class);
+    assumeFalse(admin.present().settled(), "the leader stepped down before the change began");
+
+    cluster.start(follower);
+
+    await()
+        .atMost(LIMIT)
+        .until(() -> cluster.replica(third).status().role() == ReplicaStatus.Role.FOLLOWER);
+    cluster.stop(1 - cluster.leaderIndex()); // so that the new voter must be counted
+    cluster.write(batch("written", 1, 1));
+  }
+
   /** The deadlock itself needs the timer to wake up within the append that promotes the node. */
   @Test
   void aListenerDoesNotWaitForItsTimerWhenItBecomesAVoter() throws Exception {

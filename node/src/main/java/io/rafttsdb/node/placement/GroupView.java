@@ -44,10 +44,11 @@ public record GroupView(
       return new GroupStep.Change(rest, listeners);
     }
     List<String> holders = only(row.holders(), node -> isWanted(node) || voters.contains(node));
-    if (holders.size() < row.holders().size()) {
+    List<String> ready = only(listeners, this::isComplete);
+    if (holders.size() < row.holders().size() && ready.isEmpty()) {
       return new GroupStep.Shrink(holders);
     }
-    List<String> ready = only(listeners, this::isComplete);
+
     List<String> pending =
         only(row.wanted(), node -> !voters.contains(node) && !ready.contains(node));
     if (pending.isEmpty() && !row.wanted().containsAll(voters)) {
@@ -67,7 +68,7 @@ public record GroupView(
     return lost.isEmpty() ? new GroupStep.Rest() : lacksMajority(rest);
   }
 
-  /** Voters leave once all their successors vote. */
+  /** Running voters leave once all their successors vote. */
   private GroupStep swap(List<String> ready) {
     if (!hasCompleteMajority(row.wanted())) {
       return lacksMajority(row.wanted());
@@ -77,7 +78,14 @@ public record GroupView(
       return successors.isEmpty() ? promote(ready) : new GroupStep.HandOver(successors);
     }
     if (!ready.isEmpty()) {
-      return promote(ready);
+      // Until it has heard of its promotion, a listener counts but does not vote. With a dead voter
+      // too, an election at that moment would find no majority, ever. That voter stays a holder.
+      return only(voters, node -> !isWanted(node) && !reports.containsKey(node)).stream()
+          .map(down -> without(voters, down))
+          .filter(rest -> hasCompleteMajority(rest) && voters.size() >= row.wanted().size())
+          .<GroupStep>map(rest -> new GroupStep.Change(rest, listeners))
+          .findFirst()
+          .orElseGet(() -> promote(ready));
     }
     // One that is down goes first, since the group may need the others for its majority.
     String leaving =

@@ -66,7 +66,8 @@ public final class HomeVoters {
             .sorted(Comparator.comparing(this::claim).reversed())
             .toList();
     List<String> next = new ArrayList<>(voters);
-    if (going.isEmpty() || (!coming.isEmpty() && voters.size() < WANTED)) {
+    if (going.isEmpty()
+        || (!coming.isEmpty() && voters.size() < WANTED && isReady(going.getFirst()))) {
       coming.stream().limit(1).forEach(next::add);
       return next;
     }

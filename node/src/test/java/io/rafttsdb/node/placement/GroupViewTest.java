@@ -83,6 +83,14 @@ final class GroupViewTest {
   }
 
   @Test
+  void aDeadVoterLeavesJustBeforeThePromotionButKeepsItsFilesUntilAfterIt() {
+    reports.remove("c");
+    assertThat(next("abd", "abcd", "abc", "d")).isEqualTo(change("ab", "d"));
+    assertThat(next("abd", "abcd", "ab", "d")).isEqualTo(change("abd", ""));
+    assertThat(next("abd", "abcd", "abd", "")).isEqualTo(new GroupStep.Shrink(nodes("abd")));
+  }
+
+  @Test
   void aLeavingLeaderHandsOverFirst() {
     assertThat(next("bcd", "abcd", "abc", "d")).isEqualTo(new GroupStep.HandOver(nodes("bc")));
     assertThat(next("b", "ab", "a", "b")).isEqualTo(change("ab", ""));

@@ -274,8 +274,8 @@ final class SimulatedCluster {
             group.voters.stream()
                 .filter(node -> members.contains(node) && group.replicas.get(node) == State.RUNNING)
                 .count();
-        assertThat((long) voters.size())
-            .as("nor does the copy of a node that is down")
+        assertThat((long) voters.size() + listeners.size())
+            .as("nor does a voter that is down leave before its successor has the data")
             .isGreaterThanOrEqualTo(Math.min(kept, table.replicas()));
         assertOneVoterChanges(group.voters, voters);
         assertThat(group.replicas).containsKeys(voters.toArray(String[]::new));
