@@ -3,6 +3,7 @@ package io.rafttsdb.node.placement;
 import static io.rafttsdb.node.placement.SimulatedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardRow;
 import java.util.ArrayList;
@@ -18,12 +19,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The planner and the shards' leaders with 48 nodes and 96 shards, under random failures. */
+@Slow
 final class LargeClusterTest {
   private static final int NODES = 48;
 
   static IntStream seeds() {
-    boolean isQuick = "quick".equals(System.getProperty("rafttsdb.test.scope"));
-    return IntStream.range(0, Integer.getInteger("rafttsdb.placement.seeds", isQuick ? 1 : 4));
+
+    return IntStream.range(0, Integer.getInteger("rafttsdb.placement.seeds", 4));
   }
 
   @ParameterizedTest
