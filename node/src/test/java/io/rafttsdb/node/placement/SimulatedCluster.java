@@ -59,6 +59,9 @@ final class SimulatedCluster {
   private record Read(Placement table, long revision) {}
 
   private static final class Group {
+    /** Promoted voters whose predecessors have yet to leave. */
+    int successors;
+
     long rowRevision;
     List<String> voters;
     List<String> listeners = List.of();
@@ -276,7 +279,11 @@ final class SimulatedCluster {
                 .count();
         assertThat((long) voters.size() + listeners.size())
             .as("nor does a voter that is down leave before its successor has the data")
-            .isGreaterThanOrEqualTo(Math.min(kept, table.replicas()));
+            .isGreaterThanOrEqualTo(Math.min(kept - group.successors, table.replicas()));
+        group.successors =
+            voters.equals(row.wanted())
+                ? 0
+                : Math.max(0, group.successors + voters.size() - group.voters.size());
         assertOneVoterChanges(group.voters, voters);
         assertThat(group.replicas).containsKeys(voters.toArray(String[]::new));
         group.voters = voters;
