@@ -34,8 +34,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   private static final Duration PAUSE_MAX_LIMIT = Duration.ofHours(1);
 
   // The estimate of a pause, from the measurements in docs/benchmarks.md.
-  private static final long PAUSE_BASE_SECONDS = 3;
-  private static final long SERIES_PER_SECOND = 30_000;
+  private static final long PAUSE_BASE_SECONDS = 6;
+  private static final long SERIES_PER_SECOND = 28_000;
 
   private static final String OVERTAKEN = "the placement table has just changed; try again";
 
