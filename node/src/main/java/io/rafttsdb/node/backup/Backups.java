@@ -68,6 +68,11 @@ public final class Backups {
   /** Size of the pieces in which a file is downloaded; each request holds one in memory. */
   private static final int PIECE_BYTES = 8 << 20;
 
+  /** The node that fetches a piece of a share holds it twice: as it arrives, and joined. */
+  private static final int SHARE_PIECE_BYTES = PIECE_BYTES / 2;
+
+  private static final String SHARE_PREFIX = "share-";
+
   /** The files of a backup; no others are served. */
   private static final Pattern FILE =
       Pattern.compile(
@@ -274,7 +279,8 @@ public final class Backups {
       throw new NoSuchFileException("file \"" + file + "\" in backup " + name);
     }
     Path path = backup.resolve(file);
-    int length = (int) Math.min(PIECE_BYTES, Math.max(0, Files.size(path) - offset));
+    int lengthMax = name.startsWith(SHARE_PREFIX) ? SHARE_PIECE_BYTES : PIECE_BYTES;
+    int length = (int) Math.min(lengthMax, Math.max(0, Files.size(path) - offset));
     limiter.beforeRead(length);
     ByteBuffer piece = ByteBuffer.allocate(length);
     try (FileChannel channel = FileChannel.open(path)) {
@@ -398,7 +404,7 @@ public final class Backups {
 
   /** The name under which a share of another node's backup is read and deleted. */
   static String shareName(Ulid id) {
-    return "share-" + id;
+    return SHARE_PREFIX + id;
   }
 
   /** Writes some shards as a temporary backup, for {@link RemoteShares#order} on another node. */
