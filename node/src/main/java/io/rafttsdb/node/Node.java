@@ -227,7 +227,7 @@ public final class Node implements AutoCloseable {
             (security == null ? "http://" : "https://") + config.self().http(),
             config.alertmanagers(),
             tracker);
-    this.shardJobs = new ShardJobs(table, transport);
+    this.shardJobs = new ShardJobs(table, transport, monitor::answering);
     Backups localBackups =
         new Backups(
             directory.path(),

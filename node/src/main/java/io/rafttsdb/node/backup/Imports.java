@@ -57,7 +57,7 @@ final class Imports {
     this.jobs = jobs;
     this.uploads = uploads;
     this.commands = new ShardCommands(table, peers);
-    this.local = new ShardImport(peers, commands, clock);
+    this.local = new ShardImport(peers, commands, commands::stage, clock);
   }
 
   /**

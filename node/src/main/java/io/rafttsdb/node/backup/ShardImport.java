@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BlockImport;
@@ -36,14 +37,23 @@ final class ShardImport {
 
   private final PeerClient peers;
   private final ShardCommands commands;
+  private final Stager stager;
   private final InstantSource clock;
 
   /** One block at a time, whichever node was asked for it, which bounds the memory. */
   private final Semaphore turn = new Semaphore(1, true);
 
-  ShardImport(PeerClient peers, ShardCommands commands, InstantSource clock) {
+  /** See {@link ShardCommands#stage}. */
+  @FunctionalInterface
+  interface Stager {
+    void stage(Member node, ShardReplica replica, BackupBlock block)
+        throws IOException, InterruptedException;
+  }
+
+  ShardImport(PeerClient peers, ShardCommands commands, Stager stager, InstantSource clock) {
     this.peers = peers;
     this.commands = commands;
+    this.stager = stager;
     this.clock = clock;
   }
 
@@ -163,6 +173,6 @@ final class ShardImport {
           return replica.membership().present();
         };
     return new BlockStaging(
-        piece.ulid(), replica.self(), members, node -> commands.stage(node, replica, piece));
+        piece.ulid(), replica.self(), members, node -> stager.stage(node, replica, piece));
   }
 }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
@@ -11,13 +12,14 @@ import io.rafttsdb.raft.Member;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +36,7 @@ public final class ShardJobs {
 
   private final ShardTable table;
   private final PeerTransport peers;
+  private final Supplier<Set<String>> answering;
   private final JobEndpoint endpoint;
 
   @FunctionalInterface
@@ -51,9 +54,11 @@ public final class ShardJobs {
     T run(ShardHolder holder) throws BackupFailure, IOException, InterruptedException;
   }
 
-  public ShardJobs(ShardTable table, PeerTransport peers) {
+  /** {@code answering} names the other nodes that were up a moment ago. */
+  public ShardJobs(ShardTable table, PeerTransport peers, Supplier<Set<String>> answering) {
     this.table = table;
     this.peers = peers;
+    this.answering = answering;
     this.endpoint = new JobEndpoint(table);
   }
 
@@ -192,17 +197,26 @@ public final class ShardJobs {
     return results;
   }
 
-  /** Prefers few nodes, since each gets a whole copy of an imported block. */
   private List<ShardHolder> assign(
-      ShardMap shards, List<Integer> wanted, Map<Member, String> failed) throws BackupFailure {
+      ShardMap shards, List<Integer> wanted, Map<Member, String> failed)
+      throws BackupFailure, InterruptedException {
+    if (wanted.isEmpty()) {
+      return List.of();
+    }
+    Set<String> up = answering.get();
+    List<Member> asked =
+        wanted.stream()
+            .flatMap(shard -> candidates(shards, shard, failed).stream())
+            .filter(node -> up.contains(node.name()))
+            .distinct()
+            .toList();
+    HolderChoice choice =
+        new HolderChoice(new PeerClient(peers).reports(shards.clusterId(), asked));
     List<ShardHolder> holders = new ArrayList<>();
     List<Integer> left = new ArrayList<>(wanted);
     while (!left.isEmpty()) {
-      Optional<ShardHolder> best =
-          shards.holders(left.getFirst()).stream()
-              .filter(node -> !failed.containsKey(node) && !node.id().equals(shards.self().id()))
-              .map(node -> new ShardHolder(peers, shards, node, heldBy(node, shards, left)))
-              .max(Comparator.comparingInt(holder -> holder.shards().size()));
+      Optional<HolderChoice.Chosen> best =
+          choice.among(candidates(shards, left.getFirst(), failed), left);
       if (best.isEmpty()) {
         throw new BackupFailure(
             Kind.NOT_NOW,
@@ -211,13 +225,15 @@ public final class ShardJobs {
                 + " is available; check `raft-tsdb status`, and try again"
                 + (failed.isEmpty() ? "" : ". " + String.join("; ", failed.values())));
       }
-      holders.add(best.get());
+      holders.add(new ShardHolder(peers, shards, best.get().node(), best.get().shards()));
       left.removeAll(best.get().shards());
     }
     return holders;
   }
 
-  private static List<Integer> heldBy(Member node, ShardMap shards, List<Integer> among) {
-    return among.stream().filter(shard -> shards.placement().isHolder(node.id(), shard)).toList();
+  private static List<Member> candidates(ShardMap shards, int shard, Map<Member, String> failed) {
+    return shards.holders(shard).stream()
+        .filter(node -> !failed.containsKey(node) && !node.id().equals(shards.self().id()))
+        .toList();
   }
 }
