@@ -274,6 +274,10 @@ final class MembershipChanges implements AutoCloseable {
     Placement placement = shards.placement();
     List<String> eligible = new Survey(placement, now, Map.of(), Map.of()).eligible();
     Set<String> answering = answering(shards.home());
+    if (!answering.contains(leaving.id())
+        && !MembershipRules.canElectDuringPromotion(now, answering)) {
+      return Optional.empty(); // HomeVoters promotes one after the removal
+    }
     Map<String, Long> commits = new HashMap<>();
     shards
         .home()

@@ -90,6 +90,16 @@ final class MembershipRules {
   }
 
   /**
+   * Whether the voters that answer are a majority even with one more voter. Until it has heard of
+   * its promotion a listener counts but does not vote, so otherwise an election could fail for
+   * good.
+   */
+  static boolean canElectDuringPromotion(Membership now, Set<String> answering) {
+    long alive = now.voters().stream().filter(voter -> answering.contains(voter.id())).count();
+    return alive > (now.voters().size() + 1) / 2;
+  }
+
+  /**
    * Why a voter can't be removed; empty if it can. {@code answering} has the ids of the members
    * that answer the leader, including its own.
    */

@@ -286,14 +286,16 @@ public final class ShardMembershipReconciler implements AutoCloseable {
    * The next membership change that brings a shard closer to the home shard:
    *
    * <ol>
-   *   <li>A listener that has caught up is promoted if it is a voter in the home shard.
-   *   <li>Nodes that are not in the home shard are removed in the step that promotes the last new
-   *       voter, so that there are never fewer voters than at the end.
+   *   <li>A listener that has caught up is promoted if it is a voter in the home shard, in place of
+   *       any lost voter of its name.
+   *   <li>Nodes that are not in the home shard are removed after the last promotion, or, if they
+   *       are down, once all new voters have caught up.
    *   <li>New nodes that answer become listeners in a separate step: it completes only after they
    *       have received the existing state, and no other change should wait for that.
    * </ol>
    *
-   * <p>A pure function.
+   * <p>A step adds, removes or replaces one voter, since Ratis makes larger changes unsafely or not
+   * at all. A pure function.
    */
   record ReconcileStep(List<Member> voters, List<Member> listeners) {
 
@@ -305,29 +307,40 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     /** Empty if there is nothing to do, or no new node answers or has caught up. */
     static Optional<ReconcileStep> next(
         Membership home, Membership now, Predicate<Member> answers, Predicate<Member> caughtUp) {
-      ReconcileStep present = ofPresentMembers(home, now, caughtUp);
+      ReconcileStep present = ofPresentMembers(home, now, answers, caughtUp);
       return present.isReached(now)
           ? present.withNewListeners(home, now, answers)
           : Optional.of(present);
     }
 
     private static ReconcileStep ofPresentMembers(
-        Membership home, Membership now, Predicate<Member> caughtUp) {
-      List<Member> voters = new ArrayList<>();
-      List<Member> pending = new ArrayList<>();
-      for (Member wanted : home.voters()) {
-        boolean votes = now.isVoter(wanted) || (now.contains(wanted.id()) && caughtUp.test(wanted));
-        (votes ? voters : pending).add(wanted);
+        Membership home, Membership now, Predicate<Member> answers, Predicate<Member> caughtUp) {
+      List<Member> missing = home.voters().stream().filter(each -> !now.isVoter(each)).toList();
+      List<Member> ready =
+          missing.stream().filter(each -> now.contains(each.id()) && caughtUp.test(each)).toList();
+      List<Member> leaving =
+          now.voters().stream()
+              .filter(each -> ready.size() == missing.size() && !home.isVoter(each))
+              .filter(each -> ready.stream().noneMatch(other -> other.name().equals(each.name())))
+              .toList();
+      Optional<Member> down =
+          leaving.size() + ready.size() > 1
+              ? leaving.stream().filter(answers.negate()).findFirst()
+              : Optional.empty();
+      List<Member> voters = new ArrayList<>(now.voters());
+      if (down.isPresent()) {
+        voters.remove(down.get());
+      } else if (!ready.isEmpty()) {
+        voters.removeAll(now.named(ready.getFirst().name()));
+        voters.add(ready.getFirst());
+      } else if (!leaving.isEmpty()) {
+        voters.remove(leaving.getFirst());
       }
-      if (!pending.isEmpty()) {
-        now.voters().stream().filter(voter -> !home.isVoter(voter)).forEach(voters::add);
-      }
-      List<Member> listeners = new ArrayList<>(pending);
-      home.listeners().stream()
-          .filter(each -> !ids(voters).contains(each.id()))
-          .forEach(listeners::add);
-      listeners.removeIf(each -> !now.contains(each.id()));
-      return new ReconcileStep(voters, listeners);
+      return new ReconcileStep(
+          voters,
+          home.all().stream()
+              .filter(each -> now.contains(each.id()) && !ids(voters).contains(each.id()))
+              .toList());
     }
 
     private Optional<ReconcileStep> withNewListeners(

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -122,5 +123,20 @@ final class MembershipRulesTest {
                 .orElseThrow()
                 .reason())
         .contains("replace-node");
+  }
+
+  @Test
+  void aPromotionIsUnsafeIfAnElectionWouldNeedTheNewVoter() {
+    List<Member> five =
+        Stream.of("a", "b", "c", "d", "e")
+            .map(name -> new Member(name, "1", name + ":1", name + ":2"))
+            .toList();
+    Membership ofThree = new Membership(1, true, five.subList(0, 3), five.subList(3, 5));
+    Set<String> allButA = Set.of("b-1", "c-1", "d-1", "e-1");
+    assertThat(MembershipRules.canElectDuringPromotion(ofThree, allButA)).isFalse();
+    assertThat(
+            MembershipRules.canElectDuringPromotion(
+                new Membership(1, true, five, List.of()), allButA))
+        .isTrue();
   }
 }

@@ -156,6 +156,31 @@ final class ShardMembershipReconcilerTest {
     assertThat(ReconcileStep.isSame(home, home)).isTrue();
   }
 
+  @Test
+  void aShardThatIsTwoChangesBehindDropsAVoterThatIsDownFirst() {
+    assertThat(
+            ReconcileStep.next(
+                members(List.of(A, B)),
+                members(List.of(A, B, C, D)),
+                Set.of(A, B, C)::contains,
+                ALL))
+        .contains(step(List.of(A, B, C)));
+    assertThat(
+            ReconcileStep.next(
+                members(List.of(A, B, D)),
+                members(List.of(A, B, C), D),
+                Set.of(A, B, D)::contains,
+                ALL))
+        .contains(step(List.of(A, B), D));
+    assertThat(
+            ReconcileStep.next(
+                members(List.of(A, B, C_ANEW)),
+                members(List.of(A, B, C), C_ANEW),
+                Set.of(A, B, C_ANEW)::contains,
+                ALL))
+        .contains(step(List.of(A, B, C_ANEW)));
+  }
+
   /** From any members to any others, there is an end, and it is right. */
   @Test
   void membershipConvergesToThatOfTheFirstShard() {
@@ -166,9 +191,18 @@ final class ShardMembershipReconcilerTest {
       int steps = 0;
       Optional<ReconcileStep> next = ReconcileStep.next(home, now, ALL, ALL);
       while (next.isPresent()) {
-        now = members(next.get().voters(), next.get().listeners().toArray(Member[]::new));
+        List<Member> before = now.voters();
+        List<Member> after = next.get().voters();
+        assertThat(
+                Stream.concat(before.stream(), after.stream())
+                    .filter(each -> before.contains(each) != after.contains(each))
+                    .map(Member::name)
+                    .distinct())
+            .as("a step adds, removes or replaces one voter")
+            .hasSizeLessThan(2);
+        now = members(after, next.get().listeners().toArray(Member[]::new));
         steps++;
-        assertThat(steps).isLessThan(5);
+        assertThat(steps).isLessThan(6);
         next = ReconcileStep.next(home, now, ALL, ALL);
       }
       assertThat(ReconcileStep.isSame(home, now)).isTrue();
