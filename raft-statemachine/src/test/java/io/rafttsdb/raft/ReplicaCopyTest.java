@@ -6,10 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.storage.api.RateLimiter;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,6 +82,44 @@ class ReplicaCopyTest {
 
       await().atMost(PATIENCE).until(() -> leader.isDismissed() || !cluster.failures.isEmpty());
       assertThat(cluster.failures).isEmpty();
+    }
+  }
+
+  @Test
+  void aCopyWaitsForItsRateAndResumesAfterAnInterrupt() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1).startAll()) {
+      // Incompressible, and several pieces long, since the first piece never waits.
+      Random random = new Random(1);
+      SampleBatch.Builder batch = new SampleBatch.Builder();
+      for (int i = 0; i < 10_000; i++) {
+        batch
+            .series(Labels.of("__name__", "m" + Long.toHexString(random.nextLong())))
+            .sample(TestCluster.START_MS, Double.doubleToRawLongBits(random.nextDouble()));
+      }
+      cluster.write(batch.build());
+      ShardReplica leader = cluster.leader();
+      long index = leader.awaitReadable(PATIENCE);
+      leader.prepared().storage.snapshots().request(index);
+      leader.prepared().wake.run();
+      await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
+      cluster.members.add(
+          new Member("receiver", "abc", TestCluster.HOST + ":0", TestCluster.HOST + ":0"));
+      Files.createDirectory(cluster.directory(1));
+      ShardSetup target = cluster.setup(1);
+
+      FutureTask<Boolean> slow =
+          new FutureTask<>(() -> {
+            ReplicaCopy.pull(target, leader.self(), index, List.of(leader.self()), () -> 1);
+            return true;
+          });
+      Thread thread = Thread.startVirtualThread(slow);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> slow.isDone() || LockSupport.getBlocker(thread) instanceof RateLimiter);
+      thread.interrupt();
+      assertThatThrownBy(slow::get).hasCauseInstanceOf(InterruptedException.class);
+
+      pull(target, leader, index);
     }
   }
 

@@ -19,6 +19,11 @@ public record MoveForecast(long replicas, long bytes, Duration time) {
   /** An allowance for the snapshot and the changes of members. */
   private static final long SECONDS_PER_MOVE = 3;
 
+  /**
+   * A block is downloaded, verified and hashed, one after the other and each at {@code move_rate}.
+   */
+  private static final long PASSES = 3;
+
   public static MoveForecast ofDrain(Survey survey, String node) {
     List<ShardRow> rows = rows(survey).filter(row -> row.holders().contains(node)).toList();
     if (survey.table().isOnAllNodes()) {
@@ -76,7 +81,7 @@ public record MoveForecast(long replicas, long bytes, Duration time) {
   private static MoveForecast of(Survey survey, long replicas, long bytes, int receivers) {
     long rounds = Math.ceilDiv(replicas, Math.max(1, receivers));
     long secondsEach =
-        bytes / Math.max(1, replicas) / survey.table().policy().moveBytesPerSecond()
+        PASSES * bytes / Math.max(1, replicas) / survey.table().policy().moveBytesPerSecond()
             + SECONDS_PER_MOVE;
     return new MoveForecast(replicas, bytes, Duration.ofSeconds(rounds * secondsEach));
   }

@@ -168,9 +168,13 @@ public final class Planner {
     return report != null && report.spareDiskBytes() <= 0;
   }
 
-  /** A removed node goes even without a successor, as it no longer provides a copy. */
+  /** A removed node goes first, and even without a successor, as it no longer provides a copy. */
   private void vacate(ShardRow row, Predicate<String> mustGo) {
-    String leaving = row.wanted().stream().filter(mustGo).findFirst().orElse(null);
+    String leaving =
+        row.wanted().stream()
+            .filter(mustGo)
+            .min(Comparator.comparing(survey.members()::contains))
+            .orElse(null);
     if (leaving == null) {
       return;
     }

@@ -104,6 +104,17 @@ final class PlannerTest {
     assertThat(cluster.table.draining()).isEmpty();
   }
 
+  @Test
+  void aDeadNodeWithoutASuccessorDoesNotHoldUpTheRemovalOfAnother() {
+    SimulatedCluster five = new SimulatedCluster(1, 5, 2, 5);
+    five.down.add(id(0));
+    five.dead.add(id(0));
+    five.members.remove(id(1));
+    five.settle();
+    assertThat(five.shardsOn(id(1))).isZero();
+    assertThat(five.shardsOn(id(0))).isEqualTo(2);
+  }
+
   private void kill(int node) {
     cluster.down.add(id(node));
     cluster.dead.add(id(node));
@@ -151,9 +162,9 @@ final class PlannerTest {
     cluster.members.addAll(List.of(id(3), id(4), id(5)));
     cluster.table = cluster.table.withDraining(List.of(id(0)));
     assertThat(MoveForecast.ofDrain(cluster.survey(), id(0)).text())
-        .isEqualTo("12 replicas (7680 MiB) left, about 52s");
+        .isEqualTo("12 replicas (7680 MiB) left, about 2m12s");
     assertThat(MoveForecast.ofFill(cluster.survey(), id(3)).text())
-        .isEqualTo("7 replicas (4480 MiB) left, about 1m31s");
+        .isEqualTo("7 replicas (4480 MiB) left, about 3m51s");
   }
 
   @Test
