@@ -78,7 +78,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The move of a replica has made no progress for {{ $value | humanizeDuration }}"
-          description: raft-tsdb placement shows its step. Check the logs of the receiving node and of the shard's leader.
+          description: raft-tsdb placement shows its step. Check the logs of the receiving node and of the shard's leader. If it shows no move, a drain can't continue; repeat drain-node to see why.
       # If the pause keeps the cluster from storing its own metrics, RaftTsdbMetricsMissing fires instead, and this one when writes resume.
       - alert: RaftTsdbSplitPausesWrites
         expr: max by (job) (raft_tsdb_split_pause_seconds unless on (job, instance) up{job="raft-tsdb"} == 0) > 120

@@ -69,6 +69,11 @@ final class MoveProgress {
     return Duration.ofNanos(track == null ? 0 : nanos - track.advancedNanos);
   }
 
+  Duration longestStall() {
+    return Duration.ofNanos(
+        tracks.values().stream().mapToLong(track -> nanos - track.advancedNanos).max().orElse(0));
+  }
+
   /** At the speed seen so far, or else at the limit. Null unless the move is copying. */
   @Nullable Long secondsLeft(Move move, long bytesPerSecondMax) {
     Track track = tracks.get(new Key(move));

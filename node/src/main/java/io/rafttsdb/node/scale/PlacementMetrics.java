@@ -61,7 +61,7 @@ public final class PlacementMetrics implements MetricSource {
         moves.stream().mapToLong(Move::bytesLeft).sum());
     sink.gauge(
         PREFIX + "move_stalled_seconds",
-        "The longest time for which a present move has made no progress.",
-        moves.stream().mapToLong(move -> progress.stalled(move).toSeconds()).max().orElse(0));
+        "The longest time for which a present move or drain has made no progress.",
+        progress.longestStall().toSeconds());
   }
 }

@@ -26,7 +26,17 @@ record PlacementReport(
     List<ShardHealth> shards = ShardHealth.ofAll(view);
     List<Move> moves = shards.stream().flatMap(shard -> shard.moves().stream()).toList();
     MoveProgress before = previous == null ? MoveProgress.NONE : previous.progress;
-    return new PlacementReport(view, shards, moves, before.after(moves, nanos), nanos);
+    List<Move> watched = moves.isEmpty() ? unplannedDrains(view.placement()) : moves;
+    return new PlacementReport(view, shards, moves, before.after(watched, nanos), nanos);
+  }
+
+  /** While no other move explains the wait, these have no receiver, and count as stalled. */
+  private static List<Move> unplannedDrains(Placement table) {
+    return table.rows().stream()
+        .filter(row -> row.shard() != Placement.HOME_SHARD)
+        .filter(row -> row.wanted().stream().anyMatch(table.draining()::contains))
+        .map(row -> new Move(row.shard(), List.of(), null, Move.Step.WAITING, 0, 0, 0, ""))
+        .toList();
   }
 
   /** What needs no reports. */

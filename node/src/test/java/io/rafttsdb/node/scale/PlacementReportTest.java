@@ -30,6 +30,7 @@ final class PlacementReportTest {
 
   private final Map<String, NodeReport> reports = new HashMap<>();
   private @Nullable PlacementReport last;
+  private List<String> draining = List.of();
 
   private static List<String> ids(String names) {
     return MEMBERS.stream().filter(each -> names.contains(each.name())).map(Member::id).toList();
@@ -56,7 +57,9 @@ final class PlacementReportTest {
 
   private PlacementReport look(String wanted, String holders, int second) {
     ShardRow row = new ShardRow(1, Piece.WHOLE, ids(wanted), ids(holders), "");
-    Placement table = new Placement(new UUID(1, 1), 1, 3, 2, List.of(row), null, ScaleGoal.NONE);
+    Placement table =
+        new Placement(new UUID(1, 1), 1, 3, 2, List.of(row), null, ScaleGoal.NONE)
+            .withDraining(draining);
     ClusterView view =
         new ClusterView(table, new Membership(1, true, MEMBERS, List.of()), Map.copyOf(reports));
     last = PlacementReport.of(view, last, second * SECOND);
@@ -109,6 +112,21 @@ final class PlacementReportTest {
 
     assertThat(progress.stalled(queued)).isZero();
     assertThat(progress.after(List.of(queued), 90 * SECOND).stalled(queued)).hasSeconds(30);
+  }
+
+  @Test
+  void aDrainThatFindsNoReceiverIsStalled() {
+    run("abc", "abc", false);
+    var _ = look("abc", "abc", 0);
+    draining = ids("c");
+    var _ = look("abc", "abc", 10);
+    assertThat(look("abc", "abc", 70).progress().longestStall()).hasSeconds(60);
+    assertThat(copied(100, 80).progress().longestStall()).isZero();
+    assertThat(copied(100, 90).progress().longestStall()).hasSeconds(10);
+
+    run("abd", "abd", false);
+    var _ = look("abd", "abd", 100);
+    assertThat(look("abd", "abd", 160).progress().longestStall()).isZero();
   }
 
   @Test
