@@ -325,7 +325,10 @@ public final class ShardMembershipReconciler implements AutoCloseable {
               .toList();
       Optional<Member> down =
           leaving.size() + ready.size() > 1
-              ? leaving.stream().filter(answers.negate()).findFirst()
+              ? leaving.stream()
+                  .filter(answers.negate())
+                  .filter(each -> ready.isEmpty() || hasMajorityWithout(each, now, answers))
+                  .findFirst()
               : Optional.empty();
       List<Member> voters = new ArrayList<>(now.voters());
       if (down.isPresent()) {
@@ -341,6 +344,12 @@ public final class ShardMembershipReconciler implements AutoCloseable {
           home.all().stream()
               .filter(each -> now.contains(each.id()) && !ids(voters).contains(each.id()))
               .toList());
+    }
+
+    private static boolean hasMajorityWithout(
+        Member leaving, Membership now, Predicate<Member> answers) {
+      List<Member> rest = now.voters().stream().filter(each -> !each.equals(leaving)).toList();
+      return rest.stream().filter(answers).count() > rest.size() / 2;
     }
 
     private Optional<ReconcileStep> withNewListeners(

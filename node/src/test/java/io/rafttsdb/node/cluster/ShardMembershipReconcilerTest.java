@@ -181,6 +181,18 @@ final class ShardMembershipReconcilerTest {
         .contains(step(List.of(A, B, C_ANEW)));
   }
 
+  /** The shard has a leader, so the silent voter has only missed one request. */
+  @Test
+  void aSilentVoterStaysWhileTheMajorityDependsOnIt() {
+    assertThat(
+            ReconcileStep.next(
+                members(List.of(A, C_ANEW)),
+                members(List.of(A, B, C), C_ANEW),
+                Set.of(A, C_ANEW)::contains,
+                ALL))
+        .contains(step(List.of(A, B, C_ANEW)));
+  }
+
   /** From any members to any others, there is an end, and it is right. */
   @Test
   void membershipConvergesToThatOfTheFirstShard() {
