@@ -53,6 +53,10 @@ final class MembersCommandTest {
   }
 
   private Node start(String name, Ports ports, boolean join) throws Exception {
+    return start(name, directory.resolve(name), ports, join);
+  }
+
+  private Node start(String name, Path data, Ports ports, boolean join) throws Exception {
     String conf =
         """
         raft-tsdb {
@@ -64,7 +68,7 @@ final class MembersCommandTest {
           join = %s
         }
         """
-            .formatted(name, ports.http, ports.raft, directory.resolve(name), join, join);
+            .formatted(name, ports.http, ports.raft, data, join, join);
     Path file = Files.writeString(directory.resolve(name + ".conf"), conf);
     Node node =
         Node.start(
@@ -140,6 +144,21 @@ final class MembersCommandTest {
         .containsPattern("node1 +voter +leads")
         .doesNotContain("node2");
     notDone(asked(first, add), "it was removed from the cluster");
+  }
+
+  @Test
+  void aVoterThatStillRunsIsNotReplaced() throws Exception {
+    Ports old = Ports.take();
+    Ports fresh = Ports.take();
+    start("node1", old, false);
+    start("node1", directory.resolve("fresh"), fresh, true);
+    await().atMost(START_MAX).until(() -> asked(old, "members").out().contains("leads"));
+    String http = "127.0.0.1:" + fresh.http;
+
+    notDone(
+        asked(old, "replace-node", "node1", "--http", http, "--raft", "127.0.0.1:" + fresh.raft),
+        "node1 is still running at 127.0.0.1:" + old.http);
+    assertThat(asked(old, "members").out()).doesNotContain(http);
   }
 
   @Test

@@ -194,6 +194,7 @@ final class JoinJob {
         && (isPlaced() ? now.settled() : ShardMembershipReconciler.areSettled(shards))) {
       return new ChangeResult.Done(node.name() + " is a voter");
     }
+    requirePredecessorStopped(node);
     step = "the node is starting";
     awaitRunning(node);
     if (!peers.isListening(goal.node().raft())) {
@@ -216,10 +217,30 @@ final class JoinJob {
             replica.membership().present(), node, !present().placement().zones().isEmpty())) {
       return new ChangeResult.Done(node.name() + " is a member now");
     }
+    requirePredecessorStopped(node); // it may have come back meanwhile
     step = "promoting the node to voter";
     give(node, RoleChange.Role.VOTER);
     awaitFollowed();
     return new ChangeResult.Done(node.name() + " is a voter now");
+  }
+
+  /** Swapping two voters in one step is safe in Ratis only if the old one no longer votes. */
+  private void requirePredecessorStopped(Member node) throws Ended, InterruptedException {
+    for (Member voter : replica.membership().present().voters()) {
+      if (voter.name().equals(node.name())
+          && !voter.id().equals(node.id())
+          && !voter.httpAddress().equals(node.httpAddress())
+          && stateOf(voter, replica).filter(NodeState::runs).isPresent()) {
+        throw new Ended(
+            new ChangeResult.Refused(
+                voter.name()
+                    + " is still running at "
+                    + voter.httpAddress()
+                    + ", and only a lost voter can be replaced. If the others are a majority"
+                    + " without it, stop it and retry; or use add-node with another name, and"
+                    + " then remove-node"));
+      }
+    }
   }
 
   private ShardMap present() {
