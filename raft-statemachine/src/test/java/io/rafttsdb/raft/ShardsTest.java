@@ -248,14 +248,12 @@ class ShardsTest {
   }
 
   private int leaderOf(int shard) {
-    await().atMost(PATIENCE).until(() -> presentLeader(shard) >= 0);
-    return presentLeader(shard);
+    return await().atMost(PATIENCE).until(() -> presentLeader(shard), node -> node >= 0);
   }
 
   private int presentLeader(int shard) {
     for (Map.Entry<Integer, RaftNode> node : nodes.entrySet()) {
-      ReplicaStatus status = node.getValue().shards().get(shard).status();
-      if (status.ready() && status.role() == ReplicaStatus.Role.LEADER) {
+      if (node.getValue().replica(shard).map(ShardReplica::status).filter(status -> status.ready() && status.role() == ReplicaStatus.Role.LEADER).isPresent()) {
         return node.getKey();
       }
     }
@@ -268,7 +266,7 @@ class ShardsTest {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
       try {
-        ShardReplica leader = node(leaderOf(shard)).shards().get(shard);
+        ShardReplica leader = node(leaderOf(shard)).replica(shard).orElseThrow();
         AppendResult result =
             TestCluster.append(leader, batch).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         assertThat(result).isInstanceOf(AppendResult.Applied.class);
@@ -290,7 +288,7 @@ class ShardsTest {
   }
 
   private long samplesOn(int node, int shard) throws Exception {
-    ShardReplica replica = node(node).shards().get(shard);
+    ShardReplica replica = node(node).replica(shard).orElseThrow();
     long _ = replica.awaitReadable(PATIENCE);
     return TestCluster.samples(replica);
   }
