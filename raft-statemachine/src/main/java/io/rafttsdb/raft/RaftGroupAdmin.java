@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -59,6 +60,7 @@ public final class RaftGroupAdmin {
   private final RaftServer.Division division;
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
+  private final AtomicInteger transfers = new AtomicInteger();
 
   private volatile @Nullable Parsed parsed;
   private volatile boolean isDemotionReported;
@@ -280,10 +282,20 @@ public final class RaftGroupAdmin {
       throws NotLeader, Unavailable, InterruptedException {
     TransferLeadershipRequest request = transferRequest(to.peerId(), limit);
     long deadline = System.nanoTime() + limit.multipliedBy(2).toNanos();
-    await(
-        () -> server.transferLeadershipAsync(request),
-        () -> System.nanoTime() - deadline < 0,
-        "transferring leadership to " + to.name());
+    transfers.incrementAndGet();
+    try {
+      await(
+          () -> server.transferLeadershipAsync(request),
+          () -> System.nanoTime() - deadline < 0,
+          "transferring leadership to " + to.name());
+    } finally {
+      transfers.decrementAndGet();
+    }
+  }
+
+  /** Whether a {@link #transfer} is in progress. It ends when the successor is known to lead. */
+  public boolean isTransferring() {
+    return transfers.get() > 0;
   }
 
   private interface Call {

@@ -60,7 +60,10 @@ public final class ShardReplica implements AutoCloseable {
   /** A longer command is refused with {@link ReplicaFailure.TooLarge}. */
   public static final int COMMAND_BYTES_MAX = RatisProperties.PAYLOAD_BYTES_MAX;
 
-  private static final Duration BARRIER_RETRY = Duration.ofMillis(50);
+  /** The first retries of a read barrier are quick, since so is a transfer of leadership. */
+  private static final Duration BARRIER_RETRY_STEP = Duration.ofMillis(5);
+
+  private static final Duration BARRIER_RETRY_MAX = Duration.ofMillis(50);
   private static final Duration VERSION_PAUSE = Duration.ofMillis(200);
   private static final Duration BLOCKS_PAUSE = Duration.ofMillis(500);
 
@@ -283,7 +286,7 @@ public final class ShardReplica implements AutoCloseable {
   private long awaitApplied(Duration timeout, BooleanSupplier mayAnswer)
       throws Unavailable, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
-    while (true) {
+    for (int attempt = 1; ; attempt++) {
       if (closed.get()) {
         throw new Unavailable("this node's replica has stopped", Outcome.NOT_STORED);
       }
@@ -309,10 +312,11 @@ public final class ShardReplica implements AutoCloseable {
                 ? unavailable
                 : new Unavailable("the read failed", Outcome.NOT_STORED, e);
       }
-      if (deadline - System.nanoTime() < BARRIER_RETRY.toNanos()) {
+      if (deadline - System.nanoTime() < BARRIER_RETRY_MAX.toNanos()) {
         throw failure;
       }
-      TimeUnit.NANOSECONDS.sleep(BARRIER_RETRY.toNanos());
+      TimeUnit.NANOSECONDS.sleep(
+          Math.min(attempt * BARRIER_RETRY_STEP.toNanos(), BARRIER_RETRY_MAX.toNanos()));
     }
   }
 

@@ -253,7 +253,11 @@ class ShardsTest {
 
   private int presentLeader(int shard) {
     for (Map.Entry<Integer, RaftNode> node : nodes.entrySet()) {
-      if (node.getValue().replica(shard).map(ShardReplica::status).filter(status -> status.ready() && status.role() == ReplicaStatus.Role.LEADER).isPresent()) {
+      if (node.getValue()
+          .replica(shard)
+          .map(ShardReplica::status)
+          .filter(status -> status.ready() && status.role() == ReplicaStatus.Role.LEADER)
+          .isPresent()) {
         return node.getKey();
       }
     }

@@ -53,6 +53,9 @@ final class LeaderForwarder {
   /** Present if the write may wait for a group commit, which only the sender's node can tell. */
   static final String MAY_WAIT_HEADER = "X-Raft-Tsdb-May-Wait";
 
+  /** On a 503: the write was interrupted by a change of leader, and the successor is known. */
+  static final String HANDED_OVER_HEADER = "X-Raft-Tsdb-Handed-Over";
+
   private static final List<String> RELAYED_HEADERS =
       List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER, WriteReply.RETRIED);
 
@@ -223,6 +226,9 @@ final class LeaderForwarder {
     @Nullable WriteReply await() throws LeaderChanged, InterruptedException {
       try {
         PeerReply reply = PeerTransport.await(call);
+        if (reply.header(HANDED_OVER_HEADER) != null) {
+          throw new LeaderChanged(member);
+        }
         return search.continuesAfter(member, reply) ? null : relayed(reply);
       } catch (LeaderChanged e) {
         throw e;

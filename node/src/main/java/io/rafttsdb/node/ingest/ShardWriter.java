@@ -1,11 +1,11 @@
 package io.rafttsdb.node.ingest;
 
+import static io.rafttsdb.node.ingest.LeaderWait.READY_WAIT;
 import static io.rafttsdb.node.shard.Placement.HOME_SHARD;
 
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.api.ReadToken;
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.http.HttpReply;
@@ -72,14 +72,6 @@ public final class ShardWriter {
   private static final int SPLITTING_FACTOR = 3;
 
   private static final int SPLITTING_BYTES_MIN = 64 << 10;
-
-  /**
-   * Longest wait for a new leader to become ready, which usually takes milliseconds. An election
-   * plus this is less than the shortest sender timeout, 5 s.
-   */
-  private static final Duration READY_WAIT = Duration.ofMillis(1500);
-
-  private static final Duration READY_LOOK = Duration.ofMillis(10);
 
   private static final String RULES_CHANGED =
       "a change of receive_relabel_configs has not reached every node yet";
@@ -290,7 +282,7 @@ public final class ShardWriter {
       throws InterruptedException {
     try {
       WriteReply reply = sent.await();
-      return reply != null ? reply : forward(write, sent.search());
+      return reply != null ? reply : searchOn(write, sent.search());
     } catch (LeaderChanged e) {
       return appendOrForward(write).retried();
     }
@@ -515,6 +507,9 @@ public final class ShardWriter {
       return WriteReply.unavailable(notReady());
     }
     ShardReplica replica = shards.replica(write.shard).orElse(null);
+    if (replica != null && shards.hasStoredPlacement()) {
+      LeaderWait.awaitSuccessor(replica, write.deadlineNanos);
+    }
     if (replica == null || !replica.isLeader()) {
       return write.isForwarded
           ? WriteReply.of(ShardLeaders.misdirected(shards, write.shard))
@@ -524,7 +519,7 @@ public final class ShardWriter {
     if (refused.isPresent()) {
       return WriteReply.unavailable(refused.get().reason());
     }
-    awaitReady(replica, write.deadlineNanos);
+    LeaderWait.awaitReady(replica, write.deadlineNanos);
     try {
       WriteReply reply = appender.store(replica, write.body, write.deadlineNanos);
       reply.refusals().attachments().count(instruments);
@@ -537,32 +532,32 @@ public final class ShardWriter {
     } catch (Exceeded e) {
       memory.countRefusal();
       return e.reply();
-    } catch (NotLeader e) {
-      // Not 421, since earlier slices may be stored.
-      return write.isForwarded
-          ? WriteReply.unavailable("this node is no longer the leader; retry the request")
-          : forward(write, new LeaderSearch(shards, write.shard)).retried();
     } catch (TooLarge e) {
       return WriteReply.refused(413, String.valueOf(e.getMessage()));
     } catch (ReplicaFailure | TimeoutException e) {
-      return WriteReply.unavailable(e);
+      return afterFailure(write, shards, replica, e);
     }
   }
 
-  /**
-   * A new leader is ready once it has applied the earlier entries of the log, and a majority has
-   * confirmed its state.
-   */
-  private static void awaitReady(ShardReplica replica, long deadlineNanos)
+  /** Passes a write on if it has failed because this node stopped leading. */
+  private WriteReply afterFailure(
+      Write write, ShardMap shards, ShardReplica replica, Exception failure)
       throws InterruptedException {
-    if (replica.takesWrites()) {
-      return;
+    boolean hasSuccessor = false;
+    if (shards.hasStoredPlacement()) {
+      LeaderWait.awaitSuccessor(replica, write.deadlineNanos);
+      hasSuccessor = !replica.isLeader() && replica.leader() != null;
     }
-    long now = System.nanoTime();
-    long endNanos = now + Math.min(READY_WAIT.toNanos(), deadlineNanos - now);
-    while (replica.isLeader() && !replica.takesWrites() && System.nanoTime() - endNanos < 0) {
-      Pause.of(READY_LOOK);
+    if (!hasSuccessor && !(failure instanceof NotLeader)) {
+      return WriteReply.unavailable(failure);
     }
+    if (!write.isForwarded) {
+      return forward(write, new LeaderSearch(shards, write.shard)).retried();
+    }
+    // Not 421, since some of the samples may be stored.
+    WriteReply reply =
+        WriteReply.unavailable("this node is no longer the leader; retry the request");
+    return hasSuccessor ? reply.withHeader(LeaderForwarder.HANDED_OVER_HEADER, "true") : reply;
   }
 
   private WriteReply forward(Write write, LeaderSearch search) throws InterruptedException {
@@ -587,6 +582,12 @@ public final class ShardWriter {
     } finally {
       write.budget.release(write.body.compressingBytes());
     }
-    return hasLeaderChanged ? appendOrForward(write).retried() : forward(write, search);
+    return hasLeaderChanged ? appendOrForward(write).retried() : searchOn(write, search);
+  }
+
+  /** After a member has turned the write away, perhaps because it has handed over to this node. */
+  private WriteReply searchOn(Write write, LeaderSearch search) throws InterruptedException {
+    boolean leads = table.current().replica(write.shard).filter(ShardReplica::isLeader).isPresent();
+    return leads ? appendOrForward(write) : forward(write, search);
   }
 }

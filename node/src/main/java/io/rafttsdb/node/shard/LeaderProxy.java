@@ -97,6 +97,10 @@ public record LeaderProxy(PeerTransport client) {
   public static final class LeaderChanged extends IOException {
     private static final long serialVersionUID = 1L;
 
+    public LeaderChanged(Member asked) {
+      super(asked.name() + " gave up leadership; the request may or may not have been applied");
+    }
+
     private LeaderChanged(Member asked, Member now) {
       super(
           asked.name()

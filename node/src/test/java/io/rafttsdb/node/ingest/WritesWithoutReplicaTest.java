@@ -7,12 +7,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaFailure;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,17 +48,9 @@ final class WritesWithoutReplicaTest {
           () -> nodes.post(empty, "/api/v1/admin/tsdb/delete_series?match%5B%5D=deleted", NO_BODY));
 
       recordOn(nodes, empty);
+      writeDuringHandOvers(nodes, holders);
 
-      int leader =
-          await()
-              .atMost(LIMIT)
-              .until(
-                  () ->
-                      holders.stream()
-                          .filter(node -> nodes.shards(node).replica(1).orElseThrow().isLeader())
-                          .toList(),
-                  all -> all.size() == 1)
-              .getFirst();
+      int leader = leader(nodes, holders);
       nodes.stop(leader);
       write(nodes, empty, "after_failover");
 
@@ -71,6 +69,68 @@ final class WritesWithoutReplicaTest {
           .contains("kept", "after_failover", "without_majority", "after_restart")
           .doesNotContain("deleted");
     }
+  }
+
+  /** After a 503, Prometheus would pause for a second. */
+  private static void writeDuringHandOvers(NodesInProcess nodes, List<Integer> holders) {
+    // On a starved machine, an election may take longer than a write waits.
+    await()
+        .atMost(LIMIT)
+        .ignoreExceptionsInstanceOf(ReplicaFailure.class)
+        .untilAsserted(() -> {
+          for (int i = 0; i < holders.size(); i++) {
+            assertThat(statusesDuringHandOver(nodes, holders)).containsExactly(204);
+          }
+        });
+  }
+
+  private static Set<Integer> statusesDuringHandOver(NodesInProcess nodes, List<Integer> holders)
+      throws Exception {
+    int leader = leader(nodes, holders);
+    Member successor =
+        nodes.shards(holders.get((holders.indexOf(leader) + 1) % holders.size())).self();
+    Set<Integer> statuses = ConcurrentHashMap.newKeySet();
+    AtomicBoolean isOver = new AtomicBoolean();
+    List<FutureTask<Boolean>> writers =
+        IntStream.range(0, NODES)
+            .mapToObj(node ->
+                new FutureTask<>(() -> {
+                  byte[] sample = ("through_" + node + " 1\n").getBytes(UTF_8);
+                  while (!isOver.get()) {
+                    statuses.add(
+                        nodes.post(node, "/api/v1/import/prometheus", sample).statusCode());
+                  }
+                  return true;
+                }))
+            .toList();
+    writers.forEach(Thread::startVirtualThread);
+    try {
+      await().atMost(LIMIT).until(() -> !statuses.isEmpty());
+      nodes
+          .shards(leader)
+          .replica(1)
+          .orElseThrow()
+          .membership()
+          .transfer(successor, Duration.ofSeconds(3));
+    } finally {
+      isOver.set(true);
+      for (var writer : writers) {
+        boolean _ = writer.get();
+      }
+    }
+    return statuses;
+  }
+
+  private static int leader(NodesInProcess nodes, List<Integer> holders) {
+    return await()
+        .atMost(LIMIT)
+        .until(
+            () ->
+                holders.stream()
+                    .filter(node -> nodes.shards(node).replica(1).orElseThrow().isReadyLeader())
+                    .toList(),
+            all -> all.size() == 1)
+        .getFirst();
   }
 
   private static List<Integer> holders(NodesInProcess nodes) {
