@@ -29,6 +29,9 @@ public final class RateLimiter {
   }
 
   public void await(long bytes) throws InterruptedException {
+    if (Thread.currentThread().isVirtual()) {
+      Thread.yield(); // it is never preempted, and requests wait for its carrier
+    }
     long now = nanoTime.getAsLong();
     long untilNanos = now + reserve(bytes, now);
     for (long left = untilNanos - now; left > 0; left = untilNanos - nanoTime.getAsLong()) {
