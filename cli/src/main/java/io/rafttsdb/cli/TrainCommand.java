@@ -21,9 +21,11 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -99,6 +101,12 @@ final class TrainCommand implements Callable<Integer> {
     private static final Duration AGENTS_MAX = Duration.ofSeconds(30);
 
     private static final int QUERY_ROUNDS = 20;
+
+    /**
+     * Loads the code for reads across nodes, which would delay queries when a shard first moves.
+     */
+    private static final int REMOTE_QUERY_ROUNDS = 2;
+
     private static final List<String> QUERIES =
         List.of(
             "training_seconds_bucket{host=\"host-7\"}",
@@ -144,8 +152,13 @@ final class TrainCommand implements Callable<Integer> {
         new TrainingAgents(layout.urls(), newestMs).run(AGENTS_MAX);
         stopAll();
         deleteSnapshots();
+        Files.writeString(
+            layout.configuration(layout.members().getLast()),
+            "raft-tsdb.query.remote-shards-only = true\n",
+            StandardOpenOption.APPEND);
         startAll();
-        query(client, newestMs);
+        query(layout.urls().getFirst(), newestMs, QUERY_ROUNDS);
+        query(layout.urls().getLast(), newestMs, REMOTE_QUERY_ROUNDS);
       }
     }
 
@@ -212,16 +225,18 @@ final class TrainCommand implements Callable<Integer> {
           Integer.toString(series % 10));
     }
 
-    private static void query(RaftTsdbClient client, long newestMs)
+    private static void query(URI node, long newestMs, int rounds)
         throws IOException, InterruptedException {
       Instant end = Instant.ofEpochMilli(newestMs);
       Instant start = end.minusMillis((long) STEPS * STEP_MS);
       ReadOptions options = new ReadOptions(Consistency.LINEARIZABLE, LIMIT);
       long startNanos = System.nanoTime();
-      for (int round = 0; round < QUERY_ROUNDS && isInTime(startNanos); round++) {
-        for (String query : QUERIES) {
-          var _ = client.query(query, end, options);
-          var _ = client.queryRange(query, start, end, Duration.ofMinutes(1), options);
+      try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(List.of(node)))) {
+        for (int round = 0; round < rounds && isInTime(startNanos); round++) {
+          for (String query : QUERIES) {
+            var _ = client.query(query, end, options);
+            var _ = client.queryRange(query, start, end, Duration.ofMinutes(1), options);
+          }
         }
       }
     }
