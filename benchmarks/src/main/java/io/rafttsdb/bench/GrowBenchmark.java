@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -32,18 +33,22 @@ final class GrowBenchmark {
   private static final int SHARDS = 6;
   private static final int WRITERS = 12;
   private static final int READERS = 6;
-  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final double MIB = 1 << 20;
 
   private final InstantSource clock = InstantSource.system();
   private final LocalNodes nodes;
+  private final long periodNanos;
+  private final LongAdder retries = new LongAdder();
 
-  private GrowBenchmark(LocalNodes nodes) {
+  private GrowBenchmark(LocalNodes nodes, int periodMs) {
+    this.periodNanos = TimeUnit.MILLISECONDS.toNanos(periodMs);
     this.nodes = nodes;
   }
 
   public static void main(String[] arguments) throws Exception {
-    Arguments given = Arguments.parse(arguments, "--series", "--samples", "--seconds", "--data");
+    Arguments given =
+        Arguments.parse(arguments, "--series", "--samples", "--seconds", "--period-ms", "--data");
     Workload workload =
         new Workload("grow", given.number("--series", 10_000), given.number("--samples", 1_400));
     Path data = given.path("--data", "data");
@@ -52,7 +57,8 @@ final class GrowBenchmark {
     Files.createDirectories(backups);
     long samples;
     try (LocalNodes nodes = new LocalNodes(data.resolve("grow"), SHARDS)) {
-      new GrowBenchmark(nodes).grow(workload, given.number("--seconds", 30));
+      new GrowBenchmark(nodes, given.number("--period-ms", 1_000))
+          .grow(workload, given.number("--seconds", 30));
       samples = count(nodes);
       nodes.command("backup", "--to=" + backups);
     }
@@ -95,6 +101,7 @@ final class GrowBenchmark {
     List<Future<long[]>> writes = new ArrayList<>();
     List<Future<long[]>> queries = new ArrayList<>();
     long startNanos = System.nanoTime();
+    double startCpuSeconds = nodes.tree().cpuSeconds();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < WRITERS; i++) {
         writes.add(threads.submit(writer(i, isOver)));
@@ -108,12 +115,15 @@ final class GrowBenchmark {
         isOver.set(true);
       }
     }
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     System.out.printf(
         Locale.ROOT,
-        "%-12s %4.0f s  writes %s  queries %s  fullest node: blocks %.1f MiB, Head %.1f MiB%n",
+        "%-12s %4.0f s  %.2f cores  writes %s, %d retried  queries %s  fullest node: blocks %.1f MiB, Head %.1f MiB%n",
         phase,
-        (System.nanoTime() - startNanos) / 1e9,
+        seconds,
+        (nodes.tree().cpuSeconds() - startCpuSeconds) / seconds,
         percentiles(writes),
+        retries.sumThenReset(),
         percentiles(queries),
         nodes.highest("raft_tsdb_blocks_bytes") / MIB,
         nodes.highest("raft_tsdb_head_bytes") / MIB);
@@ -125,14 +135,14 @@ final class GrowBenchmark {
     return () -> {
       try (Sender sender = new Sender(List.of(nodes.url(host % NODES)))) {
         return paced(
-            host * PERIOD_NANOS / WRITERS,
+            host * periodNanos / WRITERS,
             isOver,
             () -> {
               long nowMs = clock.millis();
               for (int i = 0; i < count; i++) {
                 request.set(i, nowMs, i);
               }
-              int _ = sender.write(request.body());
+              retries.add(sender.write(request.body()));
             });
       }
     };
@@ -143,16 +153,16 @@ final class GrowBenchmark {
     String target = target("sum by (region) (rate(" + metric + "[1h]))");
     return () -> {
       try (HttpConnection connection = new HttpConnection(nodes.url(number % NODES))) {
-        return paced(number * PERIOD_NANOS / READERS, isOver, () -> connection.get(target));
+        return paced(number * periodNanos / READERS, isOver, () -> connection.get(target));
       }
     };
   }
 
   /** A latency counts from when the request was due, so a stall is not hidden. */
-  private static long[] paced(long offsetNanos, AtomicBoolean isOver, IngestRun.Action request)
+  private long[] paced(long offsetNanos, AtomicBoolean isOver, IngestRun.Action request)
       throws IOException, InterruptedException {
     LongStream.Builder latencies = LongStream.builder();
-    for (long dueNanos = System.nanoTime() + offsetNanos; !isOver.get(); dueNanos += PERIOD_NANOS) {
+    for (long dueNanos = System.nanoTime() + offsetNanos; !isOver.get(); dueNanos += periodNanos) {
       TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
       request.run();
       latencies.add(System.nanoTime() - dueNanos);

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -27,7 +28,7 @@ final class LocalNodes implements AutoCloseable {
   private final Path home;
   private final int shards;
   private final int port = RunningContender.freePort();
-  private final List<Process> processes = new ArrayList<>();
+  private final List<Process> processes = new CopyOnWriteArrayList<>();
   private int members;
 
   /** Empties {@code home}, and starts nothing yet. */
@@ -35,6 +36,7 @@ final class LocalNodes implements AutoCloseable {
     DurableFiles.delete(home);
     this.home = Files.createDirectories(home).toAbsolutePath();
     this.shards = shards;
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close)); // Ctrl-C does not reach them
   }
 
   /** Creates the cluster, and waits until it has split and spread its shards. */
@@ -79,7 +81,7 @@ final class LocalNodes implements AutoCloseable {
   }
 
   /** Not by the command line, whose JVM would disturb a measurement. */
-  private void change(String target) throws IOException, InterruptedException {
+  void change(String target) throws IOException, InterruptedException {
     await(
         target,
         () -> {
@@ -103,8 +105,10 @@ final class LocalNodes implements AutoCloseable {
               "admin-api = true, self-monitoring.enabled = false",
               settings,
               "}"));
+      // Linux divides the CPU among sessions, so a busy node can't take the others' share.
       processes.add(
-          new ProcessBuilder(Contender.RaftTsdb.LAUNCHER.toString(), "server", "--config=" + config)
+          new ProcessBuilder(
+                  "setsid", Contender.RaftTsdb.LAUNCHER.toString(), "server", "--config=" + config)
               .redirectErrorStream(true)
               .redirectOutput(home.resolve(name(node) + ".log").toFile())
               .start());
