@@ -28,6 +28,7 @@ public final class RateLimiter {
     this.nextNanos = nanoTime.getAsLong() - SAVED_NANOS;
   }
 
+  @SuppressWarnings("ThreadPriorityCheck") // only latency depends on the yield
   public void await(long bytes) throws InterruptedException {
     if (Thread.currentThread().isVirtual()) {
       Thread.yield(); // it is never preempted, and requests wait for its carrier
