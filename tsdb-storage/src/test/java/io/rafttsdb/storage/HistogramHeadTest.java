@@ -210,7 +210,7 @@ class HistogramHeadTest {
                 assertThat(applied.repeated()).isEqualTo(repeated);
                 assertThat(applied.refused())
                     .extracting(AppendResult.Refused::reason)
-                    .isEqualTo(refused.subList(0, Math.min(refused.size(), 10)));
+                    .isEqualTo(refused);
               });
       index++;
       steady.publish(index);
