@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
@@ -142,9 +144,17 @@ public final class ReadIndexRpc implements RpcType {
 
   /** Sends the leader's log to one follower. */
   static final class Appender extends GrpcLogAppender {
+    /** Extra heartbeats for one read. After them it waits for the regular one. */
+    private static final int COMMIT_RESENDS_MAX = 3;
+
     private final ReadIndexQuorum quorum;
 
     private final AwaitForSignal work = new LastingSignal("appender");
+
+    /** The commit index that a read on the follower may be waiting for. */
+    private final AtomicLong awaitedCommit = new AtomicLong();
+
+    private final AtomicInteger resendsLeft = new AtomicInteger();
 
     // Ratis has a connection for each, and either may go silent alone.
     final Silence heartbeats;
@@ -215,6 +225,26 @@ public final class ReadIndexRpc implements RpcType {
       return should;
     }
 
+    /** Ratis calls this when it has given the follower a read index. */
+    @Override
+    public void triggerHeartbeat() {
+      awaitedCommit.accumulateAndGet(getRaftLog().getLastCommittedIndex(), Math::max);
+      resendsLeft.set(COMMIT_RESENDS_MAX);
+      super.triggerHeartbeat();
+    }
+
+    /**
+     * While entries are in flight, a heartbeat names no previous entry, so the follower ignores its
+     * commit index. A read on the slower follower would then wait for the next regular heartbeat.
+     */
+    private void resendCommitIfAwaited() {
+      if (getFollower().getCommitIndex() < awaitedCommit.get()
+          && !hasPendingDataRequests()
+          && resendsLeft.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+        super.triggerHeartbeat();
+      }
+    }
+
     @Override
     public AwaitForSignal getEventAwaitForSignal() {
       return work;
@@ -252,6 +282,9 @@ public final class ReadIndexRpc implements RpcType {
       (reply.getIsHearbeat() ? heartbeats : entries).answered(System.nanoTime());
       leader.onAppendEntriesReply(appender, reply);
       quorum.onReply(appender, reply);
+      if (reply.getServerReply().getSuccess()) {
+        ((Appender) appender).resendCommitIfAwaited();
+      }
     }
 
     @Override

@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +22,9 @@ class ReadIndexQuorumTest {
 
   /** A leader that hears nobody gives up after this: longer than it takes to stop some nodes. */
   private static final Duration LONG = Duration.ofSeconds(30);
+
+  /** Ratis's hook before a follower replies to an append. */
+  private static final String BEFORE_REPLY = "RaftServerImpl.appendEntries.logComplete";
 
   @TempDir Path root;
 
@@ -61,6 +66,33 @@ class ReadIndexQuorumTest {
       assertThat(cluster.replica(leader).isReadyLeader()).isTrue();
       assertThatThrownBy(() -> follower.awaitReadable(Duration.ofSeconds(1)))
           .isInstanceOf(Unavailable.class);
+    }
+  }
+
+  /** Heartbeats are so rare here that a read that waits for one times out. */
+  @Test
+  void theSlowerFollowerReadsAWriteWithoutWaitingForAHeartbeat() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3)) {
+      cluster.limits = TestLimits.withElection(cluster.limits, LONG, LONG.plusSeconds(10));
+      cluster.startAll();
+      cluster.write(batch("a", 0, 1));
+      ShardReplica leader = cluster.replica(cluster.leaderIndex());
+      ShardReplica slower = cluster.replica((cluster.leaderIndex() + 1) % 3);
+      CodeInjectionForTesting.put(
+          BEFORE_REPLY,
+          (node, _, _) -> {
+            if (node.toString().contains(slower.self().id())) {
+              LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+            }
+            return true;
+          });
+      for (int written = 1; written < 20; written++) {
+        append(leader, batch("a", written, 1)).get();
+        slower.raft().barrier().get();
+        assertThat(TestCluster.samples(slower)).isEqualTo(written + 1);
+      }
+    } finally {
+      CodeInjectionForTesting.remove(BEFORE_REPLY);
     }
   }
 
