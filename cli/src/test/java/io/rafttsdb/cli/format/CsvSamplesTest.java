@@ -416,7 +416,7 @@ final class CsvSamplesTest {
     "d/M/yyyy, 29/2/2024, 2024-02-29T00:00:00Z",
     "d/M/yyyy H:mm, 31/1/2026 24:00, 2026-02-01T00:00:00Z",
     "d/M/yyyy H'h', 1/2/2026 8h, 2026-02-01T08:00:00Z",
-    "d/M/yyyy XXX, 2/2/2026 +02:00, 2026-02-01T22:00:00Z",
+    "d/M/yyyy xxx, 2/2/2026 +02:00, 2026-02-01T22:00:00Z",
     "s, 20261223, 1970-08-23T12:07:03Z"
   })
   void aStatedFormatIsFollowed(String format, String time, String meant) throws IOException {
