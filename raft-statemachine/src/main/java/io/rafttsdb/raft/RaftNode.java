@@ -172,7 +172,7 @@ public final class RaftNode implements AutoCloseable {
     shard.applier.afterPlacementChange = () -> watcher.run();
     starting.put(shard.groupId(), shard.machine);
     try {
-      RatisServer.addGroup(server, shard);
+      RatisServer.addGroup(server, shard, replicas);
     } finally {
       starting.remove(shard.groupId());
     }

@@ -47,6 +47,10 @@ final class RatisProperties {
 
   private static final Duration FIRST_ELECTION_MIN = Duration.ofMillis(300);
   private static final Duration FIRST_ELECTION_MAX = Duration.ofMillis(700);
+
+  /** Most votes that a node may ask for at once and still use the short first timeout. */
+  private static final int QUICK_VOTES_MAX = 16;
+
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration SLOWNESS_TIMEOUT = Duration.ofMinutes(2);
 
@@ -77,16 +81,30 @@ final class RatisProperties {
   }
 
   /** Sets what differs between groups. Ratis reads it when it starts the next one. */
-  static void prepareGroup(RaftProperties properties, PreparedShard shard) {
+  static void prepareGroup(RaftProperties properties, PreparedShard shard, int localReplicas) {
     ReplicaConfig config = shard.config;
     RaftServerConfigKeys.setStorageDir(
         properties, List.of(PreparedShard.raftDirectory(config.directory()).toFile()));
     addLogSizes(properties, config, shard.share);
     if (!shard.isAlone()) {
-      // The maximum comes first, since the timers of other groups read both at any time.
-      Rpc.setFirstElectionTimeoutMax(properties, duration(FIRST_ELECTION_MAX));
-      Rpc.setFirstElectionTimeoutMin(properties, duration(FIRST_ELECTION_MIN));
+      prepareFirstElection(properties, config.limits(), config.members().size(), localReplicas);
     }
+  }
+
+  /**
+   * The timeout also limits how long a candidate waits for votes, each of which needs an fsync.
+   * With many elections at once on a busy machine, short ones would time out again and again.
+   */
+  static void prepareFirstElection(
+      RaftProperties properties, ReplicaLimits limits, int voters, int localReplicas) {
+    boolean isCrowded = (voters - 1) * localReplicas > QUICK_VOTES_MAX;
+    TimeDuration min = duration(isCrowded ? limits.electionMin() : FIRST_ELECTION_MIN);
+    TimeDuration max = duration(isCrowded ? limits.electionMax() : FIRST_ELECTION_MAX);
+    // Other groups read both bounds without a lock. So they only rise, and the maximum first.
+    Rpc.setFirstElectionTimeoutMax(
+        properties, TimeDuration.max(max, Rpc.firstElectionTimeoutMax(properties)));
+    Rpc.setFirstElectionTimeoutMin(
+        properties, TimeDuration.max(min, Rpc.firstElectionTimeoutMin(properties)));
   }
 
   /** For a node that is the only voter of all its groups. */

@@ -122,8 +122,9 @@ final class RatisServer {
    * Starts a shard's group, new or recovered, in the shard's own directory: Ratis reads where to
    * put a group when it starts it, so groups are added one after the other.
    */
-  static void addGroup(RaftServer server, PreparedShard shard) throws IOException {
-    RatisProperties.prepareGroup(server.getProperties(), shard);
+  static void addGroup(RaftServer server, PreparedShard shard, int localReplicas)
+      throws IOException {
+    RatisProperties.prepareGroup(server.getProperties(), shard, localReplicas);
     manage(
         server,
         GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 1, shard.group(), false),

@@ -114,4 +114,19 @@ class RatisPropertiesTest {
     assertThat(RaftConfigKeys.Rpc.type(properties, text -> {}).getClass())
         .isEqualTo(ReadIndexRpc.class);
   }
+
+  @Test
+  void manyElectionsAtOnceGetTheRegularTimeoutAndKeepIt() {
+    RatisProperties.standAtOnce(properties);
+    assertThat(firstElectionMs(3, 7)).containsExactly(300L, 700L);
+    assertThat(firstElectionMs(6, 7)).containsExactly(1500L, 3000L);
+    assertThat(firstElectionMs(3, 4)).containsExactly(1500L, 3000L);
+  }
+
+  private List<Long> firstElectionMs(int voters, int localReplicas) {
+    RatisProperties.prepareFirstElection(properties, ReplicaLimits.DEFAULT, voters, localReplicas);
+    return List.of(
+        RaftServerConfigKeys.Rpc.firstElectionTimeoutMin(properties).toLong(TimeUnit.MILLISECONDS),
+        RaftServerConfigKeys.Rpc.firstElectionTimeoutMax(properties).toLong(TimeUnit.MILLISECONDS));
+  }
 }
