@@ -49,12 +49,13 @@ sealed interface Contender {
    *
    * @param isBaseline whether it is the other version in {@code BASELINE_HOME}
    */
-  record RaftTsdb(int copies, boolean isBaseline, BlockEncoding encoding) implements Contender {
+  record RaftTsdb(int copies, boolean isBaseline, BlockEncoding encoding, int shards)
+      implements Contender {
 
     static final Path LAUNCHER = Arguments.HOME.resolve("raft-tsdb");
 
     RaftTsdb(int copies, boolean isBaseline) {
-      this(copies, isBaseline, BlockEncoding.PROMETHEUS);
+      this(copies, isBaseline, BlockEncoding.PROMETHEUS, 1);
     }
 
     @Override
@@ -68,6 +69,9 @@ sealed interface Contender {
     public String name() {
       if (encoding == BlockEncoding.DENSE) {
         return "dense x" + copies;
+      }
+      if (shards > 1) {
+        return "sharded x" + copies;
       }
       return (isBaseline ? "baseline x" : "raft-tsdb x") + copies;
     }
@@ -90,21 +94,29 @@ sealed interface Contender {
       if (copies == 1 && Files.exists(only)) {
         return List.of(List.of(launcher, "server", "--config", only.toString()));
       }
-      return List.of(
-          List.of(
-              launcher,
-              "demo",
-              "--nodes",
-              Integer.toString(copies),
-              "--port",
-              Integer.toString(port),
-              "--data",
-              data.toString(),
-              "--no-self-monitoring"));
+      List<String> demo =
+          new ArrayList<>(
+              List.of(
+                  launcher,
+                  "demo",
+                  "--nodes",
+                  Integer.toString(copies),
+                  "--port",
+                  Integer.toString(port),
+                  "--data",
+                  data.toString(),
+                  "--no-self-monitoring"));
+      if (shards > 1) {
+        demo.addAll(List.of("--shards=" + shards, "--replicas=" + LocalNodes.REPLICAS));
+      }
+      return List.of(demo);
     }
 
     @Override
     public List<URI> receivers(List<URI> servers) throws IOException {
+      if (shards > 1 && LocalNodes.placement(servers.getFirst()).size() < shards) {
+        return List.of();
+      }
       for (URI node : servers) {
         String status = HttpConnection.get(node, "/api/v1/cluster/status");
         if (status.replace(" ", "").contains("\"role\":\"leader\"")) {

@@ -121,7 +121,7 @@ final class DiskBenchmark {
   private static RunningContender startNode(BlockEncoding encoding, Path data)
       throws IOException, InterruptedException {
     return RunningContender.start(
-        new Contender.RaftTsdb(1, /* isBaseline= */ false, encoding), data);
+        new Contender.RaftTsdb(1, /* isBaseline= */ false, encoding, 1), data);
   }
 
   /** The set must be older than all that the node has. */

@@ -36,8 +36,9 @@ record IngestOptions(
           new Contender.VictoriaMetrics(3),
           new Contender.RaftTsdb(3, /* isBaseline= */ true),
           new Contender.RaftTsdb(1, /* isBaseline= */ true),
-          new Contender.RaftTsdb(3, /* isBaseline= */ false, BlockEncoding.DENSE),
-          new Contender.RaftTsdb(1, /* isBaseline= */ false, BlockEncoding.DENSE));
+          new Contender.RaftTsdb(3, /* isBaseline= */ false, BlockEncoding.DENSE, 1),
+          new Contender.RaftTsdb(1, /* isBaseline= */ false, BlockEncoding.DENSE, 1),
+          new Contender.RaftTsdb(3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 6));
 
   static IngestOptions parse(String[] arguments) {
     return parse(arguments, "ingest.json", ROUNDS_DEFAULT);
@@ -113,6 +114,6 @@ record IngestOptions(
         "system "
             + name
             + ", expected raft-tsdb-x3, raft-tsdb-x1, baseline-x3, baseline-x1, prometheus,"
-            + " dense-x3, dense-x1, victoria-metrics or victoria-metrics-x3");
+            + " dense-x3, dense-x1, sharded-x3, victoria-metrics or victoria-metrics-x3");
   }
 }

@@ -120,9 +120,7 @@ final class LocalNodes implements AutoCloseable {
     await(
         shards + " shards to be spread over " + members + " nodes",
         () -> {
-          List<? extends Config> rows =
-              ConfigFactory.parseString(HttpConnection.get(url(0), "/api/v1/cluster/placement"))
-                  .getConfigList("shards");
+          List<? extends Config> rows = placement(url(0));
           List<String> copies =
               rows.stream().flatMap(row -> row.getStringList("holders").stream()).toList();
           return rows.size() == shards
@@ -134,6 +132,12 @@ final class LocalNodes implements AutoCloseable {
         });
     // A node reports shard 0 too.
     await("nodes to delete what has moved", () -> replicas() == REPLICAS * shards + members);
+  }
+
+  /** A row for each shard that holds series. */
+  static List<? extends Config> placement(URI node) throws IOException {
+    return ConfigFactory.parseString(HttpConnection.get(node, "/api/v1/cluster/placement"))
+        .getConfigList("shards");
   }
 
   private long replicas() throws IOException {
