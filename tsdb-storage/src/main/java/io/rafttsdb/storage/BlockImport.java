@@ -21,10 +21,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,6 +48,7 @@ public final class BlockImport implements AutoCloseable {
   private final List<ShardDirectory> shards;
   private final Map<Ulid, ShardDirectory> held = new HashMap<>();
   private final Map<Integer, List<Ulid>> notCompared = new HashMap<>();
+  private final Map<Integer, Set<ManifestPart>> reliedOn = new HashMap<>();
 
   BlockImport(ForeignBlock foreign, List<ShardDirectory> shards) {
     this.foreign = foreign;
@@ -70,8 +73,10 @@ public final class BlockImport implements AutoCloseable {
   /** The samples in [minMs, endMs). */
   public record Range(long minMs, long endMs) {}
 
-  /** Whether a shard is sure to have its part of a block, judging by the names of its blocks. */
-  static boolean isKnown(Ulid part, ShardDirectory shard) {
+  /**
+   * The blocks that are sure to have a shard's part of a block, judging by their names; or none.
+   */
+  static List<ManifestPart> knownIn(Ulid part, ShardDirectory shard) {
     // The Head is read first, so that samples that are cut off meanwhile are in the manifest.
     long cutUpToMs = shard.state.published().cutUpToMs();
     HeadStats head = shard.state.published().stats();
@@ -79,7 +84,10 @@ public final class BlockImport implements AutoCloseable {
     long headMinMs = Math.max(cutUpToMs, head.minMs());
     return Stream.of(false, true)
         .map(isReplaceable -> new ImportNames(part, manifest, isReplaceable))
-        .anyMatch(names -> names.areAllServed(shard.missing.list(), headMinMs, head.maxMs()));
+        .map(names -> names.servingBlocks(shard.missing.list(), headMinMs, head.maxMs()))
+        .filter(blocks -> !blocks.isEmpty())
+        .findFirst()
+        .orElse(List.of());
   }
 
   public long endMs() {
@@ -112,7 +120,13 @@ public final class BlockImport implements AutoCloseable {
   public Staged stage(int shard, Supplier<Ulid> names) throws IOException, InterruptedException {
     ShardDirectory directory = shards.get(shard);
     boolean isRepaired = repair(directory);
-    if (isKnown(foreign.idIn(shard), directory)) {
+    // Also if an earlier attempt has repaired it.
+    if (directory.store.has(foreign.ulid())) {
+      relyOn(shard, directory.state.manifest().part(foreign.ulid()).stream().toList());
+    }
+    List<ManifestPart> known = knownIn(foreign.idIn(shard), directory);
+    if (!known.isEmpty()) {
+      relyOn(shard, known);
       return new Staged(List.of(), true, isRepaired, 0);
     }
     BlockLimits limits = BlockLimits.of(settings(directory), foreign.piece(shard).count());
@@ -208,8 +222,20 @@ public final class BlockImport implements AutoCloseable {
     try (StoredParts stored =
         StoredParts.open(directory.state, directory.store, meta.minMs(), meta.endMs())) {
       notCompared.put(shard, stored.unreadable());
-      return MissingSamples.find(foreign.part(shard), meta, stored.readers(), head, blockRangeMs);
+      MissingSamples missing =
+          MissingSamples.find(foreign.part(shard), meta, stored.readers(), head, blockRangeMs);
+      if (missing.overlapsStored()) {
+        relyOn(shard, stored.readable());
+      }
+      return missing;
     }
+  }
+
+  /** A part that is not built yet came through the log, so a majority has its samples. */
+  private void relyOn(int shard, List<ManifestPart> parts) {
+    reliedOn
+        .computeIfAbsent(shard, _ -> new LinkedHashSet<>())
+        .addAll(parts.stream().filter(ManifestPart::isBuilt).toList());
   }
 
   private List<ManifestPart> overlapping(Manifest manifest) {
@@ -280,6 +306,14 @@ public final class BlockImport implements AutoCloseable {
    */
   public List<Ulid> notCompared(int shard) {
     return notCompared.getOrDefault(shard, List.of());
+  }
+
+  /**
+   * The blocks that {@link #stage} has repaired, or that may hold samples which it left out of the
+   * pieces. This node could read them, but other nodes may lack them.
+   */
+  public List<ManifestPart> reliedOn(int shard) {
+    return List.copyOf(reliedOn.getOrDefault(shard, Set.of()));
   }
 
   /**

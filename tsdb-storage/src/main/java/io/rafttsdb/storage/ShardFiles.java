@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
 import java.io.IOException;
@@ -59,11 +60,11 @@ public final class ShardFiles {
   }
 
   /**
-   * Whether the shard is sure to have its samples of the block with this {@link #importId}. If not,
-   * it may still have them: only an import compares.
+   * The blocks in which this node is sure to have the shard's samples of the block with this {@link
+   * #importId}. If there are none, it may still have them: only an import compares.
    */
-  public boolean hasImported(Ulid id, Piece piece) {
-    return BlockImport.isKnown(ShardRouting.partOf(id, piece.index(), piece.count()), directory);
+  public List<ManifestPart> importedInto(Ulid id, Piece piece) {
+    return BlockImport.knownIn(ShardRouting.partOf(id, piece.index(), piece.count()), directory);
   }
 
   /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */
@@ -95,6 +96,11 @@ public final class ShardFiles {
   /** Looks for an intact local copy of a block; see {@link BlockWork#search}. */
   public void searchBlock(Ulid ulid) throws IOException {
     blocks.search(ulid);
+  }
+
+  /** If so, {@link #stageBlock} would fail. */
+  public boolean isDownloading(Ulid ulid) {
+    return directory.puller.isPulling(ulid);
   }
 
   /** Downloads a block that another node is importing; see {@link BlockWork#stage}. */

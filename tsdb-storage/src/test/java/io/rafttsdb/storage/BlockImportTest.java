@@ -146,7 +146,18 @@ final class BlockImportTest {
   }
 
   private boolean isKnown(Path block) throws IOException {
-    return tsdb.files().hasImported(ShardFiles.importId(block, BlockLabels.NONE), Piece.WHOLE);
+    return !tsdb.files()
+        .importedInto(ShardFiles.importId(block, BlockLabels.NONE), Piece.WHOLE)
+        .isEmpty();
+  }
+
+  private List<Ulid> reliedOn(Path block) throws Exception {
+    try (BlockImport begun =
+        ShardFiles.beginImport(block, BlockLabels.NONE, List.of(tsdb.files()))) {
+      var _ = begun.stage(0, this::name);
+      begun.release();
+      return begun.reliedOn(0).stream().map(ManifestPart::ulid).toList();
+    }
   }
 
   private void delete(String series, long minMs, long maxMs) {
@@ -770,5 +781,27 @@ final class BlockImportTest {
     shard.apply(_ -> tsdb.compact(result, due.sources(), due.encoding()));
 
     assertThat(shard.buildCompaction(result).sizeBytes()).isLessThanOrEqualTo(limitBytes);
+  }
+
+  @Test
+  void anImportReliesOnTheBlocksThatHaveItsSamplesButNotOnLostOnes() throws Exception {
+    var _ = retain(YEAR_MS, Settings.UNLIMITED);
+    Path first = foreign(samples(1, 0, 1000, 100)).directory;
+    var _ = importBlock(first);
+    Ulid holder = blocks().getFirst();
+    Path copy = backUpOnlyBlock("backup");
+    Path between = foreign(samples(1, 50, 1000, 100)).directory;
+    assertThat(reliedOn(between)).as("all samples are new").isEmpty();
+    var _ = importBlock(between);
+    assertThat(reliedOn(first)).as("known by name").containsExactly(holder);
+
+    Ulid lost = blocks().getLast();
+    damage(lost);
+    tsdb.files().searchBlock(lost);
+    assertThat(reliedOn(foreign(samples(2, 0, 1000, 100)).directory))
+        .as("partly there")
+        .containsExactly(holder);
+    damage(holder);
+    assertThat(reliedOn(copy)).as("repaired").containsExactly(holder);
   }
 }

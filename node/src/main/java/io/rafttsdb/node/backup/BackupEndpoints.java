@@ -101,7 +101,7 @@ public final class BackupEndpoints {
     jobs.offer(
         RemoteShares.JOB,
         (shards, order) -> backups.writeShare(fit(ReadyShards.of(table)), shards, order));
-    jobs.offer(Imports.KNOWN_JOB, asAdmin(Imports::answerKnown));
+    jobs.offer(Imports.KNOWN_JOB, asAdmin(imports::answerKnown));
     jobs.offer(Imports.RESTORE_JOB, asAdmin(imports::answerRestore));
     jobs.offer(Imports.IMPORT_JOB, asAdmin(imports::answerImport));
     jobs.offer(Imports.DISCARD_JOB, (_, order) -> imports.answerDiscard(order));

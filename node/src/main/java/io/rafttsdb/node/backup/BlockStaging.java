@@ -52,6 +52,15 @@ final class BlockStaging {
     this.copier = copier;
   }
 
+  static BlockStaging of(LocalShard shard, Ulid block, Copier copier) {
+    Members members =
+        () -> {
+          shard.catchUp();
+          return shard.replica().membership().present();
+        };
+    return new BlockStaging(block, shard.replica().self(), members, copier);
+  }
+
   /** Waits until a majority of the present voters has the block on disk, which may take hours. */
   void awaitMajority() throws BackupFailure, InterruptedException {
     for (int round = 0; round < ROUNDS_MAX; round++) {

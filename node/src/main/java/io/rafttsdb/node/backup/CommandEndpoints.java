@@ -1,6 +1,7 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -43,6 +44,7 @@ public final class CommandEndpoints {
   private static final int BAD_REQUEST = 400;
   private static final int UNAVAILABLE = 503;
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
+  private static final Duration DOWNLOAD_POLL = Duration.ofMillis(250);
 
   private final ShardTable table;
   private final boolean isOpen;
@@ -120,7 +122,13 @@ public final class CommandEndpoints {
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException(from + " is not a member"));
     Stagings.Staging staging =
-        () -> replica.files().stageBlock(block.ulid(), block.facts(), replica.on(source));
+        () -> {
+          // A replica fetches a block of its manifest without being asked.
+          while (replica.files().isDownloading(block.ulid())) {
+            Pause.of(DOWNLOAD_POLL);
+          }
+          replica.files().stageBlock(block.ulid(), block.facts(), replica.on(source));
+        };
     try {
       return stagings.await(block.ulid(), staging, ANSWER_LIMIT)
           ? HttpReply.text(200, "staged")

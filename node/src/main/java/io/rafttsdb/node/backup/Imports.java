@@ -13,6 +13,7 @@ import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +51,7 @@ final class Imports {
   private final Uploads uploads;
   private final ShardCommands commands;
   private final ShardImport local;
+  private final BlockMajority majority;
   private final Semaphore exclusive = new Semaphore(1);
 
   Imports(
@@ -58,10 +60,12 @@ final class Imports {
     this.uploads = uploads;
     this.commands = new ShardCommands(table, peers);
     this.local = new ShardImport(peers, commands, commands::stage, clock);
+    this.majority = new BlockMajority(peers, commands::stage);
   }
 
   /**
-   * Whether the cluster is sure to have all samples of a block; see {@link ShardFiles#importId}.
+   * Whether a majority of each shard's voters is sure to have its samples of a block; see {@link
+   * ShardFiles#importId}.
    */
   boolean isKnown(Ulid id) throws BackupFailure, IOException, InterruptedException {
     for (JsonObject answer : jobs.run(KNOWN_JOB, new JsonObject().with("id", id))) {
@@ -72,15 +76,19 @@ final class Imports {
     return true;
   }
 
-  static JsonObject answerKnown(List<LocalShard> shards, JsonObject order)
+  JsonObject answerKnown(List<LocalShard> shards, JsonObject order)
       throws BackupFailure, IOException, InterruptedException {
     Ulid id = Ulid.parse(order.text("id"));
-    boolean isKnown = true;
+
     for (LocalShard shard : shards) {
       shard.catchUp(); // a delete may just have been acknowledged
-      isKnown &= !shard.isSealed() && shard.replica().files().hasImported(id, shard.piece());
+      List<ManifestPart> blocks =
+          shard.isSealed() ? List.of() : shard.replica().files().importedInto(id, shard.piece());
+      if (blocks.isEmpty() || !majority.has(shard, blocks)) {
+        return new JsonObject().with("known", false);
+      }
     }
-    return new JsonObject().with("known", isKnown);
+    return new JsonObject().with("known", true);
   }
 
   /** Where shards differ, the first of these is the block's result. */

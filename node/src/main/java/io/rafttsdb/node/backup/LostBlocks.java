@@ -308,6 +308,21 @@ public final class LostBlocks {
         searched == null
             ? peers.command(member, shard, MISSING, Map.of(), LIST_LIMIT)
             : peers.command(member, shard, MISSING, Map.of("ulid", "" + searched), SEARCH_LIMIT);
+    return missingIn(answer);
+  }
+
+  /**
+   * Whether another member says that it lacks a block. An older release has no such route, and says
+   * nothing.
+   */
+  static boolean isReportedMissing(PeerClient peers, Member member, ShardReplica shard, Ulid ulid)
+      throws IOException, InterruptedException {
+    CommandAnswer answer = peers.command(member, shard, MISSING, Map.of(), LIST_LIMIT);
+    boolean lacksRoute = answer.status() / 100 == 4;
+    return !lacksRoute && missingIn(answer).contains(ulid.toString());
+  }
+
+  private static List<String> missingIn(CommandAnswer answer) throws IOException {
     if (answer.status() != 200) {
       throw new IOException("status " + answer.status() + ": " + answer.text());
     }

@@ -26,7 +26,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Imports a block into replicas of this node: writes what each shard lacks as new blocks, has a
- * majority of its voters fetch them, and commits each through its log.
+ * majority of its voters fetch them, and commits each through its log. A majority must also have
+ * the blocks that hold the rest.
  */
 final class ShardImport {
 
@@ -82,6 +83,10 @@ final class ShardImport {
 
       Map<LocalShard, Staged> stagedByShard = stage(shards, foreign, checksSize);
       enter(stagedByShard, foreign);
+      BlockMajority majority = new BlockMajority(peers, stager);
+      for (int position = 0; position < shards.size(); position++) {
+        majority.ensure(shards.get(position), foreign.reliedOn(position));
+      }
       return Imports.Done.of(ulid, stagedByShard.values());
     } finally {
       turn.release();
@@ -150,7 +155,9 @@ final class ShardImport {
       for (Map.Entry<LocalShard, Staged> staged : stagedByShard.entrySet()) {
         LocalShard shard = staged.getKey();
         for (BackupBlock piece : staged.getValue().pieces()) {
-          BlockStaging staging = staging(shard, piece);
+          BlockStaging staging =
+              BlockStaging.of(
+                  shard, piece.ulid(), node -> stager.stage(node, shard.replica(), piece));
           staging.awaitMajority();
           unproposed.remove(piece);
           commands.enter(shard.replica(), piece);
@@ -163,16 +170,5 @@ final class ShardImport {
     } finally {
       unproposed.forEach(foreign::release);
     }
-  }
-
-  private BlockStaging staging(LocalShard shard, BackupBlock piece) {
-    ShardReplica replica = shard.replica();
-    BlockStaging.Members members =
-        () -> {
-          shard.catchUp();
-          return replica.membership().present();
-        };
-    return new BlockStaging(
-        piece.ulid(), replica.self(), members, node -> stager.stage(node, replica, piece));
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.backup;
 import static io.rafttsdb.node.NodesInProcess.LIMIT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
@@ -17,8 +18,16 @@ import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.BlockImport;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -106,7 +115,7 @@ final class MovingHoldersTest {
           moved.await();
         };
     ShardImport work = new ShardImport(peers, commands, stager, InstantSource.system());
-    LocalShard shard = LocalShard.of(nodes.shards(importer), SHARD).orElseThrow();
+    LocalShard shard = shardOn(importer);
     Ulid source = BackupDescription.read(backup).blocks().getFirst().ulid();
     BlockLabels labels = BlockLabels.of(Map.of(), Map.of("origin", "imported"));
     FutureTask<Imports.Done> importing =
@@ -131,9 +140,41 @@ final class MovingHoldersTest {
                 .contains("\"imported\""));
   }
 
-  /** A node that hangs would cost each job a minute, and an import runs three for each block. */
   @Test
   @Order(2)
+  void aRetrySucceedsOnlyOnceAMajorityHasTheBlock() throws Exception {
+    int outsider = awaitNodeWithoutReplica();
+    List<Integer> voters = NODES.stream().filter(node -> node != outsider).toList();
+    int importer = voters.get(0);
+    Path source = blockOfYesterday();
+    BlockLabels labels = BlockLabels.of(Map.of(), Map.of("origin", "retried"));
+    Path obstacle = preventDownloads(voters.get(1));
+    Path lastingObstacle = preventDownloads(voters.get(2));
+    Ulid piece = commitWithoutCopies(importer, source, labels);
+    String known = "/api/v1/admin/tsdb/upload?block=" + ShardFiles.importId(source, labels);
+    // The same samples under another id are not recognized by name, but compared.
+    BlockLabels sameLabels = BlockLabels.of(Map.of("origin", "retried"), Map.of());
+    assertThat(ShardFiles.importId(source, sameLabels))
+        .isNotEqualTo(ShardFiles.importId(source, labels));
+
+    assertThat(nodes.get(importer, known).body()).contains("\"known\":false");
+    for (BlockLabels each : List.of(labels, sameLabels)) {
+      assertThatThrownBy(() -> importOn(importer, source, each))
+          .hasMessageContaining("could not be copied to a majority");
+    }
+
+    Files.delete(obstacle);
+    assertThat(importOn(importer, source, labels)).isEqualTo(Imports.Result.PRESENT);
+    shardOn(voters.get(1)).catchUp();
+    assertThat(shardOn(voters.get(1)).replica().storage().manifest().part(piece)).isPresent();
+    assertThat(shardOn(voters.get(1)).replica().files().missingBlocks()).doesNotContain(piece);
+    assertThat(nodes.get(importer, known).body()).contains("\"known\":true");
+    Files.delete(lastingObstacle);
+  }
+
+  /** A node that hangs would cost each job a minute, and an import runs three for each block. */
+  @Test
+  @Order(3)
   void aHolderThatIsDownGetsNoJob() throws Exception {
     ShardTable table = tableOf(awaitNodeWithoutReplica());
     Member down = table.current().holders(SHARD).getFirst();
@@ -146,6 +187,62 @@ final class MovingHoldersTest {
             assertThat(jobs.run(table.current(), _ -> "here", holder -> holder.node().name()))
                 .hasSize(2)
                 .doesNotContain(down.name()));
+  }
+
+  /** Older than the Head, or an import could not recognize it by name. */
+  private static Path blockOfYesterday() throws Exception {
+    Ulid name = new Ulid(1, 1);
+    long dayMs = TimeUnit.DAYS.toMillis(1);
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    batch.series(Labels.of("__name__", "old")).sample(System.currentTimeMillis() - dayMs, 1L);
+    try (Shard other = new Shard()) {
+      other.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, dayMs));
+      var _ = other.append(batch.build());
+      other.publish(other.publishedIndex() + 1);
+      try (ShardSnapshot snapshot = other.snapshot()) {
+        var _ = snapshot.writeBlocks(root, name);
+      }
+    }
+    return root.resolve(name.toString());
+  }
+
+  /** Puts a file in the place of the directory for downloads. */
+  private static Path preventDownloads(int node) {
+    Path incoming = DataDirectory.shard(nodes.dataOf(node), SHARD).resolve("incoming");
+    await()
+        .atMost(LIMIT)
+        .ignoreExceptions()
+        .untilAsserted(() -> {
+          Files.deleteIfExists(incoming);
+          Files.createFile(incoming);
+        });
+    return incoming;
+  }
+
+  /** What an import leaves if the voter with the second copy moves away just before the commit. */
+  private static Ulid commitWithoutCopies(int node, Path source, BlockLabels labels)
+      throws Exception {
+    LocalShard shard = shardOn(node);
+    try (BlockImport begun =
+        ShardFiles.beginImport(
+            source, labels, List.of(shard.replica().files()), List.of(shard.piece()))) {
+      BackupBlock piece = begun.stage(0, shard.replica()::newUlid).pieces().getFirst();
+      new ShardCommands(tableOf(node), new PeerClient(transport)).enter(shard.replica(), piece);
+      return piece.ulid();
+    }
+  }
+
+  private static Imports.Result importOn(int node, Path source, BlockLabels labels)
+      throws Exception {
+    PeerClient peers = new PeerClient(transport);
+    ShardCommands commands = new ShardCommands(tableOf(node), peers);
+    return new ShardImport(peers, commands, commands::stage, InstantSource.system())
+        .run(List.of(shardOn(node)), Ulid.parse("" + source.getFileName()), source, labels, false)
+        .result();
+  }
+
+  private static LocalShard shardOn(int node) {
+    return LocalShard.of(nodes.shards(node), SHARD).orElseThrow();
   }
 
   private static ShardTable tableOf(int node) {

@@ -98,6 +98,10 @@ public final class BlockPuller {
     }
   }
 
+  public boolean isPulling(Ulid ulid) {
+    return pulling.contains(ulid);
+  }
+
   private synchronized void begin(Ulid ulid) throws IOException {
     if (!pulling.add(ulid)) {
       throw new IOException("block " + ulid + " is already being downloaded");

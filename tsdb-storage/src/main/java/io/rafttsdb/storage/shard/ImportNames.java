@@ -4,6 +4,7 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -37,35 +38,41 @@ public record ImportNames(Ulid part, Manifest manifest, boolean isReplaceable) {
   }
 
   /**
-   * Whether every piece is a block or was merged into one, and none of those blocks is missing or
-   * may be hidden by, or merged with, samples that the import has not compared.
+   * The blocks that the pieces are or were merged into. Empty if a piece is in none, or if one of
+   * those blocks is missing or may be hidden by, or merged with, samples that the import has not
+   * compared.
    *
    * @param headMinMs with {@code headMaxMs}, the range of the Head's in-order samples, inclusive
    */
-  public boolean areAllServed(Collection<Ulid> missingBlocks, long headMinMs, long headMaxMs) {
+  public List<ManifestPart> servingBlocks(
+      Collection<Ulid> missingBlocks, long headMinMs, long headMaxMs) {
     Set<Long> there = new HashSet<>();
     manifest.parts().forEach(block -> block.sources().forEach(source -> there.add(source.low())));
     Set<Long> pieces = new HashSet<>();
     int piece = 0;
     for (; !there.contains(hash(piece, true)); piece++) {
       if (!there.contains(hash(piece, false))) {
-        return false;
+        return List.of();
       }
       pieces.add(hash(piece, false));
     }
     pieces.add(hash(piece, true));
     List<ManifestPart> parts = manifest.parts();
+    List<ManifestPart> serving = new ArrayList<>();
     for (int rank = 0; rank < parts.size(); rank++) {
       ManifestPart block = parts.get(rank);
-      if (block.sources().stream().anyMatch(source -> pieces.contains(source.low()))
-          && (missingBlocks.contains(block.ulid())
-              || (isReplaceable && hasOtherSources(block, pieces))
-              || Math.max(block.minMs(), headMinMs) <= Math.min(block.endMs() - 1, headMaxMs)
-              || parts.subList(0, rank).stream().anyMatch(before -> mayHide(before, block)))) {
-        return false;
+      if (block.sources().stream().noneMatch(source -> pieces.contains(source.low()))) {
+        continue;
       }
+      if (missingBlocks.contains(block.ulid())
+          || (isReplaceable && hasOtherSources(block, pieces))
+          || Math.max(block.minMs(), headMinMs) <= Math.min(block.endMs() - 1, headMaxMs)
+          || parts.subList(0, rank).stream().anyMatch(before -> mayHide(before, block))) {
+        return List.of();
+      }
+      serving.add(block);
     }
-    return true;
+    return serving;
   }
 
   private static boolean hasOtherSources(ManifestPart block, Set<Long> pieces) {

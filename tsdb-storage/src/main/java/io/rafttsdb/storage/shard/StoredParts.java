@@ -26,6 +26,7 @@ public final class StoredParts implements AutoCloseable {
   private final Blocks store;
   private final List<Runnable> releases = new ArrayList<>();
   private final List<BlockReader> readers = new ArrayList<>();
+  private final List<ManifestPart> readable = new ArrayList<>();
   private final List<Ulid> unreadable = new ArrayList<>();
 
   private StoredParts(ShardState state, Blocks store) {
@@ -39,7 +40,12 @@ public final class StoredParts implements AutoCloseable {
       Manifest manifest = state.manifest();
       StoredParts parts = new StoredParts(state, store);
       for (ManifestPart part : manifest.parts()) {
-        if (part.overlaps(minMs, endMs) && !parts.add(part, manifest.deletesOf(part))) {
+        if (!part.overlaps(minMs, endMs)) {
+          continue;
+        }
+        if (parts.add(part, manifest.deletesOf(part))) {
+          parts.readable.add(part);
+        } else {
           parts.unreadable.add(part.ulid());
         }
       }
@@ -98,6 +104,11 @@ public final class StoredParts implements AutoCloseable {
   /** With their deletes, in manifest order. */
   public List<BlockReader> readers() {
     return List.copyOf(readers);
+  }
+
+  /** The parts behind {@link #readers}. */
+  public List<ManifestPart> readable() {
+    return List.copyOf(readable);
   }
 
   /** The parts that this node can't read in any way. Other nodes may have them. */
