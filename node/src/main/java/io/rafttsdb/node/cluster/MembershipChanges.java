@@ -185,7 +185,7 @@ final class MembershipChanges implements AutoCloseable {
     }
     long deadline = deadline();
     Member leaving = named.getLast(); // a listener before the voter that it was to replace
-    Optional<Refusal> refusal = majorityRefusal(replica, leaving, forced);
+    Optional<Refusal> refusal = majorityRefusal(replica, now, leaving, forced);
     if (refusal.isEmpty() && isPlaced) {
       refusal = moves.drainRefusal(shards, leaving, forced);
     }
@@ -205,7 +205,12 @@ final class MembershipChanges implements AutoCloseable {
         return vacated;
       }
     }
-    drop(leaving, replica, deadline());
+    refusal = drop(leaving, forced, replica, deadline());
+    if (refusal.isPresent()) { // a deposed leader hears from nobody
+      return replica.isLeader()
+          ? new ChangeResult.Refused(refusal.get().reason())
+          : new ChangeResult.LeaderElsewhere();
+    }
     log.info("removed {}", leaving);
     return awaitShards(
         name,
@@ -228,11 +233,11 @@ final class MembershipChanges implements AutoCloseable {
         : moves.empty(named.getFirst(), shards, deadline);
   }
 
-  private static Optional<Refusal> majorityRefusal(
-      ShardReplica replica, Member leaving, boolean forced) {
-    Membership now = replica.membership().present();
+  private Optional<Refusal> majorityRefusal(
+      ShardReplica replica, Membership now, Member leaving, boolean forced)
+      throws InterruptedException {
     return now.isVoter(leaving)
-        ? MembershipRules.removeRefusal(now, leaving, answering(replica), forced)
+        ? MembershipRules.removeRefusal(now, leaving, runningVoters(replica, now), forced)
         : Optional.empty();
   }
 
@@ -248,7 +253,8 @@ final class MembershipChanges implements AutoCloseable {
       return new ChangeResult.LeaderElsewhere();
     }
     // Other voters may have failed or left meanwhile.
-    Optional<Refusal> refusal = majorityRefusal(replica, leaving, forced);
+    Optional<Refusal> refusal =
+        majorityRefusal(replica, replica.membership().present(), leaving, forced);
     if (refusal.isPresent()) {
       return new ChangeResult.Refused(refusal.get().reason());
     }
@@ -310,7 +316,10 @@ final class MembershipChanges implements AutoCloseable {
           && shards.members().named(newcomer.name()).equals(List.of(newcomer))) {
         return removeMember(newcomer.name(), forced, shards); // it may have replicas already
       }
-      drop(newcomer, replica, deadline);
+      Optional<Refusal> refusal = drop(newcomer, forced, replica, deadline);
+      if (refusal.isPresent()) {
+        return new ChangeResult.Refused(refusal.get().reason());
+      }
     }
     log.info("{} was cancelled", goal.text());
     return awaitShards(
@@ -346,10 +355,35 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  private static void drop(Member leaving, ShardReplica replica, long deadline)
+  /** Checks the majority at each attempt, since another voter may be leaving at the same time. */
+  private Optional<Refusal> drop(
+      Member leaving, boolean forced, ShardReplica replica, long deadline)
       throws NotLeader, Unavailable, InterruptedException {
-    new RoleChange(leaving, RoleChange.Role.NONE)
-        .make(replica, () -> System.nanoTime() - deadline < 0);
+    return new RoleChange(leaving, RoleChange.Role.NONE)
+        .makeUnless(
+            from -> majorityRefusal(replica, from, leaving, forced),
+            replica,
+            () -> System.nanoTime() - deadline < 0);
+  }
+
+  /** Asks them, since a voter that has just stopped has not been silent for long. */
+  private Set<String> runningVoters(ShardReplica leader, Membership now)
+      throws InterruptedException {
+    String self = leader.self().id();
+    Set<String> heard = answering(leader);
+    List<Member> others =
+        now.voters().stream()
+            .filter(voter -> heard.contains(voter.id()) && !voter.id().equals(self))
+            .toList();
+    Set<String> ids = new HashSet<>(Set.of(self));
+    peers
+        .states(leader.clusterId(), others)
+        .forEach((voter, state) -> {
+          if (state.runs()) {
+            ids.add(voter.id());
+          }
+        });
+    return ids;
   }
 
   private static Set<String> answering(ShardReplica leader) {
@@ -425,24 +459,39 @@ final class MembershipChanges implements AutoCloseable {
       NONE
     }
 
+    @FunctionalInterface
+    interface Check {
+      Optional<Refusal> refusal(Membership from) throws InterruptedException;
+    }
+
+    void make(ShardReplica replica, RaftGroupAdmin.WaitPolicy policy)
+        throws NotLeader, Unavailable, InterruptedException {
+      var _ = makeUnless(_ -> Optional.empty(), replica, policy);
+    }
+
     /**
      * Retries while another change is completing, as happens briefly on every new leader. Each
      * attempt starts from the present members, since the others may change.
      */
-    void make(ShardReplica replica, RaftGroupAdmin.WaitPolicy policy)
+    Optional<Refusal> makeUnless(
+        Check check, ShardReplica replica, RaftGroupAdmin.WaitPolicy policy)
         throws NotLeader, Unavailable, InterruptedException {
       long startNanos = System.nanoTime();
       for (int tries = 1; ; tries++) {
         Membership from = replica.membership().present();
         if (from.settled() && isReached(from)) {
-          return;
+          return Optional.empty();
+        }
+        Optional<Refusal> refusal = check.refusal(from);
+        if (refusal.isPresent()) {
+          return refusal;
         }
         List<Member> voters =
             role == Role.LISTENER ? from.voters() : changed(from.voters(), Role.VOTER);
         List<Member> listeners = changed(from.listeners(), Role.LISTENER);
         try {
           replica.membership().change(from, voters, listeners, policy);
-          return;
+          return Optional.empty();
         } catch (Unavailable e) {
           if (tries == TRIES_MAX || !replica.isLeader() || !policy.keepWaiting()) {
             throw e;
