@@ -323,20 +323,19 @@ public final class ShardMembershipReconciler implements AutoCloseable {
               .filter(each -> ready.size() == missing.size() && !home.isVoter(each))
               .filter(each -> ready.stream().noneMatch(other -> other.name().equals(each.name())))
               .toList();
-      Optional<Member> down =
+      List<Member> silent =
           leaving.size() + ready.size() > 1
-              ? leaving.stream()
-                  .filter(answers.negate())
-                  .filter(each -> ready.isEmpty() || hasMajorityWithout(each, now, answers))
-                  .findFirst()
-              : Optional.empty();
+              ? leaving.stream().filter(answers.negate()).toList()
+              : List.of();
+      Optional<Member> down =
+          silent.stream().filter(each -> hasMajorityWithout(each, now, answers)).findFirst();
       List<Member> voters = new ArrayList<>(now.voters());
       if (down.isPresent()) {
         voters.remove(down.get());
       } else if (!ready.isEmpty()) {
         voters.removeAll(now.named(ready.getFirst().name()));
         voters.add(ready.getFirst());
-      } else if (!leaving.isEmpty()) {
+      } else if (!leaving.isEmpty() && silent.isEmpty()) {
         voters.remove(leaving.getFirst());
       }
       return new ReconcileStep(

@@ -90,7 +90,10 @@ public record GroupView(
     // One that is down goes first, since the group may need the others for its majority.
     String leaving =
         Collections.min(
-            only(voters, node -> !isWanted(node)), Comparator.comparing(this::isComplete));
+            only(voters, node -> !isWanted(node)),
+            Comparator.<String, Boolean>comparing(reports::containsKey)
+                .thenComparing(node -> running(node).isPresent())
+                .thenComparing(this::isComplete));
     return new GroupStep.Change(without(voters, leaving), listeners);
   }
 

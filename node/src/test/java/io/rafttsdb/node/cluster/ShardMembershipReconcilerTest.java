@@ -193,6 +193,15 @@ final class ShardMembershipReconcilerTest {
         .contains(step(List.of(A, B, C_ANEW)));
   }
 
+  @Test
+  void neitherOfTwoSilentVotersLeavesWhileTheMajorityDependsOnOne() {
+    Membership home = members(List.of(A));
+    Membership now = members(List.of(A, B, C));
+    assertThat(ReconcileStep.next(home, now, A::equals, ALL)).isEmpty();
+    assertThat(ReconcileStep.next(home, now, Set.of(A, B)::contains, ALL))
+        .contains(step(List.of(A, B)));
+  }
+
   /** From any members to any others, there is an end, and it is right. */
   @Test
   void membershipConvergesToThatOfTheFirstShard() {

@@ -91,6 +91,16 @@ final class GroupViewTest {
   }
 
   @Test
+  void aVoterThatIsDownLeavesBeforeOneThatIsOnlyBehind() {
+    reports.remove("c");
+    reports.remove("e");
+    report("d", REVISION, State.RUNNING, COMMIT - 1, 0);
+    assertThat(next("abc", "abcde", "abcde", "")).isEqualTo(change("abcd", ""));
+    report("d", REVISION - 1, State.RUNNING, COMMIT, 0);
+    assertThat(next("abc", "abcde", "abcde", "")).isEqualTo(change("abcd", ""));
+  }
+
+  @Test
   void aLeavingLeaderHandsOverFirst() {
     assertThat(next("bcd", "abcd", "abc", "d")).isEqualTo(new GroupStep.HandOver(nodes("bc")));
     assertThat(next("b", "ab", "a", "b")).isEqualTo(change("ab", ""));
