@@ -224,10 +224,15 @@ final class JoinJob {
     return new ChangeResult.Done(node.name() + " is a voter now");
   }
 
-  /** Swapping two voters in one step is safe in Ratis only if the old one no longer votes. */
+  /**
+   * Swapping two voters in one step is safe in Ratis only if the old one no longer votes. With a
+   * fixed number of copies, a listener of shard 0 votes in other shards.
+   */
   private void requirePredecessorStopped(Member node) throws Ended, InterruptedException {
-    for (Member voter : replica.membership().present().voters()) {
+    Membership now = replica.membership().present();
+    for (Member voter : present().placement().isOnAllNodes() ? now.voters() : now.all()) {
       if (voter.name().equals(node.name())
+          && voter.equals(now.named(node.name()).getFirst()) // not an earlier replacement
           && !voter.id().equals(node.id())
           && !voter.httpAddress().equals(node.httpAddress())
           && stateOf(voter, replica).filter(NodeState::runs).isPresent()) {

@@ -103,6 +103,7 @@ final class PlacedMembersTest {
     }
     var _ = writer.get();
     assertRowsHave(0, 3);
+    assertARunningListenerIsNotReplaced();
     nodes.stop(
         5); // a listener that dies in the term in which it joined must not fail the next join
     add(6);
@@ -152,6 +153,20 @@ final class PlacedMembersTest {
     awaitRemoved(2);
     write(1);
     assertHasEverything(1);
+  }
+
+  /** It votes in other shards, which would lose that copy before they have another. */
+  private void assertARunningListenerIsNotReplaced() throws Exception {
+    try (NodesInProcess spare =
+        new NodesInProcess(Files.createDirectory(directory.resolve("spare")), 6, "")) {
+      spare.start(5, spare.dataOf(5), JOIN);
+      String target = MEMBERS + "/n5/replace?http=" + spare.httpOf(5) + "&raft=" + spare.raftOf(5);
+      HttpResponse<String> answer =
+          await()
+              .atMost(LIMIT)
+              .until(() -> nodes.post(0, target, new byte[0]), each -> each.statusCode() != 503);
+      assertThat(answer.body()).contains("n5 is still running");
+    }
   }
 
   /** The hash of the group's name assigns it to n6. */
