@@ -33,6 +33,7 @@ final class GrowBenchmark {
   private static final int SHARDS = 6;
   private static final int WRITERS = 12;
   private static final int READERS = 6;
+  private static final int ROUNDS = 4;
 
   private static final double MIB = 1 << 20;
 
@@ -58,7 +59,7 @@ final class GrowBenchmark {
     long samples;
     try (LocalNodes nodes = new LocalNodes(data.resolve("grow"), SHARDS)) {
       new GrowBenchmark(nodes, given.number("--period-ms", 1_000))
-          .grow(workload, given.number("--seconds", 30));
+          .grow(workload, given.number("--seconds", 20));
       samples = count(nodes);
       nodes.command("backup", "--to=" + backups);
     }
@@ -85,29 +86,55 @@ final class GrowBenchmark {
             () -> {});
     nodes.startSpares(NODES);
     IngestRun.Action rest = () -> TimeUnit.SECONDS.sleep(seconds);
-    measure("warming up", rest);
+    Phase warmingUp = new Phase("warming up");
+    measure(warmingUp, rest);
+    print(warmingUp);
     nodes.await("blocks to be built", () -> nodes.highest("raft_tsdb_blocks_pending") == 0);
-    measure("three nodes", rest);
-    measure("growing", nodes::addSpares);
-    measure("six nodes", rest);
-    // Now the receivers' JVMs are warm, as in a cluster that has run for a while.
-    measure("moving again", nodes::drainAndRefillLast);
+    Phase three = new Phase("three nodes");
+    for (int round = 0; round < ROUNDS; round++) {
+      measure(three, rest);
+    }
+    print(three);
+    Phase growing = new Phase("growing");
+    measure(growing, nodes::addSpares);
+    print(growing);
+    // These alternate, so that warming JVMs and the machine's noise affect both alike.
+    Phase six = new Phase("six nodes");
+    Phase moving = new Phase("moving again");
+    for (int round = 0; round < ROUNDS; round++) {
+      measure(six, rest);
+      measure(moving, nodes::drainAndRefillLast);
+    }
+    print(six);
+    print(moving);
+  }
+
+  /** The sum of all periods of one kind. */
+  private static final class Phase {
+    final String name;
+    final List<Future<long[]>> writes = new ArrayList<>();
+    final List<Future<long[]>> queries = new ArrayList<>();
+    double seconds;
+    double cpuSeconds;
+    long retries;
+
+    Phase(String name) {
+      this.name = name;
+    }
   }
 
   /** Writes and queries through the first three nodes for as long as the action takes. */
-  private void measure(String phase, IngestRun.Action action)
+  private void measure(Phase phase, IngestRun.Action action)
       throws IOException, InterruptedException, ExecutionException {
     AtomicBoolean isOver = new AtomicBoolean();
-    List<Future<long[]>> writes = new ArrayList<>();
-    List<Future<long[]>> queries = new ArrayList<>();
     long startNanos = System.nanoTime();
     double startCpuSeconds = nodes.tree().cpuSeconds();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < WRITERS; i++) {
-        writes.add(threads.submit(writer(i, isOver)));
+        phase.writes.add(threads.submit(writer(i, isOver)));
       }
       for (int i = 0; i < READERS; i++) {
-        queries.add(threads.submit(reader(i, isOver)));
+        phase.queries.add(threads.submit(reader(i, isOver)));
       }
       try {
         action.run();
@@ -115,16 +142,21 @@ final class GrowBenchmark {
         isOver.set(true);
       }
     }
-    double seconds = (System.nanoTime() - startNanos) / 1e9;
+    phase.seconds += (System.nanoTime() - startNanos) / 1e9;
+    phase.cpuSeconds += nodes.tree().cpuSeconds() - startCpuSeconds;
+    phase.retries += retries.sumThenReset();
+  }
+
+  private void print(Phase phase) throws IOException, InterruptedException, ExecutionException {
     System.out.printf(
         Locale.ROOT,
         "%-12s %4.0f s  %.2f cores  writes %s, %d retried  queries %s  fullest node: blocks %.1f MiB, Head %.1f MiB%n",
-        phase,
-        seconds,
-        (nodes.tree().cpuSeconds() - startCpuSeconds) / seconds,
-        percentiles(writes),
-        retries.sumThenReset(),
-        percentiles(queries),
+        phase.name,
+        phase.seconds,
+        phase.cpuSeconds / phase.seconds,
+        percentiles(phase.writes),
+        phase.retries,
+        percentiles(phase.queries),
         nodes.highest("raft_tsdb_blocks_bytes") / MIB,
         nodes.highest("raft_tsdb_head_bytes") / MIB);
   }
