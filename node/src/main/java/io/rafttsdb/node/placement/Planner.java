@@ -81,7 +81,9 @@ public final class Planner {
         restingRows().stream().filter(this::mayBalance).forEach(this::spread);
         restingRows().stream()
             .filter(row -> table.policy().balance() && mayBalance(row))
-            .sorted(Comparator.comparingInt(row -> -fullest(row).shards()))
+            .sorted(
+                Comparator.<ShardRow>comparingInt(row -> -bestGiver(row).shards())
+                    .thenComparing(row -> leads(bestGiver(row), row)))
             .toList()
             .forEach(this::balance);
       }
@@ -224,7 +226,7 @@ public final class Planner {
   /** Waits for the emptiest node, since a copy to any other might have to move again. */
   private void balance(ShardRow row) {
     List<NodeLoad> receivers = receivers(row).toList();
-    for (NodeLoad giver : givers(row).sorted(EMPTIEST_FIRST.reversed()).toList()) {
+    for (NodeLoad giver : givers(row).sorted(bestGiverFirst(row)).toList()) {
       List<String> staying = without(row, giver.id());
       int before = survey.neighbors(giver.id(), staying);
       Optional<NodeLoad> receiver =
@@ -240,8 +242,23 @@ public final class Planner {
     }
   }
 
-  private NodeLoad fullest(ShardRow row) {
-    return givers(row).max(EMPTIEST_FIRST).orElseThrow();
+  private NodeLoad bestGiver(ShardRow row) {
+    return givers(row).min(bestGiverFirst(row)).orElseThrow();
+  }
+
+  /** The fullest, and of those a follower: requests wait while a leader hands over. */
+  private Comparator<NodeLoad> bestGiverFirst(ShardRow row) {
+    return Comparator.comparingInt(NodeLoad::shards)
+        .reversed()
+        .thenComparing(node -> leads(node, row))
+        .thenComparing(EMPTIEST_FIRST.reversed());
+  }
+
+  private boolean leads(NodeLoad node, ShardRow row) {
+    return survey
+        .replica(node.id(), row.shard())
+        .filter(replica -> replica.group().isLeader())
+        .isPresent();
   }
 
   /** The fullest node of the zone that has the most copies. */

@@ -30,6 +30,15 @@ final class PlannerTest {
   }
 
   @Test
+  void aNodeGivesUpTheShardsThatItDoesNotLead() {
+    cluster.elect();
+    cluster.settle();
+    cluster.members.add(id(3));
+    assertThat(counts()).containsOnly(9L);
+    assertThat(cluster.handOvers).isZero();
+  }
+
+  @Test
   void theNumberOfCopiesRisesAndFalls() {
     cluster.members.addAll(List.of(id(3), id(4), id(5)));
     cluster.table = cluster.table.withReplicas(5);

@@ -45,6 +45,7 @@ final class SimulatedCluster {
 
   Placement table;
   int copiesMade;
+  int handOvers;
 
   private final Random random;
   private final Map<Integer, Group> groups = new TreeMap<>();
@@ -265,7 +266,10 @@ final class SimulatedCluster {
       case GroupStep.Rest _, GroupStep.Wait _ -> {
         return false;
       }
-      case GroupStep.HandOver(List<String> successors) -> group.leader = successors.getFirst();
+      case GroupStep.HandOver(List<String> successors) -> {
+        group.leader = successors.getFirst();
+        handOvers++;
+      }
       case GroupStep.Shrink(List<String> holders) ->
           store(table.withRow(row.withNodes(row.wanted(), holders)));
       case GroupStep.Change(List<String> voters, List<String> listeners) -> {
