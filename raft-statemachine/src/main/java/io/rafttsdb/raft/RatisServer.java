@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -71,6 +72,7 @@ final class RatisServer {
         (builder, types) ->
             TermCheck.serve(
                     builder, group -> startup.isOpen(group) ? term(started.get(), group) : -1)
+                .intercept(new OutdatedVoter(group -> division(started.get(), group)))
                 .intercept(reads)
                 .intercept(incarnation)
                 .intercept(startup));
@@ -101,10 +103,15 @@ final class RatisServer {
   }
 
   private static long term(@Nullable RaftServer server, RaftGroupId group) {
+    return division(server, group).map(each -> each.getInfo().getCurrentTerm()).orElse(-1L);
+  }
+
+  private static Optional<RaftServer.Division> division(
+      @Nullable RaftServer server, RaftGroupId group) {
     try {
-      return server == null ? -1 : server.getDivision(group).getInfo().getCurrentTerm();
+      return server == null ? Optional.empty() : Optional.of(server.getDivision(group));
     } catch (IOException e) {
-      return -1;
+      return Optional.empty();
     }
   }
 

@@ -170,6 +170,50 @@ class MembershipTest {
     cluster.write(batch("written", 1, 1));
   }
 
+  @Test
+  void aVoterThatMissedAMoveElectsTheNewVoter() throws Exception {
+    cluster.limits = SnapshotTest.smallLimits();
+    cluster.startAll().awaitReady();
+    int leader = cluster.leaderIndex();
+    int absent = (leader + 1) % 3;
+    int leaving = (leader + 2) % 3;
+    try (Writer writer = new Writer()) {
+      writer.awaitMore(10);
+      cluster.stop(absent);
+      int arriving = cluster.startStranger();
+      makeVoter(arriving);
+      change(votersWithout(leaving), List.of());
+      cluster.stop(leaving);
+      long moved = cluster.leader().status().commitIndex();
+      await("the absent voter to need a snapshot")
+          .atMost(PATIENCE)
+          .until(() ->
+              cluster.replica(arriving).raft().division().getRaftLog().getStartIndex() > moved);
+      cluster.stop(leader);
+
+      cluster.start(absent);
+
+      writer.awaitMore(10);
+      writer.stopAndCheck();
+    }
+  }
+
+  @Test
+  void aListenerThatMissedItsPromotionVotes() throws Exception {
+    cluster.startAll().awaitReady();
+    int fourth = cluster.startStranger();
+    makeListener(fourth);
+    cluster.stop(fourth);
+    change(votersWith(fourth), List.of());
+    cluster.write(batch("written", 0, 0));
+    cluster.stop(cluster.leaderIndex());
+
+    cluster.start(fourth);
+
+    cluster.write(batch("written", 1, 1));
+    cluster.assertEqualStates();
+  }
+
   /** The deadlock itself needs the timer to wake up within the append that promotes the node. */
   @Test
   void aListenerDoesNotWaitForItsTimerWhenItBecomesAVoter() throws Exception {
