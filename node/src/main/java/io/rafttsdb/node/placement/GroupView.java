@@ -3,7 +3,6 @@ package io.rafttsdb.node.placement;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -88,13 +87,28 @@ public record GroupView(
           .orElseGet(() -> promote(ready));
     }
     // One that is down goes first, since the group may need the others for its majority.
-    String leaving =
-        Collections.min(
-            only(voters, node -> !isWanted(node)),
+    return only(voters, node -> !isWanted(node)).stream()
+        .sorted(
             Comparator.<String, Boolean>comparing(reports::containsKey)
                 .thenComparing(node -> running(node).isPresent())
-                .thenComparing(this::isComplete));
-    return new GroupStep.Change(without(voters, leaving), listeners);
+                .thenComparing(this::isComplete))
+        .map(leaving -> without(voters, leaving))
+        .filter(rest -> only(rest, this::canVote).size() > rest.size() / 2)
+        .<GroupStep>map(rest -> new GroupStep.Change(rest, listeners))
+        .findFirst()
+        .orElseGet(() ->
+            new GroupStep.Wait(
+                "a voter can leave only when a majority of the others is running, but "
+                    + only(voters, node -> !canVote(node))
+                    + " are down or do not answer"));
+  }
+
+  /** A report from before the row will do, since a voter does not delete its replica. */
+  private boolean canVote(String voter) {
+    return Optional.ofNullable(reports.get(voter))
+        .flatMap(report -> report.replica(row.shard()))
+        .filter(replica -> replica.state() == ReplicaReport.State.RUNNING)
+        .isPresent();
   }
 
   private GroupStep promote(List<String> ready) {

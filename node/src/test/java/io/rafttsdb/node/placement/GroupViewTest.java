@@ -101,6 +101,21 @@ final class GroupViewTest {
   }
 
   @Test
+  void neitherOfTwoSilentVotersLeavesWhileTheMajorityDependsOnOne() {
+    nodes("cde").forEach(reports::remove);
+    assertThat(next("abc", "abcde", "abcde", "")).isInstanceOf(GroupStep.Wait.class);
+    report("d", REVISION, State.RUNNING, COMMIT, 0);
+    assertThat(next("abc", "abcde", "abcde", "")).isEqualTo(change("abcd", ""));
+  }
+
+  @Test
+  void aReplicaThatIsStartingDoesNotCountTowardsTheMajority() {
+    nodes("cd").forEach(reports::remove);
+    report("e", REVISION, State.STARTING, -1, 0);
+    assertThat(next("abc", "abcde", "abcde", "")).isInstanceOf(GroupStep.Wait.class);
+  }
+
+  @Test
   void aLeavingLeaderHandsOverFirst() {
     assertThat(next("bcd", "abcd", "abc", "d")).isEqualTo(new GroupStep.HandOver(nodes("bc")));
     assertThat(next("b", "ab", "a", "b")).isEqualTo(change("ab", ""));
