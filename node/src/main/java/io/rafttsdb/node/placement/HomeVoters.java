@@ -44,8 +44,13 @@ public final class HomeVoters {
   /** The voters after the next change, which are the present ones if there is nothing to do. */
   public static List<Member> next(Survey survey, String leader) {
     Membership members = survey.members();
-    boolean isReplacing =
-        members.all().stream().map(Member::name).distinct().count() < members.all().size();
+    List<String> replaced =
+        members.voters().stream()
+            .filter(voter -> members.named(voter.name()).size() > 1)
+            .map(Member::id)
+            .toList();
+    // A replacement does not proceed while the old voter runs, and may never be resumed.
+    boolean isReplacing = !survey.reports().keySet().containsAll(replaced);
     if (survey.table().isOnAllNodes()
         || survey.table().split() != null
         || !members.settled()
@@ -53,7 +58,9 @@ public final class HomeVoters {
       return members.voters();
     }
     List<String> next = new HomeVoters(survey, leader).step();
-    return members.all().stream().filter(member -> next.contains(member.id())).toList();
+    return next.containsAll(replaced)
+        ? members.all().stream().filter(member -> next.contains(member.id())).toList()
+        : members.voters();
   }
 
   /** Adds or removes one voter, for the reason given in {@link GroupView}. */

@@ -47,7 +47,15 @@ final class HomeVotersTest {
     assertThat(nodes).isEqualTo(after).isEqualTo(next(nodes, dead));
   }
 
-  private static String next(String nodes, int dead) {
+  @ParameterizedTest
+  @CsvSource({"AAAAAa, 1, 2, AaAAAA", "AAAAAa, 1, 1, AAAAAa", "AABC, -1, 1, AABC"})
+  void aVoterThatIsBeingReplacedKeepsItsVoteAndHoldsUpNoOtherWhileItRuns(
+      String before, int dead, int replaced, String after) {
+    Member successor = new Member(member(id(replaced)).name(), "b", "new:1", "new:2");
+    assertThat(next(next(before, dead, successor), dead, successor)).isEqualTo(after);
+  }
+
+  private static String next(String nodes, int dead, Member... replacements) {
     List<Member> voters = new ArrayList<>();
     List<Member> listeners = new ArrayList<>();
     Map<String, String> zones = new HashMap<>();
@@ -67,6 +75,7 @@ final class HomeVotersTest {
       reports.put(id(i), new NodeReport(id(i), 1, 0, 0, List.of(home), zone));
     }
     reports.remove(id(dead));
+    listeners.addAll(List.of(replacements));
     Placement table = new SimulatedCluster(1, 3, 1, 3).table.withZones(zones);
     List<Member> next =
         HomeVoters.next(
