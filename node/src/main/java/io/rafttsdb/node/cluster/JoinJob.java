@@ -242,8 +242,12 @@ final class JoinJob {
                     + " is still running at "
                     + voter.httpAddress()
                     + ", and only a lost voter can be replaced. If the others are a majority"
-                    + " without it, stop it and retry; or use add-node with another name, and"
-                    + " then remove-node"));
+                    + " without it, stop it and retry. Otherwise "
+                    + (now.contains(node.id())
+                        ? "cancel the replacement with remove-node " + node.name() + ", "
+                        : "")
+                    + "restart the new node with another name and an empty data directory,"
+                    + " add it with add-node, and then remove the old one with remove-node"));
       }
     }
   }

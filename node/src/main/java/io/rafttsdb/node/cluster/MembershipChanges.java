@@ -183,8 +183,11 @@ final class MembershipChanges implements AutoCloseable {
     if (named.isEmpty()) {
       return new ChangeResult.NoMember("the cluster has no member " + name);
     }
+    Member leaving = named.getLast();
+    if (named.size() > 1) {
+      return dropNamesake(leaving, replica, name + REPLACED_NO_MORE);
+    }
     long deadline = deadline();
-    Member leaving = named.getLast(); // a listener before the voter that it was to replace
     Optional<Refusal> refusal = majorityRefusal(replica, now, leaving, forced);
     if (refusal.isEmpty() && isPlaced) {
       refusal = moves.drainRefusal(shards, leaving, forced);
@@ -212,12 +215,44 @@ final class MembershipChanges implements AutoCloseable {
           : new ChangeResult.LeaderElsewhere();
     }
     log.info("removed {}", leaving);
-    return awaitShards(
-        name,
-        forced,
-        shards,
-        deadline,
-        named.size() == 1 ? name + " is no longer a member" : name + REPLACED_NO_MORE);
+    return awaitShards(name, forced, shards, deadline, name + " is no longer a member");
+  }
+
+  /**
+   * Removes a listener that has the name of another member. The answer is never one that clients
+   * repeat, since the next request would remove that member. The other shards follow by themselves,
+   * and none needs the listener's vote.
+   */
+  private static ChangeResult dropNamesake(Member listener, ShardReplica replica, String done)
+      throws InterruptedException {
+    long deadline = deadline();
+    try {
+      Optional<Refusal> refusal =
+          new RoleChange(listener, RoleChange.Role.NONE)
+              .makeUnless(
+                  from -> promotedRefusal(from, listener),
+                  replica,
+                  () -> System.nanoTime() - deadline < 0);
+      if (refusal.isPresent()) {
+        return new ChangeResult.Refused(refusal.get().reason());
+      }
+    } catch (NotLeader | Unavailable e) {
+      return new ChangeResult.Refused(
+          "removing the new "
+              + listener.name()
+              + " may have failed: "
+              + e.getMessage()
+              + "; repeat the request only if the list of members still has that name twice");
+    }
+    log.info("removed {}", listener);
+    return new ChangeResult.Done(done);
+  }
+
+  private static Optional<Refusal> promotedRefusal(Membership now, Member newcomer) {
+    return now.isVoter(newcomer)
+        ? Refusal.because(
+            newcomer.name() + " has already become a voter; repeat the request to remove it")
+        : Optional.empty();
   }
 
   /** Moves a member's replicas away, or cancels that. */
@@ -306,11 +341,20 @@ final class MembershipChanges implements AutoCloseable {
     ShardReplica replica = shards.home();
     JoinGoal goal = running.job.goal();
     Member newcomer = running.job.newcomer();
+    String name = goal.node().name();
+    String done =
+        name + (goal.kind() == JoinGoal.Kind.ADD ? " is no longer being added" : REPLACED_NO_MORE);
+    Membership now = replica.membership().present();
+    if (now.named(name).stream()
+        .anyMatch(each -> newcomer == null || !each.id().equals(newcomer.id()))) {
+      log.info("{} was cancelled", goal.text());
+      return newcomer == null ? new ChangeResult.Done(done) : dropNamesake(newcomer, replica, done);
+    }
     long deadline = deadline();
     if (newcomer != null) {
-      if (replica.membership().present().isVoter(newcomer)) {
-        return new ChangeResult.Refused(
-            newcomer.name() + " has already become a voter; repeat the request to remove it");
+      Optional<Refusal> promoted = promotedRefusal(now, newcomer);
+      if (promoted.isPresent()) {
+        return new ChangeResult.Refused(promoted.get().reason());
       }
       if (!shards.placement().isOnAllNodes()
           && shards.members().named(newcomer.name()).equals(List.of(newcomer))) {
@@ -322,13 +366,7 @@ final class MembershipChanges implements AutoCloseable {
       }
     }
     log.info("{} was cancelled", goal.text());
-    return awaitShards(
-        goal.node().name(),
-        forced,
-        shards,
-        deadline,
-        goal.node().name()
-            + (goal.kind() == JoinGoal.Kind.ADD ? " is no longer being added" : REPLACED_NO_MORE));
+    return awaitShards(name, forced, shards, deadline, done);
   }
 
   private static long deadline() {
