@@ -1,10 +1,7 @@
 package io.rafttsdb.raft;
 
-import java.lang.reflect.Field;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -25,17 +22,7 @@ final class ListenerTimer {
 
   /** What Ratis waits for; empty while no timer runs. */
   static Optional<CompletableFuture<?>> endOf(RaftServer.Division division) {
-    Object timer = ((AtomicReference<?>) field(field(division, "role"), "followerState")).get();
-    return Optional.ofNullable(timer).map(each -> (CompletableFuture<?>) field(each, "stopped"));
-  }
-
-  private static Object field(Object owner, String name) {
-    try {
-      Field field = owner.getClass().getDeclaredField(name);
-      field.setAccessible(true);
-      return Objects.requireNonNull(field.get(owner));
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("this version of Ratis has no field " + name, e);
-    }
+    return RatisInternals.electionTimer(division)
+        .map(each -> (CompletableFuture<?>) RatisInternals.field(each, "stopped"));
   }
 }

@@ -1,12 +1,11 @@
 package io.rafttsdb.raft;
 
+import static io.rafttsdb.raft.RatisInternals.invoke;
+
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -23,7 +22,6 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.LifeCycle;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -90,7 +88,7 @@ record OutdatedVoter(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
       RaftServer.Division division, RequestVoteRequestProto request) throws IOException {
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
     synchronized (division) { // Ratis's lock for votes and changes of role
-      if (division.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING
+      if (!LifeCycle.States.STARTING_OR_RUNNING.contains(division.getInfo().getLifeCycleState())
           || !isOutdated(division, candidate)
           || hasOtherLeader(division, candidate)) {
         return Optional.empty();
@@ -107,8 +105,10 @@ record OutdatedVoter(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
     }
   }
 
+  /** A replica that starts halfway through its promotion stays STARTING until it has a leader. */
   private static boolean isOutdated(RaftServer.Division division, RaftPeerId candidate) {
     return division.getInfo().isListener()
+        || division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING
         || division.getRaftConf().getCurrentPeers().stream()
             .noneMatch(voter -> voter.getId().equals(candidate));
   }
@@ -121,7 +121,7 @@ record OutdatedVoter(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
     }
     return leader != null
         && !leader.equals(candidate)
-        && info.getRoleInfoProto().getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs()
+        && RatisInternals.leaderSilenceMs(division).orElse(Long.MAX_VALUE)
             < division.properties().minRpcTimeoutMs();
   }
 
@@ -129,7 +129,8 @@ record OutdatedVoter(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
   private static boolean store(
       RaftServer.Division division, Object state, RaftPeerId candidate, long term)
       throws IOException {
-    if (term > division.getInfo().getCurrentTerm()) {
+    // A candidate raises its term and votes for itself without the lock, so it must give up first.
+    if (term >= division.getInfo().getCurrentTerm()) {
       invoke(division, "changeToFollowerAndPersistMetadata", term, true, "candidate:" + candidate);
     }
     Object earlier = invoke(state, "getVotedFor");
@@ -160,24 +161,5 @@ record OutdatedVoter(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
         .setTerm(term)
         .setLastEntry(last.toProto())
         .build();
-  }
-
-  /** Ratis has no public way to vote. */
-  private static @Nullable Object invoke(Object owner, String name, Object... arguments)
-      throws IOException {
-    try {
-      Method method =
-          Stream.of(owner.getClass().getDeclaredMethods())
-              .filter(each ->
-                  each.getName().equals(name) && each.getParameterCount() == arguments.length)
-              .findFirst()
-              .orElseThrow(NoSuchMethodException::new);
-      method.setAccessible(true);
-      return method.invoke(owner, arguments);
-    } catch (InvocationTargetException e) {
-      throw new IOException(name + " failed", e.getCause());
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("this version of Ratis has no method " + name, e);
-    }
   }
 }

@@ -159,14 +159,7 @@ public final class RaftGroupAdmin {
 
   /** Time since this node last heard from a leader; 0 while it leads. */
   public long leaderSilenceMs() {
-    if (division.getInfo().isLeader()) {
-      return 0;
-    }
-    RoleInfoProto role = division.getInfo().getRoleInfoProto();
-    if (role.hasFollowerInfo()) {
-      return role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
-    }
-    return role.hasCandidateInfo() ? role.getCandidateInfo().getLastLeaderElapsedTimeMs() : 0;
+    return RatisInternals.leaderSilenceMs(division).orElse(0L);
   }
 
   /** Polled while a change waits for a new member. */

@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,7 +48,58 @@ class OutdatedVoterTest {
       assertThat(grants(restarted, ask("x", 99, NEWER))).as("in a past term").isFalse();
       assertThat(grants(restarted, ask("x", 100, NEWER))).isTrue();
       assertThat(grants(restarted, ask("y", 101, NEWER))).isTrue();
+
+      // Otherwise its election thread, which takes no lock, could vote for itself in the same term.
+      RaftServer.Division division = restarted.raft().division();
+      synchronized (division) {
+        if (division.getInfo().isFollower()) {
+          Method stand = division.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+          stand.setAccessible(true);
+          stand.invoke(division, false);
+        }
+        assertThat(grants(restarted, ask("y", 101, NEWER))).isTrue();
+        assertThat(division.getInfo().isCandidate()).as("a candidate after its vote").isFalse();
+      }
     }
+  }
+
+  @Test
+  void aListenerNoticesTheSilenceOfALeaderThatItDoesNotKnow(@TempDir Path root) throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1)) {
+      cluster.startAll().awaitReady();
+      int place = cluster.startStranger();
+      RaftGroupAdmin admin = cluster.leader().membership();
+      List<Member> listeners = List.of(cluster.members.get(place));
+      await()
+          .atMost(PATIENCE)
+          .ignoreException(ReplicaFailure.Unavailable.class)
+          .untilAsserted(
+              () -> admin.change(admin.present(), admin.present().voters(), listeners, () -> true));
+      cluster.replica(place).awaitReadable(PATIENCE);
+      cluster.stop(0);
+      ShardReplica listener = cluster.replica(place);
+
+      sendHeartbeat(listener.raft().division(), "x", 99);
+      await("a vote").atMost(PATIENCE).until(() -> grants(listener, ask("y", 100, NEWER)));
+
+      cluster.stop(place);
+      RaftGroupAdmin restarted = cluster.start(place).membership();
+      await("silence").atMost(PATIENCE).until(() -> restarted.leaderSilenceMs() > 0);
+    }
+  }
+
+  private static void sendHeartbeat(RaftServer.Division to, String leader, long term)
+      throws IOException {
+    to.getRaftServer()
+        .appendEntries(
+            AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(
+                    RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(RaftPeerId.valueOf(leader).toByteString())
+                        .setRaftGroupId(
+                            ProtoUtils.toRaftGroupIdProtoBuilder(to.getMemberId().getGroupId())))
+                .setLeaderTerm(term)
+                .build());
   }
 
   private static RequestVoteRequestProto.Builder ask(String candidate, long term, TermIndex last) {

@@ -254,7 +254,9 @@ public final class ReplicaKeeper implements AutoCloseable {
     if (replica.isReplaced()) {
       return Optional.of("restarting to load a snapshot from the other members");
     }
+    // During a change of members it would only wait again, and miss votes and entries meanwhile.
     if (replica.isWaitingToBegin()
+        && replica.membership().present().settled()
         && replica.membership().present().contains(replica.self().id())) {
       return Optional.of("restarting to finish joining the cluster");
     }
