@@ -14,6 +14,7 @@ import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -60,10 +61,27 @@ final class Isolation {
   /** Longs per note: ref, previous sample count, previous newest timestamp. */
   private static final int NOTE_WORDS = 3;
 
-  private final long[] words;
-  private final @Nullable OutOfOrder[] outOfOrder;
+  /**
+   * The ring is allocated in pages, as it fills. Many Heads are only loaded to be checked, and one
+   * large array would make G1 start a marking cycle for each.
+   */
+  private static final int PAGE_NOTES = 1 << 12;
+
+  /** A page is published by the position of its first note, and is never replaced. */
+  private final @Nullable Page[] pages;
+
   private final int capacity;
   private long position;
+
+  private static final class Page {
+    final long[] words;
+    final @Nullable OutOfOrder[] outOfOrder;
+
+    Page(int notes) {
+      this.words = new long[notes * NOTE_WORDS];
+      this.outOfOrder = new OutOfOrder[notes];
+    }
+  }
 
   /** The capacity is in notes and must be a power of two. */
   Isolation(int capacity) {
@@ -72,15 +90,20 @@ final class Isolation {
           "invalid ring buffer capacity " + capacity + ", expected a power of two");
     }
     this.capacity = capacity;
-    this.words = new long[capacity * NOTE_WORDS];
-    this.outOfOrder = new OutOfOrder[capacity];
+    this.pages = new Page[Math.ceilDiv(capacity, PAGE_NOTES)];
   }
 
   /** Records a series' state before a change. Apply thread only. */
   void note(long ref, long total, long newestMs, @Nullable OutOfOrder samples) {
+    Page page = pages[pageOf(position)];
+    if (page == null) {
+      page = new Page(Math.min(capacity, PAGE_NOTES));
+      pages[pageOf(position)] = page;
+    }
+    long[] words = page.words;
     int place = placeOf(position);
     int slot = place * NOTE_WORDS;
-    SAMPLES.setRelease(outOfOrder, place, samples);
+    SAMPLES.setRelease(page.outOfOrder, place, samples);
     SLOT.setRelease(words, slot, ref);
     SLOT.setRelease(words, slot + 1, total);
     SLOT.setRelease(words, slot + 2, newestMs);
@@ -96,8 +119,13 @@ final class Isolation {
     return position() - note < capacity;
   }
 
+  private int pageOf(long note) {
+    return ((int) note & (capacity - 1)) / PAGE_NOTES;
+  }
+
+  /** Within its page. */
   private int placeOf(long note) {
-    return (int) note & (capacity - 1);
+    return (int) note & (capacity - 1) & (PAGE_NOTES - 1);
   }
 
   /**
@@ -138,13 +166,14 @@ final class Isolation {
         return false;
       }
       for (long note = start; note < end; note++) {
+        Page page = Objects.requireNonNull(ring.pages[ring.pageOf(note)]);
         int place = ring.placeOf(note);
         int slot = place * NOTE_WORDS; // may be overwritten: checked below
         put(
-            (long) SLOT.getAcquire(ring.words, slot),
-            (long) SLOT.getAcquire(ring.words, slot + 1),
-            (long) SLOT.getAcquire(ring.words, slot + 2),
-            (OutOfOrder) SAMPLES.getAcquire(ring.outOfOrder, place));
+            (long) SLOT.getAcquire(page.words, slot),
+            (long) SLOT.getAcquire(page.words, slot + 1),
+            (long) SLOT.getAcquire(page.words, slot + 2),
+            (OutOfOrder) SAMPLES.getAcquire(page.outOfOrder, place));
       }
       position = end;
       return ring.holds(start);

@@ -59,4 +59,20 @@ class IsolationTest {
     }
     assertThat(notes.find(3001)).isNegative();
   }
+
+  @Test
+  void aRingOfSeveralPagesKeepsAllItsNotesAsItWraps() {
+    int capacity = 1 << 14;
+    Isolation ring = new Isolation(capacity);
+    for (int lap = 0; lap < 3; lap++) {
+      NotesSince notes = new NotesSince(ring, ring.position(), BudgetScope.unlimited());
+      for (long ref = 1; ref < capacity; ref++) {
+        ring.note(ref, ref + lap, 0, null);
+      }
+      assertThat(notes.collect()).isTrue();
+      for (long ref = 1; ref < capacity; ref++) {
+        assertThat(notes.total(notes.find(ref))).isEqualTo(ref + lap);
+      }
+    }
+  }
 }
