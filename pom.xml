@@ -10,6 +10,7 @@
   <name>raft-tsdb</name>
 
   <modules>
+    <module>test-support</module>
     <module>wire</module>
     <module>protocol</module>
     <module>tsdb-storage</module>
@@ -32,14 +33,16 @@
     <!-- Of the sources, as the command line tells it with its version: ./raft-tsdb and the packages set it. -->
     <build.commit>unknown</build.commit>
     <format.goal>spotless:check</format.goal>
-    <format.skip>false</format.skip>
     <!-- Set by jacoco:prepare-agent in the profile coverage. -->
     <argLine></argLine>
     <!-- javac is done before the optimizing compiler pays. -->
     <javac.jit>-XX:TieredStopAtLevel=1</javac.jit>
     <test.forks>2</test.forks>
-    <!-- "all" adds the classes marked @Slow, more seeds, and Error Prone for the tests. -->
+    <!-- unit, quick, full or all; the profiles below turn it into tags. See CONTRIBUTING.md. -->
     <test.scope>quick</test.scope>
+    <test.excludedTags>slow,nightly</test.excludedTags>
+    <!-- Tests provoke errors by the hundred. What they print goes to target/surefire-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Most tests are over before the optimizing compiler pays. For others: -Dtest.jit=-XX:+TieredCompilation -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- A test run with -Dtest=X in a module without X is no failure. -->
@@ -90,6 +93,11 @@
         <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.rafttsdb</groupId>
+        <artifactId>test-support</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.rafttsdb</groupId>
@@ -325,8 +333,8 @@
         <version>3.2.0</version>
         <configuration>
           <version>[25,26)</version>
-          <!-- Even where Maven runs on a JDK 25 itself: the compiler's checks need a javac of their own. -->
-          <useJdk>Never</useJdk>
+          <!-- A Maven on JDK 25 compiles in its own process, where javac warms up only once. -->
+          <useJdk>IfMatch</useJdk>
         </configuration>
         <executions>
           <execution>
@@ -348,34 +356,7 @@
             <arg>-Werror</arg>
             <arg>-J${javac.jit}</arg>
             <arg>-J-XX:+UseSerialGC</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <!-- picocli sets the fields that have its annotations. -->
-            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.Spec,picocli.CommandLine.ArgGroup</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
@@ -383,11 +364,13 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>@{argLine} -ea -Xmx1g -XX:+UseSerialGC ${test.jit} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
+          <!-- With the default MetaspaceSize, loading a node's classes causes several full collections. -->
+          <argLine>@{argLine} -ea -Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC ${test.jit} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
           <forkCount>${test.forks}</forkCount>
+          <excludedGroups>${test.excludedTags}</excludedGroups>
           <systemPropertyVariables>
-            <rafttsdb.test.fork>${surefire.forkNumber}</rafttsdb.test.fork>
-            <rafttsdb.test.scope>${test.scope}</rafttsdb.test.scope>
+            <test.module>${project.artifactId}</test.module>
+            <test.scope>${test.scope}</test.scope>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -403,48 +386,48 @@
           </java>
         </configuration>
       </plugin>
-      <!-- The formatter parses Java with the compiler of the JVM that it runs in, so on Maven's JDK 17 it cannot read
-           Java 25. This starts the same Maven again on the toolchain's JDK for that one goal, once, for all modules.
-           To format: mvn -N -q toolchains:select-jdk-toolchain exec:exec -Dformat.goal=spotless:apply -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.4</version>
-        <inherited>false</inherited>
-        <executions>
-          <execution>
-            <id>format-check</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-          </execution>
-        </executions>
-        <configuration>
-          <executable>java</executable>
-          <skip>${format.skip}</skip>
-          <arguments>
-            <argument>-XX:TieredStopAtLevel=1</argument>
-            <argument>-XX:+UseSerialGC</argument>
-            <argument>--sun-misc-unsafe-memory-access=allow</argument>
-            <argument>--enable-native-access=ALL-UNNAMED</argument>
-            <argument>-Dmaven.home=${maven.home}</argument>
-            <argument>-Dmaven.multiModuleProjectDirectory=${maven.multiModuleProjectDirectory}</argument>
-            <argument>-Dclassworlds.conf=${maven.home}/bin/m2.conf</argument>
-            <argument>-cp</argument>
-            <argument>${maven.home}/boot/*</argument>
-            <argument>org.codehaus.plexus.classworlds.launcher.Launcher</argument>
-            <argument>-q</argument>
-            <argument>-B</argument>
-            <argument>${format.goal}</argument>
-          </arguments>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- A test that is named with -Dtest runs even if it is slow. -->
+    <profile>
+      <id>scope-unit</id>
+      <activation>
+        <property>
+          <name>test.scope</name>
+          <value>unit</value>
+        </property>
+      </activation>
+      <properties>
+        <test.excludedTags>integration,slow,nightly</test.excludedTags>
+      </properties>
+    </profile>
+    <profile>
+      <id>scope-full</id>
+      <activation>
+        <property>
+          <name>test.scope</name>
+          <value>full</value>
+        </property>
+      </activation>
+      <properties>
+        <test.excludedTags>nightly</test.excludedTags>
+      </properties>
+    </profile>
+    <profile>
+      <id>scope-all</id>
+      <activation>
+        <property>
+          <name>test.scope</name>
+          <value>all</value>
+        </property>
+      </activation>
+      <properties>
+        <test.excludedTags></test.excludedTags>
+        <test.jit>-XX:+TieredCompilation</test.jit>
+      </properties>
+    </profile>
+    <!-- A test that is named with -Dtest runs whatever its tags. This overrides the profiles above. -->
     <profile>
       <id>named-tests</id>
       <activation>
@@ -453,57 +436,118 @@
         </property>
       </activation>
       <properties>
-        <test.scope>all</test.scope>
+        <test.scope>full</test.scope>
+        <test.excludedTags></test.excludedTags>
       </properties>
     </profile>
-    <!-- Error Prone is most of the time of compiling. It checks the tests' own code with -Dtest.scope=all, as in .ci/run. -->
+    <!-- The formatter, Error Prone and NullAway, on main code and tests. They take several times as long as javac alone. -->
     <profile>
-      <id>tests-by-javac-alone</id>
-      <activation>
-        <property>
-          <name>test.scope</name>
-          <value>!all</value>
-        </property>
-      </activation>
+      <id>lint</id>
       <build>
         <plugins>
+          <!-- Classes of a build without this profile would count as up to date, and pass unchecked. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <version>3.4.1</version>
             <executions>
               <execution>
-                <id>default-testCompile</id>
+                <id>unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
                 <configuration>
-                  <compilerArgs combine.self="override">
-                    <arg>-Xlint:all,-processing,-requires-automatic,-path,-classfile</arg>
-                    <arg>-Werror</arg>
-                    <arg>-J-XX:TieredStopAtLevel=1</arg>
-                    <arg>-J-XX:+UseSerialGC</arg>
-                  </compilerArgs>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                  </filesets>
                 </configuration>
               </execution>
             </executions>
           </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- For the inner loop on a slow machine: javac alone, no checks, no coverage, no formatter. Nothing lands by it. -->
-    <profile>
-      <id>quick</id>
-      <properties>
-        <format.skip>true</format.skip>
-      </properties>
-      <build>
-        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-toolchains-plugin</artifactId>
+            <configuration>
+              <!-- Even where Maven runs on a JDK 25 itself: the compiler's checks need a javac of their own. -->
+              <useJdk>Never</useJdk>
+            </configuration>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <compilerArgs combine.self="override">
-                <arg>-J-XX:TieredStopAtLevel=1</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <!-- picocli sets the fields that have its annotations. -->
+                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.Spec,picocli.CommandLine.ArgGroup</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               </compilerArgs>
-              <annotationProcessorPaths combine.self="override"/>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <!-- The formatter parses Java with the compiler of the JVM that it runs in, so on Maven's JDK 17 it cannot read
+               Java 25. This starts the same Maven again on the toolchain's JDK for that one goal, once, for all modules.
+               To format: ./raft-tsdb test -N -q -Plint -Dformat.goal=spotless:apply -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.6.4</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>format-check</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <executable>java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-XX:+UseSerialGC</argument>
+                <argument>--sun-misc-unsafe-memory-access=allow</argument>
+                <argument>--enable-native-access=ALL-UNNAMED</argument>
+                <argument>-Dmaven.home=${maven.home}</argument>
+                <argument>-Dmaven.multiModuleProjectDirectory=${maven.multiModuleProjectDirectory}</argument>
+                <argument>-Dclassworlds.conf=${maven.home}/bin/m2.conf</argument>
+                <argument>-cp</argument>
+                <argument>${maven.home}/boot/*</argument>
+                <argument>org.codehaus.plexus.classworlds.launcher.Launcher</argument>
+                <argument>-q</argument>
+                <argument>-B</argument>
+                <argument>${format.goal}</argument>
+              </arguments>
             </configuration>
           </plugin>
         </plugins>
@@ -517,7 +561,6 @@
       <id>applications</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-        <format.skip>true</format.skip>
         <japicmp.skip>true</japicmp.skip>
         <!-- Modules that applications name say false. -->
         <applications.skip>true</applications.skip>

@@ -48,6 +48,11 @@
       <artifactId>aircompressor-v3</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.rafttsdb</groupId>
+      <artifactId>test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -11,11 +11,6 @@
   <artifactId>jepsen-like-tests</artifactId>
   <description>Real node processes, faults, histories, checkers.</description>
 
-  <properties>
-    <!-- Tests wait for elections and for what Prometheus scrapes. Those of the longer suites say -Dtest.forks=2. -->
-    <test.forks>3</test.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.rafttsdb</groupId>
@@ -41,6 +36,11 @@
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>
       <version>${opentelemetry.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rafttsdb</groupId>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -108,6 +108,11 @@
       <version>${influxdb.client.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.rafttsdb</groupId>
+      <artifactId>test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

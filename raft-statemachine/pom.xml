@@ -12,8 +12,8 @@
   <description>Commands, their encoding, and the Ratis state machine that applies them to one storage engine.</description>
 
   <properties>
-    <!-- Clusters in one process wait most of the time, for elections and for each other. -->
-    <test.forks>8</test.forks>
+    <!-- Clusters in one process wait for elections and for each other, but each process has to load Ratis. -->
+    <test.forks>4</test.forks>
   </properties>
 
   <dependencies>
@@ -49,6 +49,11 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rafttsdb</groupId>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

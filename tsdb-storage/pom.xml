@@ -12,9 +12,8 @@
   <description>The storage engine of one shard. Knows no Raft, no network, no clock, no config library.</description>
 
   <properties>
-    <!-- Tests that look for interleavings take long and run by themselves: mvn -Pconcurrency -pl tsdb-storage verify -->
-    <tests.only></tests.only>
-    <tests.without>concurrency</tests.without>
+    <!-- For Lincheck, which rewrites classes. -->
+    <argLine>-XX:+EnableDynamicAgentLoading --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-exports java.base/jdk.internal.util=ALL-UNNAMED</argLine>
   </properties>
 
   <dependencies>
@@ -36,31 +35,10 @@
       <version>3.7</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.rafttsdb</groupId>
+      <artifactId>test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <groups>${tests.only}</groups>
-          <excludedGroups>${tests.without}</excludedGroups>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
-
-  <profiles>
-    <profile>
-      <id>concurrency</id>
-      <properties>
-        <tests.only>concurrency</tests.only>
-        <tests.without></tests.without>
-        <!-- Lincheck rewrites classes, and so does JaCoCo. -->
-        <jacoco.skip>true</jacoco.skip>
-        <argLine>-XX:+EnableDynamicAgentLoading --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-exports java.base/jdk.internal.util=ALL-UNNAMED</argLine>
-      </properties>
-    </profile>
-  </profiles>
 </project>

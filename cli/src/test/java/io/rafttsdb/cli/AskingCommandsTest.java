@@ -8,9 +8,10 @@ import io.rafttsdb.cli.QueryOutput.Sparkline;
 import io.rafttsdb.client.HistogramSeries;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.node.Node;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.scale.PlacementEndpoint;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code raft-tsdb status} and {@code raft-tsdb query} of a node of this process. */
+@Integration
 final class AskingCommandsTest {
 
   private static final long T0_S = System.currentTimeMillis() / 1000 - 600;

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A node of its own, in this process; what it answers where nothing is done, and an empty backup.
  */
+@Integration
 final class BackupCommandsTest {
 
   private static final Duration START_MAX = Duration.ofSeconds(30);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups that another machine fetches, and what a node gives of its files. */
+@Slow
 final class BackupPullTest {
 
   private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";

@@ -10,11 +10,13 @@ import io.rafttsdb.cli.Program.Run;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
@@ -49,14 +51,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * say. The node must end up serving every sample, except in the ranges that a command has named
  * beforehand, and no deleted one.
  *
- * <p>By default a few cases are drawn; {@code -Drafttsdb.longer=true} runs every damage to every
- * kind of file. {@code -Drafttsdb.damage.seed} picks other files and offsets, and {@code
- * -Drafttsdb.damage.cases} is a regular expression that selects cases by name.
+ * <p>By default a few cases are drawn; the nightly run does every damage to every kind of file.
+ * {@code -Drafttsdb.damage.cases} is a regular expression that selects cases by name.
  */
 @Slow
 final class DamageTest {
 
-  private static final long SEED = Long.getLong("rafttsdb.damage.seed", 1);
+  private static final long SEED = Seeds.first();
   private static final int QUICK_CASES = 4;
 
   /** Damage to any other kind of file costs a single node no sample. */
@@ -108,7 +109,7 @@ final class DamageTest {
     if (selected != null) {
       return cases.stream().filter(each -> each.toString().matches(selected)).toList();
     }
-    if (Boolean.getBoolean("rafttsdb.longer")) {
+    if (Scope.ALL.isIncluded()) {
       return cases;
     }
     Collections.shuffle(cases, new Random(SEED));

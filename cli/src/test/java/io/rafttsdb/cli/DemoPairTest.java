@@ -9,6 +9,7 @@ import io.rafttsdb.client.QueryResult.Matrix;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.testing.Integration;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the senders of {@code raft-tsdb demo --ha-pair} leave in a cluster. */
+@Integration
 final class DemoPairTest {
 
   /** Both of them pause once. */

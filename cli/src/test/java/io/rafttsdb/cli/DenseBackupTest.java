@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.backup.BackupCopies;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
 import io.rafttsdb.node.backup.BackupDescription;
@@ -22,6 +21,7 @@ import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

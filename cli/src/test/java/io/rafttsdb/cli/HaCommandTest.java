@@ -8,6 +8,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code raft-tsdb ha} of a node of this process. */
+@Integration
 final class HaCommandTest {
 
   private static final long SCRAPE_MS = 15_000;

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Slow
 final class ImportBackupTest {
 
   private static final String ADMIN = "/api/v1/admin/tsdb/";

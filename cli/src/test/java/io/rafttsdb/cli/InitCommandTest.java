@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.Node;
-import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.security.Authorities;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Slow;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;

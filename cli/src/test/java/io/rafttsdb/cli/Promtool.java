@@ -21,11 +21,7 @@ final class Promtool {
             .map(home::resolve)
             .filter(Files::isExecutable)
             .findFirst()
-            .orElseGet(() -> {
-              String reason = "skipped: no promtool in PROMETHEUS_HOME";
-              System.out.println(reason);
-              return abort(reason);
-            });
+            .orElseGet(() -> abort("no promtool in PROMETHEUS_HOME"));
 
     Files.createDirectory(copy.resolve("wal"));
     Path out = copy.resolveSibling("dump");

@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** What the program says of itself, and of what it does not understand. */
+@Integration
 final class RaftTsdbTest {
 
   @ParameterizedTest

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

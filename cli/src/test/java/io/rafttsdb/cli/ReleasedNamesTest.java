@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * test have the names of all releases up to 0.1.0; lines are added with later releases, and none is
  * taken away.
  */
+@Integration
 class ReleasedNamesTest {
 
   private static final String CONFIGURATION = "admin-api = true, self-monitoring.enabled = true";

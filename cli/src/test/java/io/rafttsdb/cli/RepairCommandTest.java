@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -13,6 +13,7 @@ import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.testing.Slow;
 import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
 import java.io.IOException;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One backup with history, rules, settings and metadata, restored into several new clusters. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 final class RestoreCommandTest {
 
   private static final long NOW_MS = System.currentTimeMillis();

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.cli.Program.Run;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.testing.Integration;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Integration
 final class RulesCommandTest {
 
   private static final String GOOD =

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
@@ -14,6 +13,7 @@ import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.cluster.Identity;
 import io.rafttsdb.node.shard.MovePolicy;
@@ -20,6 +19,7 @@ import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;

@@ -11,13 +11,14 @@ import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.scale.PlacementEndpoint;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Samples go into one node of this process, out of it, and into another. */
+@Integration
 final class TransferCommandsTest {
 
   /** A block that is made has at most so much. */

@@ -3,6 +3,7 @@ package io.rafttsdb.fuzz;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
 /** Keeps the targets working between runs of the fuzzer. */
+@Integration
 final class FuzzTargetsTest {
 
   static List<String> names() {

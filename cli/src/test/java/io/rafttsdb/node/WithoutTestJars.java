@@ -7,6 +7,6 @@ import com.tngtech.archunit.core.importer.Location;
 final class WithoutTestJars implements ImportOption {
   @Override
   public boolean includes(Location location) {
-    return !location.contains("-tests.jar");
+    return !location.contains("-tests.jar") && !location.contains("/io/rafttsdb/testing/");
   }
 }

@@ -28,6 +28,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testkit.RaftTsdbExtension;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Dashboards that were made for Micrometer's Prometheus registry work with our series. */
+@Integration
 class BesidePrometheusRegistryTest {
 
   @RegisterExtension static final RaftTsdbExtension cluster = new RaftTsdbExtension();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import com.codahale.metrics.MetricRegistry;
 import com.fasterxml.jackson.core.JsonFactory;
 import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testkit.RaftTsdbExtension;
 import io.rafttsdb.wire.ProtoReader;
 import java.io.File;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Applications on Java 17 can use the client, and write their metrics by it. */
+@Integration
 class Java17Test {
 
   private static final int CLASS_VERSION = 61;

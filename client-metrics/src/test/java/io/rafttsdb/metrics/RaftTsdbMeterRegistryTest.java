@@ -11,6 +11,7 @@ import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testkit.RaftTsdbExtension;
 import java.io.IOException;
 import java.net.URI;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Integration
 class RaftTsdbMeterRegistryTest {
 
   private static final Duration STEP = Duration.ofSeconds(10);

@@ -6,6 +6,7 @@ import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testkit.RaftTsdbExtension;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Integration
 class RaftTsdbReporterTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");

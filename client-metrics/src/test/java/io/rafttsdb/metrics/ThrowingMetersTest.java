@@ -20,6 +20,7 @@ import io.micrometer.core.instrument.Statistic;
 import io.micrometer.core.instrument.TimeGauge;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testkit.RaftTsdbExtension;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /** A meter that throws costs only its own samples, and the log names it. */
+@Integration
 class ThrowingMetersTest {
 
   private static final Duration STEP = Duration.ofSeconds(10);

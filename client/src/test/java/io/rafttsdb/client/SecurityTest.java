@@ -3,6 +3,7 @@ package io.rafttsdb.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.testing.Integration;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client's side of TLS and authentication, against a server that has them. */
+@Integration
 class SecurityTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);

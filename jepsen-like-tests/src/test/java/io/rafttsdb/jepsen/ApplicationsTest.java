@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -30,6 +32,7 @@ import org.opentest4j.TestAbortedException;
  * install} makes of the client, its metrics and the test kit. Their own tests run with the test kit
  * on this Java, they themselves on Java 17.
  */
+@Integration
 class ApplicationsTest {
 
   private static final Path CHECKOUT = Path.of(CommandLineTest.launcher()).resolveSibling("");
@@ -45,8 +48,8 @@ class ApplicationsTest {
   private final HttpClient http = HttpClient.newHttpClient();
 
   @Test
+  @Nightly
   void applicationsBuildFromWhatIsInstalledAndRun() throws Exception {
-    LongerSuite.assumeWanted();
     Path java17 = java17();
     Path repository = repository();
     install(repository);
@@ -98,12 +101,7 @@ class ApplicationsTest {
         }
       }
     }
-    throw skipped("no Java 17 in " + JAVAS);
-  }
-
-  private static TestAbortedException skipped(String reason) {
-    System.out.println("skipped: " + reason);
-    return new TestAbortedException(reason);
+    throw new TestAbortedException("no Java 17 in " + JAVAS);
   }
 
   /** The user's own, by links, but for our artifacts: nothing of this test stays in there. */
@@ -195,7 +193,8 @@ class ApplicationsTest {
     maven.start();
     int code = maven.awaitExit();
     if (code != 0 && maven.output().contains("Could not transfer artifact")) {
-      throw skipped("Maven has no network, and not all that " + name + " needs: " + maven.log());
+      throw new TestAbortedException(
+          "Maven has no network, and not all that " + name + " needs: " + maven.log());
     }
     assertThat(code).as(maven.describe()).isZero();
   }

@@ -9,6 +9,8 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -33,9 +35,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * what was sent; a stock Prometheus opens it. Another, of a cluster at rest, becomes new clusters
  * of one and of three nodes with the very same samples, where writes go on.
  */
+@Nightly
 class BackupTest {
 
-  private static final long SEED = 4_711;
+  private static final long SEED = Seeds.first();
   private static final int STEP = 150;
   private static final int NOT_DONE = 5;
   private static final Pattern NAME = Pattern.compile("\"name\":\"([0-9TZ]+-[0-9a-f]{16})\"");
@@ -56,7 +59,6 @@ class BackupTest {
 
   @Test
   void aBackupHasWhatWasAcknowledgedAndBecomesNewClusters() throws Exception {
-    LongerSuite.assumeWanted();
     AtRest atRest = backUp(1);
     for (int size : List.of(1, 3)) {
       restore(size, 1, atRest).close();
@@ -66,7 +68,6 @@ class BackupTest {
   /** Those of other numbers of shards, too; and what was restored can be backed up in its turn. */
   @Test
   void aBackupOfSeveralShardsBecomesClustersOfAnyNumberOfShards() throws Exception {
-    LongerSuite.assumeWanted();
     AtRest atRest = backUp(3);
     for (int shards : List.of(1, 2)) {
       restore(1, shards, atRest).close();
@@ -92,7 +93,6 @@ class BackupTest {
   private AtRest backUp(int shards) throws Exception {
     Cluster cluster = workshop.cluster("source", 3, settings(shards)).start();
     NodeProcess follower = cluster.others(cluster.awaitLeader()).getFirst();
-    System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 3, 10, SEED));
     load.awaitAcknowledged(STEP);
     awaitBlocks(follower);

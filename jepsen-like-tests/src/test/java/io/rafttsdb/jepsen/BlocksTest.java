@@ -9,6 +9,8 @@ import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigSyntax;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -29,9 +31,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * writers write and leaders are killed. At the end every node has the same blocks, byte for byte,
  * and every acknowledged sample; promtool lists what is in their directories.
  */
+@Nightly
 class BlocksTest {
 
-  private static final long SEED = 31_337;
+  private static final long SEED = Seeds.first();
   private static final int LEADER_KILLS = 3;
   private static final int STEP = 60;
   private static final Duration SETTLED_MAX = Duration.ofSeconds(90);
@@ -41,7 +44,6 @@ class BlocksTest {
 
   @Test
   void allNodesHaveTheSameBlocksAfterLeadersWereKilled() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster =
         workshop
             .cluster(
@@ -51,7 +53,6 @@ class BlocksTest {
                 "storage.snapshot-log-bytes = 128KiB",
                 "admin-api = true")
             .start();
-    System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 3, 20, SEED));
     for (int round = 0; round < LEADER_KILLS; round++) {
       load.awaitAcknowledged(STEP);

@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.rafttsdb.testing.Nightly;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * The page of a node in a real browser, without anything else. {@link PageTest} clicks and types.
  */
+@Nightly
 class BrowserTest {
 
   /** Of the page's own clock, which goes on at once while nothing is under way. */
@@ -29,11 +31,7 @@ class BrowserTest {
         .filter(Files::isExecutable)
         .findFirst()
         .map(Path::toString)
-        .orElseGet(() -> {
-          String reason = "skipped: no chromium on the PATH (Debian: chromium)";
-          System.out.println(reason);
-          return abort(reason);
-        });
+        .orElseGet(() -> abort("no chromium on the PATH (Debian: chromium)"));
   }
 
   private static boolean isRoot() {
@@ -62,7 +60,6 @@ class BrowserTest {
 
   @Test
   void thePageShowsTheNodesAndWhoIsDown() throws Exception {
-    LongerSuite.assumeWanted();
     String _ = browserOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess leader = cluster.awaitLeader();

@@ -6,6 +6,9 @@ import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -22,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The launcher as a user types it. */
+@Integration
 class CommandLineTest {
 
   private static final Duration START_MAX = Duration.ofMinutes(3); // it may have to build first
@@ -31,6 +35,7 @@ class CommandLineTest {
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
+  @Slow
   void demoAnswersAQueryWithLiveDataAndEndsOnCtrlC() throws Exception {
     int port = workshop.ports().nextWith(1, 2, 1000, 1001, 1002);
     Path data = workshop.directory().resolve("data");
@@ -115,8 +120,8 @@ class CommandLineTest {
 
   /** What was learnt fits the program: with these options a node would not start otherwise. */
   @Test
+  @Nightly
   void aNodeStartsWithTheTrainedAotCache() {
-    LongerSuite.assumeWanted();
     ServerProcess training = workshop.process("train", List.of(launcher(), "train"));
     training.start();
     Awaitility.await("the training ends").atMost(TRAINING_MAX).until(() -> !training.isRunning());

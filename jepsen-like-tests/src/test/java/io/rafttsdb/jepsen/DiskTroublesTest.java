@@ -8,6 +8,8 @@ import io.rafttsdb.jepsen.environment.Disks;
 import io.rafttsdb.jepsen.environment.Machine;
 import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Shell;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,9 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Each node has a disk of its own: one hangs, or something else fills them all. */
+@Nightly
 class DiskTroublesTest {
 
-  private static final long SEED = 90_210;
+  private static final long SEED = Seeds.first();
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
   @RegisterExtension final Workshop workshop = new Workshop();
@@ -34,14 +37,10 @@ class DiskTroublesTest {
 
   /** Closed after the cluster, whose processes use them. */
   private Disks disks() {
-    LongerSuite.assumeWanted();
     boolean isPossible =
         Files.isWritable(Path.of("/dev/loop-control"))
             && new Machine(Machine.Sandbox.ROOT).has(Means.DISKS);
-    if (!isPossible) {
-      System.out.println("skipped: needs " + Means.DISKS);
-    }
-    assumeTrue(isPossible, Means.DISKS.toString());
+    assumeTrue(isPossible, "needs " + Means.DISKS);
     return workshop.use(new Disks());
   }
 

@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.Consistency;
+import io.rafttsdb.testing.Slow;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Every command that ends by itself, once, by the launcher and on one cluster; {@link
  * CommandLineTest} has those that do not.
  */
+@Slow
 class EveryCommandTest {
 
   private static final int NOT_DONE = 5;
@@ -28,7 +30,6 @@ class EveryCommandTest {
 
   @Test
   void everyCommandDoesWhatItSays() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3, "admin-api = true").start();
     NodeProcess node = cluster.others(cluster.awaitLeader()).getFirst();
     String url = node.http().toString();
@@ -46,7 +47,6 @@ class EveryCommandTest {
 
   @Test
   void initPointsClientsAtTheLoadBalancer() throws Exception {
-    LongerSuite.assumeWanted();
     Path out = workshop.directory().resolve("init");
     assertThat(
             launcher.run(

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  *
  * <p>{@code -Drafttsdb.ha.kills=100} kills the one that writes so many times.
  */
+@Nightly
 class HaPairTest {
 
   private static final int KILLS = Integer.getInteger("rafttsdb.ha.kills", 3);
@@ -75,7 +77,6 @@ class HaPairTest {
 
   @Test
   void anHaPairYieldsOneHistoryWhenEitherSenderFails() throws Exception {
-    LongerSuite.assumeWanted();
     Path newer = Prometheus.programOrSkip();
     Path older = Prometheus.installedProgramOrSkip();
     Cluster cluster = workshop.cluster(3).start();

@@ -3,6 +3,8 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.time.Duration;
 import org.awaitility.Awaitility;
@@ -10,18 +12,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A follower that was away for longer than the others keep their logs. */
+@Nightly
 class InstallTest {
 
-  private static final long SEED = 41_077;
+  private static final long SEED = Seeds.first();
   private static final Duration PURGE_MAX = Duration.ofMinutes(2);
 
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
   void aFollowerWhoseNextEntryIsPurgedEverywhereInstallsASnapshot() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3, "storage.snapshot-log-bytes = 64KiB").start();
-    System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 4, 100, SEED));
     load.awaitAcknowledged(20);
     NodeProcess away = cluster.others(cluster.awaitLeader()).getFirst();
@@ -45,12 +46,10 @@ class InstallTest {
 
   @Test
   void aFollowerThatMissedBlocksTooPullsThoseThatItLacks() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster =
         workshop
             .cluster(3, "storage.snapshot-log-bytes = 64KiB", "storage.min-block-duration = 6s")
             .start();
-    System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 4, 100, SEED));
     NodeProcess away = cluster.others(cluster.awaitLeader()).getFirst();
     awaitBlocks(away, 1);

@@ -8,6 +8,7 @@ import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.Recorder;
 import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.workload.Workloads;
+import io.rafttsdb.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The fault tests' alerts and their checkers on one node, short enough to judge a mutant. */
+@Nightly
 class LateAlertsTest {
 
   private static final Duration LOAD = Duration.ofSeconds(80);
@@ -25,7 +27,6 @@ class LateAlertsTest {
 
   @Test
   void aGroupThatIsSlowerThanItsIntervalSendsItsAlerts() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(1, "admin-api = true").start();
     Path directory = workshop.directory();
     Recorder recorder = workshop.use(new Recorder(directory.resolve("history.txt")));

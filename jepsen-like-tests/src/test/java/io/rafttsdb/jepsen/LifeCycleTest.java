@@ -7,6 +7,8 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -18,17 +20,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * How a cluster comes into being, ends and comes back; an empty disk is never taken for a voter's.
  */
+@Nightly
 class LifeCycleTest {
 
   private static final Duration SHORT = Duration.ofSeconds(3);
   private static final Duration LONG = Duration.ofSeconds(60);
-  private static final long SEED = 90_125;
+  private static final long SEED = Seeds.first();
 
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
   void oneClusterSurvivesItsWholeLifeCycle() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3);
     noWriteIsTakenBeforeEveryMemberHasAnsweredOnce(cluster);
     aCleanEndLosesNothingAndTheSameDataIsThereAfterwards(cluster);

@@ -3,34 +3,34 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.net.http.HttpResponse;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Members are added, removed, replaced, and leadership moves, while writers write. */
+@Nightly
 class MembershipTest {
 
-  private static final long SEED = 20_977;
+  private static final long SEED = Seeds.first();
   private static final int STEP = 30;
 
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
   void nodesComeAndGoUnderLoadAndNothingIsLost() throws Exception {
-    LongerSuite.assumeWanted();
     comeAndGo("storage.snapshot-log-bytes = 256KiB");
   }
 
   @Test
   void membershipChangesLoseNothingWithSeveralShards() throws Exception {
-    LongerSuite.assumeWanted();
     comeAndGo("storage.snapshot-log-bytes = 768KiB\nshards = 3");
   }
 
   private void comeAndGo(String configuration) throws Exception {
     Cluster cluster = workshop.cluster(3, configuration).start();
-    System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 3, 20, SEED));
     load.awaitAcknowledged(STEP);
 

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A package runs wherever it is unpacked, as a user who is not root, where neither Java nor Maven
  * is installed, with the data that the package of the commit before wrote.
  */
+@Nightly
 class PackageTest {
 
   /** Builds, links a Java runtime and trains it. */
@@ -39,7 +41,6 @@ class PackageTest {
 
   @Test
   void aPackageIsUpdatedAndShowsTheDemoWithoutJava() throws Exception {
-    LongerSuite.assumeWanted();
     Path home = Files.createTempDirectory("raft-tsdb-package-");
     try {
       Path earlier = unpack(earlierPackage(), Files.createDirectory(home.resolve("earlier")));

@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.rafttsdb.testing.Nightly;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clicks and types on the page of a demo's node, by {@code ui/test}, which needs npm. */
+@Nightly
 class PageTest {
 
   private static final Duration START_MAX = Duration.ofMinutes(5);
@@ -22,14 +24,11 @@ class PageTest {
 
   @Test
   void everythingOnThePageWorksWithLiveData() throws Exception {
-    LongerSuite.assumeWanted();
     String browser = BrowserTest.browserOrSkip();
     Path launcher = Path.of(CommandLineTest.launcher());
     if (Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
         .noneMatch(place -> Files.isExecutable(Path.of(place, "npm")))) {
-      String reason = "skipped: no npm on the PATH, which brings what clicks and types";
-      System.out.println(reason);
-      abort(reason);
+      abort("no npm on the PATH, which brings what clicks and types");
     }
     int port = workshop.ports().nextWith(1, 2, 1000, 1001, 1002);
     ServerProcess demo =

@@ -77,18 +77,13 @@ final class Prometheus implements AutoCloseable {
   static Path anyProgramOrSkip() {
     return program()
         .orElseGet(
-            () -> skip("no prometheus in PROMETHEUS_HOME or on the PATH (Debian: prometheus)"));
+            () -> abort("no prometheus in PROMETHEUS_HOME or on the PATH (Debian: prometheus)"));
   }
 
   /** The program on the PATH, of any version, whatever PROMETHEUS_HOME has. */
   static Path installedProgramOrSkip() {
     return installedProgram()
-        .orElseGet(() -> skip("no prometheus on the PATH (Debian: prometheus)"));
-  }
-
-  private static Path skip(String reason) {
-    System.out.println("skipped: " + reason);
-    return abort("skipped: " + reason);
+        .orElseGet(() -> abort("no prometheus on the PATH (Debian: prometheus)"));
   }
 
   /** The program, of version 3.5 or later; without one the test is skipped, and says so. */
@@ -99,7 +94,7 @@ final class Prometheus implements AutoCloseable {
     try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
       String version = String.valueOf(lines.readLine());
       if (!version.matches("prometheus, version 3\\.([5-9]|[1-9][0-9])\\..*")) {
-        skip("expected Prometheus 3.5 or later, found " + version);
+        abort("expected Prometheus 3.5 or later, found " + version);
       }
     }
     return program;

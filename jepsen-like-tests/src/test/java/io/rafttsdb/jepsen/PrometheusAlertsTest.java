@@ -15,6 +15,8 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.jepsen.RandomAlertGroup.Reader;
 import io.rafttsdb.jepsen.StandInAlertmanager.Notice;
 import io.rafttsdb.jepsen.nemesis.Scene;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -42,11 +44,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A node and a real Prometheus get the same {@link RandomAlertGroup}s, and must tell their
- * Alertmanagers of the same episodes. {@code -Drafttsdb.alerts.seed=N} draws others.
+ * Alertmanagers of the same episodes.
  */
+@Nightly
 class PrometheusAlertsTest {
 
-  private static final long SEED = Long.getLong("rafttsdb.alerts.seed", 1);
+  private static final long SEED = Seeds.first();
   private static final int GROUPS = 60;
   private static final int DIFFERENCES_SHOWN = 10;
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -76,7 +79,6 @@ class PrometheusAlertsTest {
 
   @Test
   void bothNotifyOfTheSameEpisodes() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     System.out.println("seed " + SEED + "; the rules are in " + workshop.directory());
     NodeProcess node = workshop.cluster(1).start().node(1);

@@ -7,6 +7,7 @@ import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.environment.GoClock;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * first, and put on with each scrape until they are right. So what they have in their logs, send
  * and are answered is as after such an outage, but for the number of samples.
  */
+@Nightly
 class PrometheusBacklogTest {
 
   private static final long SEED = 20_261_220;
@@ -40,13 +42,8 @@ class PrometheusBacklogTest {
 
   @Test
   void everySampleOfAnOutageIsOnEveryNodeAlthoughAnotherWritesThePresent() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
-    GoClock.lacks()
-        .ifPresent(reason -> {
-          System.out.println("skipped: " + reason);
-          abort(reason);
-        });
+    GoClock.lacks().ifPresent(reason -> abort(reason));
     Cluster cluster = workshop.cluster(3).start();
     cluster.nodes().forEach(node -> assertThat(node.terminate()).isZero());
 

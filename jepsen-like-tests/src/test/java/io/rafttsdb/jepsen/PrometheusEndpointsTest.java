@@ -6,6 +6,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigSyntax;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * The same samples of the last minutes in a real Prometheus and in a node: federation, what the
  * Head holds, and what queries cost are told alike.
  */
+@Slow
 class PrometheusEndpointsTest {
 
   private static final long SEED = 4_711;
@@ -42,7 +44,6 @@ class PrometheusEndpointsTest {
 
   @Test
   void endpointsRespondLikePrometheus() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     URI theirs =
         workshop

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Nightly;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Exemplars that a real Prometheus, version 3.5 or later, and a cluster got by the same requests,
  * and the metadata that one has scraped and sent to the other.
  */
+@Nightly
 class PrometheusExemplarsTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -50,7 +52,6 @@ class PrometheusExemplarsTest {
 
   @Test
   void theSameRequestsGiveTheSameExemplars() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     URI theirs = workshop.use(Prometheus.startAsReceiver(workshop, program)).http();
     Cluster cluster = workshop.cluster(3, "shards = 2").start();
@@ -172,7 +173,6 @@ class PrometheusExemplarsTest {
   /** What Prometheus says of itself, its own answer to {@code metadata} byte by byte. */
   @Test
   void metadataThatPrometheusSendsIsAnsweredAsItAnswersIt() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     NodeProcess node = workshop.cluster(1).start().node(1);
     URI theirs =

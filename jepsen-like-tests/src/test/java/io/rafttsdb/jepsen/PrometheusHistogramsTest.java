@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.jepsen.StoredHistograms.Histogram;
+import io.rafttsdb.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A real Prometheus, version 3.5 or later, writes its own native histograms to a cluster: every
  * node gives back what Prometheus has itself, bit for bit.
  */
+@Nightly
 class PrometheusHistogramsTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -23,7 +25,6 @@ class PrometheusHistogramsTest {
 
   @Test
   void everyHistogramOfPrometheusIsOnEveryNode() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess receiver = cluster.awaitLeader();

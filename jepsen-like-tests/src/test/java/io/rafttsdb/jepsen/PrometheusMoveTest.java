@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * snapshot are imported, and every node has all that it has; out again as blocks, another
  * Prometheus has the same; a backup of it becomes a cluster of another size.
  */
+@Nightly
 class PrometheusMoveTest {
 
   private static final int SCRAPES = 5;
@@ -43,14 +45,13 @@ class PrometheusMoveTest {
   private final Launcher launcher = new Launcher(workshop);
 
   private Path promtool() {
-    Path program = Prometheus.program().orElseGet(() -> skip("no prometheus on the PATH"));
+    Path program = Prometheus.program().orElseGet(() -> abort("no prometheus on the PATH"));
     Path promtool = program.resolveSibling("promtool");
-    return Files.isExecutable(promtool) ? promtool : skip("no promtool beside it");
+    return Files.isExecutable(promtool) ? promtool : abort("no promtool beside it");
   }
 
   @Test
   void everythingMovesAndNothingChanges() throws Exception {
-    LongerSuite.assumeWanted();
     Path promtool = promtool();
     Path program = promtool.resolveSibling("prometheus");
     Path data = Prometheus.dataOf(workshop);
@@ -169,10 +170,5 @@ class PrometheusMoveTest {
     }
     found.values().removeIf(Map::isEmpty);
     return found;
-  }
-
-  private static Path skip(String reason) {
-    System.out.println("skipped: " + reason);
-    return abort(reason);
   }
 }

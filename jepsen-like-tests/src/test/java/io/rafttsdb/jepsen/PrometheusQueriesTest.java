@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.promql.RandomQueries;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.Slow;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
@@ -21,10 +24,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * The same random samples in a real Prometheus and in a node, and the same random queries to both.
- * The node has them in the Head, in blocks of both encodings, and in dense blocks. {@code
- * -Drafttsdb.queries} says how many, {@code -Drafttsdb.queries.seed} from which seed on. {@code
- * -Drafttsdb.queries.remote} sets another number for the clusters with remote shards.
+ * The node has them in the Head, in blocks of both encodings, and in dense blocks. Each query has
+ * its own seed.
  */
+@Slow
 class PrometheusQueriesTest {
 
   private static final long DATA_SEED = 20_261_125;
@@ -108,7 +111,7 @@ class PrometheusQueriesTest {
 
   private void compareAcrossNodes(String storage, URI theirs, List<NodeProcess> nodes)
       throws Exception {
-    int queries = Integer.getInteger("rafttsdb.queries.remote", queries());
+    int queries = (int) Seeds.take(Scope.size(QUERIES, 600, 5000)).count();
     compare(storage, theirs, nodes.stream().map(NodeProcess::http).toList(), queries);
     List<String> counters =
         nodes
@@ -125,11 +128,10 @@ class PrometheusQueriesTest {
   }
 
   private static int queries() {
-    return Integer.getInteger("rafttsdb.queries", QUERIES);
+    return (int) Seeds.take(Scope.size(QUERIES, 2000, 5000)).count();
   }
 
   private URI startPrometheus() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     return workshop
         .use(
@@ -163,7 +165,7 @@ class PrometheusQueriesTest {
   }
 
   private void compare(String storage, URI theirs, List<URI> ours, int queries) throws Exception {
-    long first = Long.getLong("rafttsdb.queries.seed", 1);
+    long first = Seeds.first();
     List<String> differences = new ArrayList<>();
     Map<Agreement.Known, Integer> known = new EnumMap<>(Agreement.Known.class);
     int withResult = 0;
@@ -188,7 +190,7 @@ class PrometheusQueriesTest {
           agreement.by().forEach(reason -> known.merge(reason, 1, Integer::sum));
         } else {
           differences.add(
-              "-Drafttsdb.queries=1 -Drafttsdb.queries.seed=%d: %s%n  Prometheus %s%n  here       %s"
+              "-Dtest.seed=%d..%<d: %s%n  Prometheus %s%n  here       %s"
                   .formatted(seed, each, expected, actual));
         }
         withResult += expected.hasResult() ? 1 : 0;

@@ -9,6 +9,7 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.security.Authorities;
+import io.rafttsdb.testing.Nightly;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A real Prometheus writes to nodes with TLS and users, and scrapes them, with nothing but what the
  * commands have made: as docs/security.md says it.
  */
+@Nightly
 class PrometheusSecurityTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -29,7 +31,6 @@ class PrometheusSecurityTest {
 
   @Test
   void itWritesAndScrapesAsAUser() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.anyProgramOrSkip();
     Launcher launcher = new Launcher(workshop);
     Path made = workshop.directory().resolve("made");

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Requests of every kind, good and bad, to an empty Prometheus and an empty node. */
+@Nightly
 class PrometheusShapesTest {
 
   private static final Pattern ERROR_TYPE = Pattern.compile("\"errorType\":\"([a-z_]+)\"");
@@ -226,7 +228,6 @@ class PrometheusShapesTest {
 
   @Test
   void bothAnswerTheSameShapes() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     URI theirs =
         workshop

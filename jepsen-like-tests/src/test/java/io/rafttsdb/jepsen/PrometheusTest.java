@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A real Prometheus writes to a cluster whose leader is killed, and killed again. */
+@Nightly
 class PrometheusTest {
 
   private static final long SEED = 20_260_814;
@@ -29,7 +31,6 @@ class PrometheusTest {
 
   @Test
   void everySampleOfPrometheusIsOnEveryNodeOnceAlthoughTheLeaderIsKilledTwice() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.anyProgramOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     LiveTarget target = workshop.use(new LiveTarget(SEED));

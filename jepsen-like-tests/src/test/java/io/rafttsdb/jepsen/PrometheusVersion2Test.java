@@ -6,6 +6,7 @@ import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.StoredHistograms.Histogram;
+import io.rafttsdb.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A real Prometheus, version 3.5 or later, writes to a cluster by remote write 2.0: every node
  * gives back what Prometheus has itself, bit for bit, and Prometheus counts nothing as failed.
  */
+@Nightly
 class PrometheusVersion2Test {
 
   private static final long SEED = 20_261_125;
@@ -29,7 +31,6 @@ class PrometheusVersion2Test {
 
   @Test
   void whatPrometheusSendsByVersion2IsOnEveryNodeAndCountedAsStored() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess leader = cluster.awaitLeader();

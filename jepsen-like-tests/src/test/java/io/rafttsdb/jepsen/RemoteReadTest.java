@@ -7,6 +7,7 @@ import io.rafttsdb.promql.RandomQueries;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * itself. It answers queries by remote read as a node answers them, whether it gets chunks or
  * samples.
  */
+@Nightly
 class RemoteReadTest {
 
   private static final long DATA_SEED = 20_261_125;
@@ -63,7 +65,6 @@ class RemoteReadTest {
 
   @Test
   void aPrometheusAnswersByRemoteReadLikeANode() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     Cluster cluster =
         workshop

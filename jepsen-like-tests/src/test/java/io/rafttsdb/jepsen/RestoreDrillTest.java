@@ -11,6 +11,7 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * settings, late samples and deletes is backed up and destroyed, and one command restores it into a
  * new one.
  */
+@Slow
 class RestoreDrillTest {
 
   private static final long HOUR_MS = Duration.ofHours(1).toMillis();
@@ -57,7 +59,6 @@ class RestoreDrillTest {
 
   @Test
   void oneCommandBringsBackSamplesRulesAndSettings() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster old = workshop.cluster("old", 3, "admin-api = true").start();
     NodeProcess leader = old.awaitLeader();
     fill(old, leader);

@@ -3,6 +3,8 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,21 +14,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node's disk is put back to an older copy, which has forgotten what the node acknowledged. */
+@Nightly
 class RolledBackTest {
 
-  private static final long SEED = 13_509;
+  private static final long SEED = Seeds.first();
   private static final int STEP = 50;
 
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
   void aRolledBackNodeFormsNoMajorityWithANodeThatLacksTheSamples() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess witness = cluster.node(1);
     NodeProcess absent = cluster.node(2);
     NodeProcess copied = cluster.node(3);
-    System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 2, 5, SEED));
     load.awaitAcknowledged(STEP);
     copied.terminate();

@@ -20,6 +20,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * HA pair, and start in a state in which a restart without those steps makes them diverge. As long
  * as one old node is left, all apply each entry as it does.
  */
+@Slow
 class RollingUpgradeTest {
 
   /** Release 0.1.0. */
@@ -74,7 +76,6 @@ class RollingUpgradeTest {
 
   @Test
   void anUpgradePreservesDataAndEnablesFeaturesAfterTheLastNode() throws Exception {
-    LongerSuite.assumeWanted();
     Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
     Path present = Path.of(CommandLineTest.launcher());
     launcher.run(0, "--version"); // builds it, if need be, before anything waits for it
@@ -138,7 +139,6 @@ class RollingUpgradeTest {
 
   @Test
   void applicationsMayBeUpgradedBeforeTheNodes() throws Exception {
-    LongerSuite.assumeWanted();
     Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
     LinkedGround ground = new LinkedGround(workshop.ports(), earlier);
     Cluster cluster = workshop.cluster(ground, 3, "admin-api = true").start();
@@ -159,7 +159,6 @@ class RollingUpgradeTest {
 
   @Test
   void applicationsMayBeUpgradedAfterTheNodes() throws Exception {
-    LongerSuite.assumeWanted();
     Path libraries =
         new EarlierProgram(workshop, EARLIER).launcher().resolveSibling("node/target/lib/*");
     Cluster cluster = workshop.cluster(3, "admin-api = true").start();

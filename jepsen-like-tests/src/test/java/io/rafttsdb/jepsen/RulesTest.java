@@ -15,6 +15,8 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Scope;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,11 +42,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Rules of a cluster whose nodes are killed one after the other, with two real Alertmanagers that
- * tell a webhook. {@code -Drafttsdb.rules.minutes=N} sets for how long.
+ * tell a webhook.
  */
+@Nightly
 class RulesTest {
 
-  private static final int MINUTES = Integer.getInteger("rafttsdb.rules.minutes", 1);
+  private static final int MINUTES = Scope.size(1, 1, 10);
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long INTERVAL_MS = 2_000;
   private static final long SEED = 20_261_222;
@@ -104,17 +107,13 @@ class RulesTest {
             .filter(Files::isExecutable)
             .findFirst()
             .orElse(null);
-    String reason = "skipped: no " + name + " on the PATH";
-    if (program == null) {
-      System.out.println(reason);
-    }
+    String reason = "no " + name + " on the PATH";
     assumeTrue(program != null, reason);
     return program;
   }
 
   @Test
   void noSlotIsMissingAndAnAlertIsSentOnceWhicheverNodeDies() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = alertmanagerOrSkip();
     String webhook = webhook();
     List<URI> addresses = new ArrayList<>();
@@ -184,7 +183,6 @@ class RulesTest {
 
   @Test
   void recordedSamplesMatchPrometheus() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     cluster.nodes().forEach(NodeProcess::awaitReady);
@@ -232,7 +230,6 @@ class RulesTest {
   /** Both write their ALERTS into the cluster, and tell them apart by a label. */
   @Test
   void alertsChangeTheirStateWhenThoseOfAPrometheusDo() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     cluster.nodes().forEach(NodeProcess::awaitReady);

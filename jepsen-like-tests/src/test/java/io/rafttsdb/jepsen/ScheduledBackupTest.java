@@ -6,6 +6,7 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * samples come. All nodes are killed in the midst of one, and another is damaged where it lies. The
  * newest becomes a new cluster, whose node can't see it.
  */
+@Nightly
 class ScheduledBackupTest {
 
   private static final int WEEK = 28;
@@ -58,7 +60,6 @@ class ScheduledBackupTest {
 
   @Test
   void aWeekOfBackupsComesBack() throws Exception {
-    LongerSuite.assumeWanted();
     int count = Integer.getInteger("rafttsdb.backups", WEEK);
     volume = Files.createDirectory(workshop.directory().resolve("volume"));
     Cluster cluster =

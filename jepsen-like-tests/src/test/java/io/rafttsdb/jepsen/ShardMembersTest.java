@@ -3,6 +3,8 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -15,9 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Members change while other nodes than the first shard's leader lead the other shards. */
+@Nightly
 class ShardMembersTest {
 
-  private static final long SEED = 31_337;
+  private static final long SEED = Seeds.first();
   private static final int STEP = 30;
   private static final int SHARDS = 3;
   private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -25,9 +28,7 @@ class ShardMembersTest {
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @BeforeEach
-  void isWanted() {
-    LongerSuite.assumeWanted();
-  }
+  void isWanted() {}
 
   @Test
   void aNodeThatLeadsOtherShardsIsRemoved() throws Exception {

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.jepsen.environment.CpuLimit;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.regex.Matcher;
@@ -14,9 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A leader that hardly gets a processor tells it, and gives its place away when it is asked to. */
+@Nightly
 class StarvedLeaderTest {
 
-  private static final long SEED = 4_711;
+  private static final long SEED = Seeds.first();
   private static final int CPU_PERCENT = 5;
   private static final Duration TOLD_MAX = Duration.ofMinutes(2);
 
@@ -31,10 +34,6 @@ class StarvedLeaderTest {
 
   @Test
   void aStarvedLeaderReportsItAndWritesContinueOnAnother() throws Exception {
-    LongerSuite.assumeWanted();
-    if (!CpuLimit.isPossible()) {
-      System.out.println("skipped: " + CpuLimit.NEEDS);
-    }
     assumeTrue(CpuLimit.isPossible(), CpuLimit.NEEDS);
     Cluster cluster = workshop.cluster(3, "").start();
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 3, 20, SEED));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Nightly;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -16,13 +17,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Writes that wait for a leader whose process stands still go to the next leader. */
+@Nightly
 class StoppedLeaderTest {
 
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
   void forwardedWritesAreStoredByTheNextLeader() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3, "").start();
     NodeProcess stopped = cluster.awaitLeader();
     List<NodeProcess> others = cluster.others(stopped);

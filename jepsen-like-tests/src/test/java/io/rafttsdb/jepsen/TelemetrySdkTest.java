@@ -15,6 +15,7 @@ import io.opentelemetry.sdk.metrics.SdkMeterProvider;
 import io.opentelemetry.sdk.metrics.View;
 import io.opentelemetry.sdk.metrics.export.PeriodicMetricReader;
 import io.opentelemetry.sdk.resources.Resource;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * What OpenTelemetry's own SDKs send, a node understands: Java's in protobuf, JavaScript's in JSON
  * and protobuf. JavaScript's needs npm, which brings it.
  */
+@Nightly
 class TelemetrySdkTest {
 
   private static final String PATH = "/api/v1/otlp/v1/metrics";
@@ -48,7 +50,6 @@ class TelemetrySdkTest {
 
   @Test
   void acceptsTheJavaSdk() throws Exception {
-    LongerSuite.assumeWanted();
     URI node = workshop.cluster(1).start().node(1).http();
     OtlpHttpMetricExporter exporter =
         OtlpHttpMetricExporter.builder()
@@ -99,7 +100,6 @@ class TelemetrySdkTest {
 
   @Test
   void acceptsTheJavaScriptSdkInBothFormats() throws Exception {
-    LongerSuite.assumeWanted();
     Path senders = installed();
     URI node = workshop.cluster(1).start().node(1).http();
     for (String protocol : List.of("http/json", "http/protobuf")) {
@@ -120,9 +120,7 @@ class TelemetrySdkTest {
       run(senders, "npm", "ci", "--no-audit", "--no-fund");
       return senders;
     } catch (IOException e) {
-      String reason = "skipped: npm does not start, which brings OpenTelemetry's SDK: " + e;
-      System.out.println(reason);
-      return abort(reason);
+      return abort("npm does not start, which brings OpenTelemetry's SDK: " + e);
     }
   }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Nightly;
 import java.io.File;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A real vmagent scrapes a target and writes to a cluster. It begins with a protocol of its own,
  * compressed by zstd, which is refused so that it goes on with remote write, and loses nothing.
  */
+@Nightly
 class VmagentTest {
 
   private static final long SEED = 20_261_221;
@@ -44,18 +46,14 @@ class VmagentTest {
         .map(place -> Path.of(place, "vmagent"))
         .filter(Files::isExecutable)
         .findFirst()
-        .orElseGet(() -> {
-          String reason =
-              "skipped: no vmagent in VICTORIA_METRICS_HOME or on the PATH (Debian:"
-                  + " victoria-metrics, from version 1.100 on)";
-          System.out.println(reason);
-          return abort(reason);
-        });
+        .orElseGet(() ->
+            abort(
+                "no vmagent in VICTORIA_METRICS_HOME or on the PATH (Debian:"
+                    + " victoria-metrics, from version 1.100 on)"));
   }
 
   @Test
   void everyScrapeIsOnEveryNode() throws Exception {
-    LongerSuite.assumeWanted();
     Path program = programOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess leader = cluster.awaitLeader();

@@ -3,6 +3,10 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Seeds;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -11,10 +15,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * All nodes are killed at once in the middle of writes, and their logs end as crashes leave them.
  */
+@Integration
 class WholeClusterKillTest {
 
-  private static final long SEED = 7_345_119;
-  private static final int ROUNDS = LongerSuite.isWanted() ? 2 : 1;
+  private static final long SEED = Seeds.first();
+  private static final int ROUNDS = Scope.size(1, 1, 2);
   private static final int WRITERS = 4;
   private static final int SERIES_PER_WRITER = 25;
   private static final int WRITES_PER_ROUND = 300;
@@ -35,8 +40,8 @@ class WholeClusterKillTest {
   }
 
   @Test
+  @Nightly
   void tornRecordsAtTheEndOfTheLogAreCutByTheNodeItself() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3).start();
     WriteLoad load = load(cluster);
     load.awaitAcknowledged(WRITES_PER_ROUND);
@@ -55,8 +60,8 @@ class WholeClusterKillTest {
   }
 
   @Test
+  @Nightly
   void aFlippedBitInACommittedRecordIsRefusedAndTheOthersGoOn() throws Exception {
-    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3).start();
     WriteLoad load = load(cluster);
     load.awaitAcknowledged(WRITES_PER_ROUND);
@@ -88,7 +93,6 @@ class WholeClusterKillTest {
   }
 
   private WriteLoad load(Cluster cluster) {
-    System.out.println("seed of the load: " + SEED);
     return workshop.use(WriteLoad.start(cluster, WRITERS, SERIES_PER_WRITER, SEED));
   }
 

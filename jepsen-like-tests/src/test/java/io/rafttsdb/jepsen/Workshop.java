@@ -3,11 +3,11 @@ package io.rafttsdb.jepsen;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -26,7 +26,7 @@ final class Workshop
    */
   private static final String ROOT = System.getProperty("rafttsdb.workshop", "target/jepsen");
 
-  private final LoopbackPorts ports = new LoopbackPorts(new SplittableRandom());
+  private final LoopbackPorts ports = new LoopbackPorts(new SecureRandom());
   private final Deque<AutoCloseable> running = new ArrayDeque<>();
   private final Deque<ServerProcess> processes = new ArrayDeque<>();
   private final Thread atExit = new Thread(this::killAll);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.stream.IntStream;

@@ -11,6 +11,9 @@ import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.Series;
 import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.client.WriterOptions.WhenFull;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.Slow;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,13 +31,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every outcome that the client's writer reports agrees with what three nodes with two shards have
- * stored. {@code -Drafttsdb.client.seeds=N} runs more histories behind the faulty relays.
+ * stored.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class ClientOutcomesTest {
 
-  private static final int SEEDS = Integer.getInteger("rafttsdb.client.seeds", 3);
+  private static final int SEEDS = Scope.size(3, 3, 60);
   private static final long DAY_MS = Duration.ofDays(1).toMillis();
   private static final int ATTEMPT_MS = 500;
 
@@ -118,13 +121,13 @@ class ClientOutcomesTest {
   @Test
   void outcomesAgreeWithTheStorageWhileConnectionsAreCutDelayedAndHung() throws Exception {
     Set<FaultyRelay.Fault> injected = EnumSet.noneOf(FaultyRelay.Fault.class);
-    for (int seed = 0; seed < SEEDS; seed++) {
+    for (long seed : Seeds.take(SEEDS).toArray()) {
       RandomHistory history = new RandomHistory(seed, reserve(RandomHistory.LENGTH_MS));
       try (FaultyRelay a = relay(0, seed);
           FaultyRelay b = relay(1, seed);
           FaultyRelay c = relay(2, seed);
           RaftTsdbClient client = impatientClient(List.of(a.address(), b.address(), c.address()));
-          SampleWriter writer = new SampleWriter(client, options(1 + 2 * (seed % 3), 60))) {
+          SampleWriter writer = new SampleWriter(client, options(1 + 2 * (int) (seed % 3), 60))) {
         history.write(writer, 1_500);
         assertThat(writer.acknowledged()).as("seed %d", seed).isGreaterThan(writer.unknown());
         assertThat(writer.refused()).as("seed %d", seed).isPositive();
@@ -136,7 +139,7 @@ class ClientOutcomesTest {
   }
 
   /** Some delays outlast an attempt, whose request then arrives after its retry. */
-  private FaultyRelay relay(int node, int seed) throws Exception {
+  private FaultyRelay relay(int node, long seed) throws Exception {
     return new FaultyRelay(addresses.get(node), 3L * seed + node, ATTEMPT_MS * 3 / 2);
   }
 

@@ -27,6 +27,7 @@ import io.rafttsdb.client.SampleStream;
 import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.Series;
 import io.rafttsdb.client.WriterOptions;
+import io.rafttsdb.testing.Integration;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the client writes, reads and asks for, with a node that is one. */
+@Integration
 final class ClientTest {
 
   private static final ReadOptions STALE =

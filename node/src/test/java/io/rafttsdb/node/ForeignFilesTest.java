@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node in whose directory people and file systems have left things of their own. */
+@Integration
 final class ForeignFilesTest {
 
   private static final long T0_MS = 1_700_000_000_000L;

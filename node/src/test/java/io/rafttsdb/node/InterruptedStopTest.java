@@ -3,10 +3,12 @@ package io.rafttsdb.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.cluster.DataDirectory;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Integration
 class InterruptedStopTest {
 
   @Test

@@ -8,6 +8,7 @@ import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.rules.RuleNamespaces;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
+import io.rafttsdb.testing.Integration;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rules that another release stored and this one would refuse. */
+@Integration
 final class InvalidStoredRulesTest {
 
   private static final String RULES = "/config/v1/rules";

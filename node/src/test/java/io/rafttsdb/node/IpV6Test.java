@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.WriteOutcome;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.Address;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members are known by IPv6 numbers, as where there are no others. */
+@Integration
 final class IpV6Test {
 
   @TempDir Path directory;
@@ -20,8 +22,7 @@ final class IpV6Test {
   @Test
   void aClusterBootstrapsAndAcceptsWritesOnAnyNode() throws Exception {
     if (!hasIpV6()) {
-      System.out.println("skipped: this machine has no ::1");
-      abort();
+      abort("this machine has no ::1");
     }
     try (NodesInProcess nodes = NodesInProcess.on("[::1]", directory, 2)) {
       nodes.startAll();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,9 +3,10 @@ package io.rafttsdb.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Integration
 final class NodeTest {
 
   private static final Duration START_MAX = Duration.ofSeconds(30);

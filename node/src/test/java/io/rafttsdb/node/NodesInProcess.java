@@ -9,7 +9,6 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.read.Demand;
@@ -17,6 +16,7 @@ import io.rafttsdb.node.read.ShardSet;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.testing.FreePorts;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,6 +24,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -150,7 +150,7 @@ public final class NodesInProcess implements AutoCloseable {
             () ->
                 Instant.ofEpochMilli(
                     System.currentTimeMillis() + Objects.requireNonNull(setBy.get()).getAsLong()),
-            new Random(),
+            new SecureRandom(),
             (reason, cause) -> failures.add(reason));
   }
 

@@ -11,6 +11,7 @@ import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
+import io.rafttsdb.testing.Integration;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The address of a member that has died belongs to a node of another cluster now, as happens with
  * pods. Nothing that its cluster asks it is done there.
  */
+@Integration
 final class OtherClusterTest {
 
   private static final PeerName DEAD = new PeerName(new UUID(1, 2).toString(), "n0", "0a1b2c");

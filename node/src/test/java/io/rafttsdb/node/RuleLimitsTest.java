@@ -8,6 +8,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.storage.api.Transaction.Outcome;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

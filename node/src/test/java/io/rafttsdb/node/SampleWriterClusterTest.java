@@ -12,6 +12,7 @@ import io.rafttsdb.client.SampleOutcome;
 import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.client.WriterOptions.WhenFull;
+import io.rafttsdb.testing.Integration;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client's writer and a cluster whose leader goes while it writes. */
+@Integration
 final class SampleWriterClusterTest {
 
   private static final int SERIES = 40;

@@ -11,6 +11,7 @@ import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

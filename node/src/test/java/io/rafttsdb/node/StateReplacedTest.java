@@ -1,15 +1,15 @@
 package io.rafttsdb.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.AppendResult.Applied;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,14 +27,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three nodes over HTTP, one of which has a sample that the log does not have: it is found, gets
- * the others' state, and starts anew by itself. Runs with {@code -Drafttsdb.longer=true};
- * DecisionCheckTest shows what the replicas do.
+ * the others' state, and starts anew by itself. DecisionCheckTest shows what the replicas do.
  */
+@Slow
 final class StateReplacedTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(2);
-  private static final String SKIPPED =
-      "skipped: belongs to the longer suite, -Drafttsdb.longer=true";
 
   @TempDir Path directory;
   private final List<Node> nodes = new ArrayList<>();
@@ -48,11 +46,6 @@ final class StateReplacedTest {
 
   @Test
   void aDivergedNodeRestartsWithTheMajorityState() throws Exception {
-    boolean isWanted = Boolean.getBoolean("rafttsdb.longer");
-    if (!isWanted) {
-      System.out.println(SKIPPED);
-    }
-    assumeTrue(isWanted, SKIPPED);
     start();
     Awaitility.await("ready")
         .atMost(PATIENCE)

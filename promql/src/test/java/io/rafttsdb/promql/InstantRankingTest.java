@@ -6,6 +6,7 @@ import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -13,9 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** An instant topk or bottomk equals sorting all series, in its order too. */
 final class InstantRankingTest {
@@ -25,12 +23,7 @@ final class InstantRankingTest {
   private final PromQl engine = new PromQl(QueryLimits.DEFAULT, EnumSet.noneOf(Feature.class));
   private final MemorySource source = new MemorySource();
 
-  static LongStream seeds() {
-    return LongStream.range(0, 24);
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void keepsTheFirstOfEachSortedGroup(long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < 60; i++) {

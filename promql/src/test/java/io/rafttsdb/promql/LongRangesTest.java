@@ -17,6 +17,7 @@ import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -24,11 +25,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** A range that is read in slices gives the same bits and annotations as one that is held whole. */
 class LongRangesTest {
@@ -41,10 +39,6 @@ class LongRangesTest {
           .sorted()
           .toList();
 
-  static LongStream seeds() {
-    return LongStream.range(0, Boolean.getBoolean("rafttsdb.longer") ? 100 : 6);
-  }
-
   @Test
   void onlyFunctionsThatSortNeedTheirWholeRange() {
     assertThat(FUNCTIONS)
@@ -52,8 +46,7 @@ class LongRangesTest {
         .containsExactly("mad_over_time", "quantile_over_time");
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(value = 6, all = 100)
   void slicesGiveTheSameResultAsTheWholeWindow(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     MemorySource source = source(random);

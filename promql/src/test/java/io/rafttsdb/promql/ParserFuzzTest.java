@@ -8,18 +8,19 @@ import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.ParseError;
 import io.rafttsdb.promql.parse.Parser;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whatever the text: a tree or a ParseError, soon. */
+@Integration
 class ParserFuzzTest {
 
   /** What a thread has by default on 64-bit Linux. */
@@ -82,13 +83,7 @@ class ParserFuzzTest {
           "histogram_count",
           "//");
 
-  static LongStream seeds() {
-    long fresh = System.nanoTime();
-    return LongStream.concat(LongStream.range(0, 16), LongStream.range(fresh, fresh + 4));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(20)
   void arbitraryTextIsParsedOrRefused(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomQueries queries = new RandomQueries(seed);

@@ -6,25 +6,18 @@ import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
+import io.rafttsdb.testing.SeededTest;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** What the printer writes parses to the same tree. */
 class PrinterTest {
 
   private static final Set<Feature> FEATURES = EnumSet.allOf(Feature.class);
 
-  static LongStream seeds() {
-    long fresh = System.nanoTime();
-    return LongStream.concat(LongStream.range(0, 16), LongStream.range(fresh, fresh + 4));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(20)
   void printedTextParsesToTheSameTree(long seed) {
     RandomQueries queries = new RandomQueries(seed);
     for (int i = 0; i < 100; i++) {

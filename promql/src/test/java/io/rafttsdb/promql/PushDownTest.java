@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.testing.SeededTest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,11 +24,9 @@ import java.util.SplittableRandom;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Aggregating in shards gives what the plain evaluation gives, except for the rounding of sums. */
@@ -106,12 +105,7 @@ class PushDownTest {
     }
   }
 
-  static LongStream seeds() {
-    return LongStream.range(0, Long.getLong("rafttsdb.pushdown.seeds", 8));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void randomQueriesAnswerAsWithoutShards(long seed) {
     MemorySource source = RandomData.source(seed);
     RandomQueries queries = new RandomQueries(seed);

@@ -13,6 +13,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.testing.SeededTest;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -25,8 +26,6 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** With helpers a query answers and fails as it does without, and none reads on when it is over. */
 class QueryHelpersTest {
@@ -48,13 +47,7 @@ class QueryHelpersTest {
     threads.shutdownNow();
   }
 
-  static LongStream seeds() {
-    long fresh = System.nanoTime();
-    return LongStream.concat(LongStream.range(0, 4), LongStream.range(fresh, fresh + 1));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(5)
   void randomQueriesAnswerTheSame(long seed) {
     MemorySource source = RandomData.source(seed);
     RandomQueries queries = new RandomQueries(seed);

@@ -2,7 +2,6 @@ package io.rafttsdb.promql;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.parse.Feature;
@@ -12,14 +11,16 @@ import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Points;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Queries ask for the memory that they take, and for no more. */
+@Integration
 class QueryMemoryTest {
 
   /** Beside labels and points; more than that was not given back. */
@@ -29,11 +30,8 @@ class QueryMemoryTest {
 
   /** A function that forgets to ask runs out of memory there. */
   @Test
+  @Slow
   void everyQueryIsRefusedBeforeTheHeapIsFull() throws Exception {
-    if (!Boolean.getBoolean("rafttsdb.longer")) {
-      System.out.println("skipped: belongs to the longer suite, -Drafttsdb.longer=true");
-      abort();
-    }
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -51,8 +49,7 @@ class QueryMemoryTest {
     assertThat(output).singleElement().asString().endsWith("queries were asked");
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @SeededTest(9)
   void memoryOutsideTheResultIsReleased(long seed) {
     MemorySource source = RandomData.source(seed);
     PromQl engine = new PromQl(QueryLimits.DEFAULT, EnumSet.allOf(Feature.class));

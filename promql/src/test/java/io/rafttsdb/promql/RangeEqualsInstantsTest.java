@@ -10,15 +10,13 @@ import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Points;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.SeededTest;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** A range query answers at each of its steps what an instant query answers at that time. */
 class RangeEqualsInstantsTest {
@@ -32,13 +30,7 @@ class RangeEqualsInstantsTest {
 
   private static final Pattern SUBQUERY = Pattern.compile("\\[[^\\]]*:");
 
-  static LongStream seeds() {
-    long fresh = System.nanoTime();
-    return LongStream.concat(LongStream.range(0, 24), LongStream.range(fresh, fresh + 4));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void everyStep(long seed) {
     MemorySource source = RandomData.source(seed);
     RandomQueries queries = new RandomQueries(seed);

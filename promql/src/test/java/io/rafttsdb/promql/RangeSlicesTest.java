@@ -14,16 +14,15 @@ import io.rafttsdb.promql.value.Value.Points;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.StringJoiner;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Slices of a divisible range, joined, are the answer to all of it. */
@@ -39,13 +38,7 @@ class RangeSlicesTest {
           EnumSet.complementOf(
               EnumSet.of(Feature.DELAYED_NAME_REMOVAL, Feature.TYPE_AND_UNIT_LABELS)));
 
-  static LongStream seeds() {
-    long fresh = System.nanoTime();
-    return LongStream.concat(LongStream.range(0, 24), LongStream.range(fresh, fresh + 4));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void joinedSlicesEqualTheWholeRange(long seed) {
     MemorySource source = RandomData.source(seed);
     RandomQueries queries = new RandomQueries(seed);
@@ -173,8 +166,7 @@ class RangeSlicesTest {
     return text.toString();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void newerSamplesDoNotAffectEarlierSteps(long seed) {
     long endMs = START_MS + 25 * 60_000;
     long changedMs = START_MS + 13 * 60_000 + 1;

@@ -33,6 +33,7 @@ import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -42,10 +43,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CommandCodecTest {
@@ -56,13 +55,7 @@ class CommandCodecTest {
 
   private static final Seal SEAL = new Seal(new Piece(1, 3), List.of(7, 255));
 
-  static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 64), new SplittableRandom().longs(8)); // a failure names its seed
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void decodesWhatWasEncoded(long seed) throws UnknownFormat {
     RandomGenerator random = new SplittableRandom(seed);
     List<SampleBatch> batches = new ArrayList<>();
@@ -75,8 +68,7 @@ class CommandCodecTest {
   }
 
   /** Whatever bytes a log holds under the known version and kind: a value, never an exception. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void corruptBytesDecodeWithoutThrowing(long seed) throws UnknownFormat {
     RandomGenerator random = new SplittableRandom(seed);
     byte[] entry =
@@ -111,8 +103,7 @@ class CommandCodecTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void corruptBlockCommandsDecodeWithoutThrowing(long seed) throws UnknownFormat {
     RandomGenerator random = new SplittableRandom(seed);
     List<LogCommand> commands = new ArrayList<>(goldenBlockCommands().values());

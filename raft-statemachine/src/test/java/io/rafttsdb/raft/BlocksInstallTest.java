@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,12 +26,11 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A replica that missed more than the log has comes back, and gets the blocks that it lacks. With
- * {@code -Drafttsdb.longer=true} also one that lost everything, and one that has only its blocks.
+ * A replica that missed more than the log has comes back, and gets the blocks that it lacks. So
+ * does one that lost everything, and one that has only its blocks.
  */
 @Slow
 class BlocksInstallTest {
@@ -185,7 +185,6 @@ class BlocksInstallTest {
   }
 
   @Test
-  @EnabledIf(LongerSuite.IS_WANTED)
   void aNodeWithoutAnythingJoinsTheSameWay() throws Exception {
     long index = cluster.replica(behind).status().appliedIndex();
     cluster.stop(behind);
@@ -199,7 +198,6 @@ class BlocksInstallTest {
   }
 
   @Test
-  @EnabledIf(LongerSuite.IS_WANTED)
   void aNodeThatLostItsLogButNotItsBlocksReadsThemAndPullsNone() throws Exception {
     long index = cluster.replica(behind).status().appliedIndex();
     cluster.stop(behind);

@@ -13,6 +13,7 @@ import io.rafttsdb.raft.log.DirectoryRefused.DirectoryInUse;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

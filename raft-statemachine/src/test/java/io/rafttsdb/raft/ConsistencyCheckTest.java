@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,6 +11,7 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

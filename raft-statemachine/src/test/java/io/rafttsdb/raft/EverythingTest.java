@@ -3,7 +3,6 @@ package io.rafttsdb.raft;
 import static io.rafttsdb.raft.TestCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
@@ -19,6 +18,9 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,14 +47,11 @@ import org.junit.jupiter.api.io.TempDir;
  * of a kilobyte; writes, late ones, cuts, compactions, retention, deletes, changes of leader,
  * restarts, a follower left behind until it needs an install, a node replaced, in an order that a
  * seed gives. At the end every node has the same state, the same blocks byte for byte, and what was
- * acknowledged. In one process, since those of a node can't be configured so small. Longer: {@code
- * -Drafttsdb.everything.minutes=5}; again: {@code -Drafttsdb.everything.seed=7}.
+ * acknowledged. In one process, since those of a node can't be configured so small. It runs one
+ * round, and at night five minutes.
  */
-@Slow
+@Nightly
 class EverythingTest {
-  private static final String MINUTES = "rafttsdb.everything.minutes";
-  private static final String SKIPPED =
-      "skipped: belongs to the longer suite, -D" + MINUTES + "=0 for one round of everything";
 
   private static final long RANGE_MS = 60_000;
   private static final long START_MS = TestCluster.START_MS / RANGE_MS * RANGE_MS;
@@ -86,17 +85,12 @@ class EverythingTest {
   /** The same with what was deleted: blocks may hold that until they are written anew. */
   private final Map<Labels, NavigableMap<Long, Long>> ever = new TreeMap<>();
 
-  private final long seed = Long.getLong("rafttsdb.everything.seed", new Random().nextInt(1000));
+  private final long seed = Seeds.first();
 
   @Test
   void replicasAgreeAndKeepAllAcknowledgedWrites() throws Exception {
-    Integer minutes = Integer.getInteger(MINUTES);
-    if (minutes == null) {
-      System.out.println(SKIPPED);
-    }
-    assumeTrue(minutes != null, SKIPPED);
+    int minutes = Scope.size(0, 0, 5);
     long endNanos = System.nanoTime() + Duration.ofMinutes(minutes).toNanos();
-    System.out.println("everything with seed " + seed);
     int rounds = 0;
     do {
       List<Event> events = new ArrayList<>(List.of(Event.values()));

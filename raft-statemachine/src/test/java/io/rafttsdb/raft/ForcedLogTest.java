@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import static io.rafttsdb.raft.TestCluster.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is acknowledged is on the disks: the JVM tells which files were forced until then. */
+@Integration
 class ForcedLogTest {
 
   @TempDir private Path root;

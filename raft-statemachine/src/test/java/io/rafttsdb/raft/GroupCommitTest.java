@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Slow;
 import java.time.Duration;
 import java.util.PriorityQueue;
 import java.util.Random;

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -11,6 +11,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

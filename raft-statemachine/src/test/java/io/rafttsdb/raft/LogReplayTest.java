@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a start applies before Ratis does. */
+@Integration
 class LogReplayTest {
   private static final int WRITES = 20;
 

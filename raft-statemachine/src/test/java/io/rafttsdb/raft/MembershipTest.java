@@ -6,9 +6,9 @@ import static io.rafttsdb.raft.TestCluster.samples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.testing.Slow;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -121,6 +121,28 @@ class MembershipTest {
         .until(() -> cluster.replica(place).status().role() == ReplicaStatus.Role.FOLLOWER);
   }
 
+  /**
+   * Stops followers, and begins a change that can't commit without them. On a busy machine the
+   * leader may step down first; then they run again, for another attempt.
+   */
+  private boolean beginsChange(int attempt, List<Member> voters, int... stopped) throws Exception {
+    assertThat(attempt).as("attempts to begin a change").isLessThan(10);
+    RaftGroupAdmin admin = cluster.leader().membership();
+    for (int place : stopped) {
+      cluster.stop(place);
+    }
+    assertThatThrownBy(() -> admin.change(admin.present(), voters, List.of(), () -> true))
+        .isInstanceOf(ReplicaFailure.class);
+    if (!admin.present().settled()) {
+      return true;
+    }
+    for (int place : stopped) {
+      cluster.start(place);
+    }
+    cluster.write(batch("attempts", attempt, 1));
+    return false;
+  }
+
   private void handOver(int to) throws Exception {
     cluster.leader().membership().transfer(cluster.members.get(to), LIMIT);
     await().atMost(PATIENCE).until(() -> cluster.leaderIndex() == to);
@@ -129,16 +151,14 @@ class MembershipTest {
   @Test
   void aLeaderElectedDuringARemovalStopsReplicatingToTheRemovedMember() throws Exception {
     cluster.startAll().awaitReady();
-    int leader = cluster.leaderIndex();
-    int staying = (leader + 1) % 3;
-    int leaving = (leader + 2) % 3;
-    List<Member> rest = votersWithout(leaving);
-    RaftGroupAdmin admin = cluster.leader().membership();
-    cluster.stop(leaving);
-    cluster.stop(staying);
-    assertThatThrownBy(() -> admin.change(admin.present(), rest, List.of(), () -> true))
-        .isInstanceOf(ReplicaFailure.class);
-    assumeFalse(admin.present().settled(), "the leader stepped down before the change began");
+    int staying;
+    int leaving;
+    int attempt = 0;
+    do {
+      int leader = cluster.leaderIndex();
+      staying = (leader + 1) % 3;
+      leaving = (leader + 2) % 3;
+    } while (!beginsChange(++attempt, votersWithout(leaving), leaving, staying));
 
     cluster.start(staying);
 
@@ -153,13 +173,11 @@ class MembershipTest {
     cluster.startAll().awaitReady();
     int third = cluster.startStranger();
     makeListener(third);
-    int follower = 1 - cluster.leaderIndex();
-    List<Member> voters = votersWith(third);
-    RaftGroupAdmin admin = cluster.leader().membership();
-    cluster.stop(follower);
-    assertThatThrownBy(() -> admin.change(admin.present(), voters, List.of(), () -> true))
-        .isInstanceOf(ReplicaFailure.class);
-    assumeFalse(admin.present().settled(), "the leader stepped down before the change began");
+    int follower;
+    int attempt = 0;
+    do {
+      follower = 1 - cluster.leaderIndex();
+    } while (!beginsChange(++attempt, votersWith(third), follower));
 
     cluster.start(follower);
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Integration
 final class PreparedShardTest {
 
   @TempDir Path root;

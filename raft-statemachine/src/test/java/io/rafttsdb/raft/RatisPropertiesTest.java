@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The settings of Ratis on which promises rest, against another default of a later version. */
+@Integration
 class RatisPropertiesTest {
   private final RaftProperties properties = RatisProperties.of(config(), Path.of("raft"));
 

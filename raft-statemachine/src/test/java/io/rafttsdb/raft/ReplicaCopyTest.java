@@ -9,6 +9,7 @@ import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

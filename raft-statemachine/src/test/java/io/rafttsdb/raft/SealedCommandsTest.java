@@ -16,11 +16,13 @@ import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Which commands a sealed or released shard applies. */
+@Integration
 final class SealedCommandsTest {
 
   private static final Seal SEAL = new Seal(Piece.WHOLE, List.of(1, 2));

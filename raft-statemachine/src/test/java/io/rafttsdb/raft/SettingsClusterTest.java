@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Integration
 class ShardReplicaTest {
   private static final AppendResult ONE_STORED = new AppendResult.Applied(1, 0, 0, List.of());
   private static final AppendResult ONE_REPEATED = new AppendResult.Applied(0, 1, 0, List.of());

@@ -6,39 +6,34 @@ import static org.assertj.core.api.Assertions.fail;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /**
  * A whole shard in one thread under seeded chance: entries, delays, kills, power losses, snapshots,
  * purges, installs, damaged files, changes of leader, and every step of the work behind. After each
  * event the rules of the design hold; at the end all nodes have the same blocks, byte for byte.
- * More: {@code -Drafttsdb.simulations=2000}, from a seed on: {@code
- * -Drafttsdb.simulation.first=172}.
  */
+@Integration
 class ShardSimulationTest {
 
   private static final int EVENTS = 300;
-
-  /** Seeds that are enough to see each kind of event. */
-  private static final int SEEDS = Slow.Choice.isQuick() ? 2 : 12;
 
   /** So many have each kind of event; the rarest comes once in ten. */
   private static final int SEEDS_FOR_EVERYTHING = 200;
@@ -62,19 +57,11 @@ class ShardSimulationTest {
     }
   }
 
-  static LongStream seeds() {
-    long first = Long.getLong("rafttsdb.simulation.first", 0);
-    LongStream fixed =
-        LongStream.range(first, first + Integer.getInteger("rafttsdb.simulations", SEEDS));
-    boolean isReplay = System.getProperty("rafttsdb.simulation.first") != null;
-    return isReplay ? fixed : LongStream.concat(fixed, new Random().longs(2));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(value = 60, quick = 2, all = 1000)
   void invariantsHoldAfterEachEvent(long seed, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     run(seed, directory, Mutant.NONE, TALLY);
+    TALLY.merge("seeds", 1, Integer::sum);
   }
 
   /** What goes wrong here is meant to, a thousand times. */
@@ -88,7 +75,7 @@ class ShardSimulationTest {
   static void everythingHappened() {
     LOG.setLevel(null);
     System.out.println("simulated: " + TALLY);
-    if (Integer.getInteger("rafttsdb.simulations", SEEDS) >= SEEDS_FOR_EVERYTHING) {
+    if (TALLY.getOrDefault("seeds", 0) >= SEEDS_FOR_EVERYTHING) {
       assertThat(TALLY)
           .containsKeys(
               "Compact",
@@ -121,7 +108,7 @@ class ShardSimulationTest {
   /** The checks can fail: each mistake is found within some seeds. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  @EnabledIf(LongerSuite.IS_WANTED)
+  @Slow
   void anInjectedBugIsDetected(Mutant mutant, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     for (long seed = 0; seed < SEEDS_OF_MUTANT; seed++) {
@@ -136,6 +123,7 @@ class ShardSimulationTest {
   }
 
   @Test
+  @Slow
   void aSeedGivesTheSameHistoryAgain(@TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     Map<String, Integer> first = new TreeMap<>();
@@ -159,13 +147,7 @@ class ShardSimulationTest {
       }
       return shard.history().entry(shard.history().lastIndex()).state();
     } catch (Exception | AssertionError e) {
-      throw new AssertionError(
-          "seed "
-              + seed
-              + " fails; again: -Dtest=ShardSimulationTest -Drafttsdb.simulations=1"
-              + " -Drafttsdb.simulation.first="
-              + seed,
-          e);
+      throw new AssertionError("seed " + seed + " fails", e);
     }
   }
 }

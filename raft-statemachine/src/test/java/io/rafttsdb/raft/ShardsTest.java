@@ -13,6 +13,8 @@ import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

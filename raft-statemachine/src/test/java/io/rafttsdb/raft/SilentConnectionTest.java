@@ -5,6 +5,7 @@ import static io.rafttsdb.raft.TestCluster.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

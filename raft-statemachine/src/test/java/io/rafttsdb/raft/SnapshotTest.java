@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Integration
 class SnapshotTest {
   @TempDir Path root;
   private TestCluster cluster;
@@ -99,7 +101,9 @@ class SnapshotTest {
     long last = lastNumber(snapshots().getLast());
 
     ShardReplica replica = cluster.start(0);
-    assertThat(replica.storage().publishedIndex()).isEqualTo(last);
+    assertThat(replica.status().snapshotIndex()).isEqualTo(last);
+    // The only voter elects itself at once, and may have applied the first entry of its term.
+    assertThat(replica.storage().publishedIndex()).isGreaterThanOrEqualTo(last);
     replica.awaitReadable(TestCluster.PATIENCE);
     assertThat(samples(replica)).isEqualTo(written);
     cluster.close();

@@ -16,6 +16,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -48,8 +49,7 @@ final class TestCluster implements AutoCloseable {
   static final Settings SETTINGS = new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0);
   static final long START_MS = 1_700_000_000_000L;
 
-  /** Test processes beside each other take no ports from each other. */
-  static final String HOST = "127.0.0." + Integer.getInteger("rafttsdb.test.fork", 1);
+  static final String HOST = "127.0.0.1";
 
   final UUID clusterId = new UUID(1, 2);
   final Path root;

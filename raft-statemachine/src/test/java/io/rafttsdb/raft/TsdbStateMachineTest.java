@@ -7,6 +7,7 @@ import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What Ratis gets when it asks for what this state machine does not offer. */
+@Integration
 class TsdbStateMachineTest {
   @TempDir private Path root;
   private PreparedShard prepared;

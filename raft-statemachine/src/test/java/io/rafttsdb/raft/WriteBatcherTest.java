@@ -14,6 +14,7 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.Integration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+@Integration
 class WriteBatcherTest {
   private static final long BYTES_MAX = 64 << 20;
 

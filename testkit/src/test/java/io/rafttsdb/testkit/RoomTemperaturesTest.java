@@ -7,6 +7,7 @@ import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Integration;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Integration
 class RoomTemperaturesTest {
 
   @RegisterExtension static final RaftTsdbExtension cluster = new RaftTsdbExtension();

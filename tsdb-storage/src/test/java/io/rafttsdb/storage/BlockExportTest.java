@@ -20,6 +20,8 @@ import io.rafttsdb.storage.shard.compact.StockPrometheus;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.BlockExport;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -37,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real scrapes through the whole engine, and out of it again as a directory for Prometheus. */
+@Integration
 final class BlockExportTest {
 
   private static final long RANGE_MS = 5 * 60_000;
@@ -121,9 +124,6 @@ final class BlockExportTest {
 
   private static List<Promtool> promtools() {
     List<Promtool> all = Promtool.all();
-    if (all.isEmpty()) {
-      System.out.println(Promtool.NONE);
-    }
     assumeTrue(!all.isEmpty(), Promtool.NONE);
     return all;
   }
@@ -155,6 +155,7 @@ final class BlockExportTest {
   }
 
   @Test
+  @Slow
   void aStockPrometheusAnswersFromTheExport() throws Exception {
     List<Promtool> promtools = promtools();
     fill();

@@ -25,6 +25,7 @@ import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -224,8 +225,7 @@ final class BlockImportTest {
         .allMatch(block -> limits.permits(block.minMs(), block.endMs(), block.facts().sizeBytes()));
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @SeededTest(7)
   void importedSamplesArePresentAfterAnyHistory(long seed) throws Exception {
     random = new Random(seed);
     BlockLimits limits =

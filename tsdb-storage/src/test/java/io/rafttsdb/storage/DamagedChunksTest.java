@@ -15,6 +15,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.shard.ChunksHead;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,14 +23,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Damage in files of full chunks gives errors, never other samples or another verdict. */
 class DamagedChunksTest {
@@ -44,10 +42,6 @@ class DamagedChunksTest {
 
   /** Of the mark that ends a file (docs/format/chunks-head.md). */
   private static final int END_BYTES = 30;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(12, 4);
-  }
 
   @BeforeEach
   void fill() throws IOException {
@@ -143,8 +137,7 @@ class DamagedChunksTest {
         .hasMessageContaining("closed");
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void aDamagedFileIsRefusedByALoad(long seed) throws IOException {
     Path snapshot = snapshot();
     tsdb.close();
@@ -156,8 +149,7 @@ class DamagedChunksTest {
   }
 
   /** It holds no sample, and whether one lacks is known from the image of the Head. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void loadingRewritesADamagedEndMarker(long seed) throws IOException {
     Path snapshot = snapshot();
     tsdb.close();
@@ -209,8 +201,7 @@ class DamagedChunksTest {
     assertThatThrownBy(() -> Shards.load(snapshot, chunks())).isInstanceOf(CorruptFile.class);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void aQueryThatTouchesDamageFails(long seed) throws IOException {
     damage(onlyFileIn(directory.resolve("chunks_head")), new SplittableRandom(seed));
     int failed = 0;

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,10 +18,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class HeadImageTest {
 
@@ -28,14 +26,9 @@ class HeadImageTest {
 
   @TempDir private Path directory;
 
-  static LongStream seeds() {
-    // The last three found that images had more of a delete than the part had samples for.
-    LongStream fixed = LongStream.concat(LongStream.range(0, 12), LongStream.of(58, 67, 189));
-    return LongStream.concat(fixed, new SplittableRandom().longs(4).map(Math::abs));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(
+      value = 16,
+      regressions = {58, 67, 189})
   void anEngineLoadedFromImagesInBetweenStaysTheSame(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed ^ 0x5eed);
     RandomBatches batches = new RandomBatches(seed);

@@ -23,6 +23,8 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,17 +35,15 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random appends, cuts, deletions, queries and reloads, compared with {@link ModelShard} step by
  * step; full chunks in memory with even seeds, on disk with odd ones. Entries a seed: system
  * property {@code tsdb.model.entries}, 300 by default.
  */
+@Integration
 class HeadModelTest {
 
   private static final BlockFacts FACTS = new BlockFacts(new Digest(1, 2, 3, 4), 1, 1, 1, 1);
@@ -84,12 +84,7 @@ class HeadModelTest {
 
   @TempDir private Path directory;
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(12, 4);
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void doesWhatTheModelDoes(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed ^ 0x30de1);
     RandomBatches batches = new RandomBatches(seed);

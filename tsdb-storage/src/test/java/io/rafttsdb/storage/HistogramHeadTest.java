@@ -23,6 +23,7 @@ import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,12 +35,9 @@ import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Native histograms and floats in the same series, against sorted maps. */
 class HistogramHeadTest {
@@ -49,10 +47,6 @@ class HistogramHeadTest {
   private static final int SERIES = 6;
 
   @TempDir private Path directory;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(6, 2);
-  }
 
   /** None, less than a block range, and more. */
   private static long windowMs(long seed) {
@@ -234,8 +228,7 @@ class HistogramHeadTest {
     assertThat(cursor.next()).isFalse();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void keepsWhatItWasGivenAcrossImages(long seed) throws IOException {
     Run run = new Run(seed, windowMs(seed));
     Path image = directory.resolve("image");
@@ -262,8 +255,7 @@ class HistogramHeadTest {
         .orElseThrow();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void aSnapshotOrQueriedStateIsNotDisturbedByWhatComesLater(long seed) {
     Run run = new Run(seed, windowMs(seed));
     for (int round = 0; round < 12; round++) {
@@ -287,8 +279,7 @@ class HistogramHeadTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void anImmutableHeadHasTheChunks(long seed) throws IOException {
     Run run = new Run(seed, 0);
     while (run.newestMs < START_MS + 3 * RANGE_MS) {
@@ -319,8 +310,7 @@ class HistogramHeadTest {
   }
 
   /** What the leader lets through no more breaks nothing where it is in a log. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void anyHistogramCanBeApplied(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Shard tsdb = new Shard();

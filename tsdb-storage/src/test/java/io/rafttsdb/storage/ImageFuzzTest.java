@@ -14,6 +14,8 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -22,15 +24,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Whatever a file holds, loading it gives an engine or {@link CorruptFile}. */
+@Integration
 class ImageFuzzTest {
 
   static final BlockFacts FACTS = new BlockFacts(new Digest(1, 2, 3, 4), 1, 1, 1, 1);
@@ -40,10 +40,6 @@ class ImageFuzzTest {
   @TempDir private static Path directory;
 
   private static byte[] image = {};
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(12, 4);
-  }
 
   @BeforeAll
   static void writeImage() throws IOException {
@@ -94,8 +90,7 @@ class ImageFuzzTest {
     assertThat(tsdb.cutOutOfOrder(ranges)).isEqualTo(new CutResult.Done(ranges));
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void aDamagedImageIsRefused(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 25; i++) {
@@ -109,8 +104,7 @@ class ImageFuzzTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void aDamagedImageWithTheRightChecksumIsRefusedOrAnotherState(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     int refused = 0;

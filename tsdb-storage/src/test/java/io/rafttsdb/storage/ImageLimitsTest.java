@@ -21,6 +21,7 @@ import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A state at each limit of the image's reader is written and read back; none gets beyond it. */
+@Slow
 class ImageLimitsTest {
 
   private static final long RANGE_MS = Duration.ofDays(31).toMillis();

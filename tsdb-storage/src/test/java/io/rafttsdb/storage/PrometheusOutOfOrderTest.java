@@ -19,6 +19,8 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.StockPrometheus;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * appended here: what it answers, it answers from our blocks too, bucket by bucket. Skipped where
  * there is none.
  */
+@Integration
 class PrometheusOutOfOrderTest {
 
   private static final BlockFacts FACTS = new BlockFacts(new Digest(1, 2, 3, 4), 1, 1, 1, 1);
@@ -94,16 +97,13 @@ class PrometheusOutOfOrderTest {
   @Test
   void aRealPrometheusAnswersTheSameFromOurBlocks() throws Exception {
     Path program = LivePrometheus.programOrSkip();
-    long seed = Long.getLong("late.seed", System.nanoTime());
-    List<RecordedSeries> all = draw(new SplittableRandom(seed));
+    List<RecordedSeries> all = draw(new SplittableRandom(Seeds.first()));
     SortedMap<Labels, Map<?, ?>> expected = sendTo(program, all);
     assertThat(expected).hasSize(SERIES);
     Path blocks = Files.createDirectory(directory.resolve("blocks"));
     write(all, blocks);
     try (StockPrometheus prometheus = StockPrometheus.start(program, blocks)) {
-      assertThat(prometheus.answer(ALL, ALL_AT_SECONDS))
-          .as("-Dlate.seed=" + seed)
-          .isEqualTo(expected);
+      assertThat(prometheus.answer(ALL, ALL_AT_SECONDS)).isEqualTo(expected);
     }
   }
 

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.testing.Slow;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -138,6 +139,7 @@ final class ReadBudgetTest {
 
   @ParameterizedTest
   @EnumSource
+  @Slow
   void aLookupKeepsOnlyItsResultHoweverManySelectorsItHas(Place place) {
     Budget budget = new Budget(6 << 20, Integer.MAX_VALUE);
     assertThat(tsdb.labelValues("i", place.times(10), new BudgetScope(budget))).hasSize(SERIES);

@@ -9,6 +9,7 @@ import io.rafttsdb.storage.block.Promtool;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real scrapes take no more room in blocks than Prometheus needs for the same. */
+@Integration
 final class RecordedSizeTest {
 
   private static final Settings SETTINGS = new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0);
@@ -58,9 +60,6 @@ final class RecordedSizeTest {
   @Test
   void recordedSamplesTakeNoMoreSpaceThanInPrometheus() throws Exception {
     List<Promtool> promtools = Promtool.all();
-    if (promtools.isEmpty()) {
-      System.out.println(Promtool.NONE);
-    }
     assumeTrue(!promtools.isEmpty(), Promtool.NONE);
     SortedMap<Labels, SortedMap<Long, Long>> recorded = RecordedScrapes.read();
     long samples = recorded.values().stream().mapToLong(Map::size).sum();

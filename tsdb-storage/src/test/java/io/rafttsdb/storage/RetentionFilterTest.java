@@ -21,6 +21,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -339,6 +340,7 @@ class RetentionFilterTest {
   }
 
   @Test
+  @Slow
   void aQueryOfFewSeriesDoesNotPayForAllThatAFilterMatches() throws Exception {
     wideBlockWithPendingSteps();
     PeakBudget budget = new PeakBudget();
@@ -357,6 +359,7 @@ class RetentionFilterTest {
   }
 
   @Test
+  @Slow
   void theSeriesOfABackupShareTheRangesThatAFilterDeleted(@TempDir Path backups) throws Exception {
     Ulid wide = wideBlockWithPendingSteps();
     Path backup = Files.createDirectory(backups.resolve("backup"));

@@ -17,6 +17,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -131,8 +132,7 @@ final class SeriesLimitsTest {
   }
 
   /** No image says which series are deleted, so a node that starts from one must find the same. */
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @SeededTest(5)
   void aRestartedNodeDecidesAlikeAfterDeletes(long seed, @TempDir Path directory)
       throws IOException {
     Random random = new Random(seed);

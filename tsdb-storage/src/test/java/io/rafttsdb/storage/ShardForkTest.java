@@ -31,6 +31,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,12 +40,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the children of a sealed shard get. */
@@ -59,10 +58,6 @@ final class ShardForkTest {
 
   @TempDir private Path directory;
   private final List<BlockShard> opened = new ArrayList<>();
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(3, 1);
-  }
 
   @AfterEach
   void close() throws IOException {
@@ -169,8 +164,7 @@ final class ShardForkTest {
     return lines.stream().sorted().toList();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(4)
   void theChildrenTogetherAnswerAndJudgeAsTheParent(long seed) throws Exception {
     BlockShard parent = open("parent");
     var _ = writeHistory(parent, seed);
@@ -196,8 +190,7 @@ final class ShardForkTest {
     assertThat(contents(children)).isEqualTo(contents(List.of(parent)));
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(4)
   void replicasForkTheSameChildrenWhateverTheyDidLocally(long seed) throws Exception {
     BlockShard idle = open("idle");
     var _ = writeHistory(idle, seed);

@@ -29,6 +29,8 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.shard.part.Blocks;
 import io.rafttsdb.storage.snapshot.BlockExport;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,14 +40,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Long random histories of one shard on two nodes: the same entries on both, and on each of them
@@ -53,9 +51,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * restarts) at moments of its own; one of them brings its full chunks to disk, the other keeps them
  * in memory. Samples are floats and histograms, in order, out of it, and in imported blocks. After
  * each entry both answer what a simple model answers, and what they answered earlier as far as they
- * say that it still holds. Every block that both have built has the same bytes. More histories:
- * {@code -Drafttsdb.shard.histories=100}.
+ * say that it still holds. Every block that both have built has the same bytes.
  */
+@Integration
 final class ShardModelTest {
 
   private static final long R = 60_000;
@@ -70,12 +68,6 @@ final class ShardModelTest {
 
   /** End of an empty past in half of the histories; no multiple of R, before all in order. */
   private static final long RESTORED_MS = START_MS - 6_000;
-
-  static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, Integer.getInteger("rafttsdb.shard.histories", Seeds.inScope(3))),
-        new Random().longs(1));
-  }
 
   /** What a shard holds: samples by series, as {@link NumberedHistograms} has their numbers. */
   private static final class Model {
@@ -127,8 +119,7 @@ final class ShardModelTest {
     return Labels.of("__name__", "m" + series % 3, "n", Integer.toString(series));
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(value = 16, quick = 1, all = 100)
   void twoNodesAnswerLikeTheModelAndBuildTheSameBytes(long seed, @TempDir Path directory)
       throws Exception {
     SplittableRandom random = new SplittableRandom(seed);

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ChunksHead;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * set; {@code rafttsdb.crash.stride}, of how many steps in a row one is the last before a crash, 3
  * if not set.
  */
+@Integration
 class SnapshotCrashTest {
 
   private static final int VARIANTS = Integer.getInteger("rafttsdb.crash.variants", 1);

@@ -9,35 +9,31 @@ import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Whatever the image of a snapshot holds that names chunks in files beside it, loading it gives an
  * engine, or {@link CorruptFile}; reading the engine's samples gives {@link CorruptChunk} at worst,
  * where a chunk was forged with its checksum.
  */
+@Integration
 class SnapshotFuzzTest {
 
   @TempDir private static Path directory;
 
   private static byte[] image = {};
   private static String stateHash = "";
-
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 6), new SplittableRandom().longs(2));
-  }
 
   private static Path snapshot() {
     return directory.resolve("snapshot");
@@ -84,8 +80,7 @@ class SnapshotFuzzTest {
     return samples;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void aDamagedImageWithTheRightChecksumIsRefusedOrAnotherState(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     int refused = 0;

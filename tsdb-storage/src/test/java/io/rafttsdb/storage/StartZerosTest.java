@@ -16,6 +16,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -29,8 +30,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A sent sample replaces a zero made from a start time. Times are relative to the first block. */
 final class StartZerosTest {
@@ -125,8 +124,7 @@ final class StartZerosTest {
     assertSamples(expected);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @SeededTest(5)
   void theFirstSentSampleWinsAndStays(long seed) throws Exception {
     raiseClusterVersion(ClusterVersions.SENDERS);
     SplittableRandom random = new SplittableRandom(seed);

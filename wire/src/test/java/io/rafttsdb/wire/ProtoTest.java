@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import java.io.ByteArrayOutputStream;
@@ -21,8 +22,7 @@ class ProtoTest {
     return random.nextLong() >> random.nextInt(Long.SIZE);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2})
+  @SeededTest(3)
   void writesWhatGoogleWritesAndReadsIt(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     ProtoWriter ours = new ProtoWriter();
@@ -57,8 +57,7 @@ class ProtoTest {
   }
 
   /** Cut or changed anywhere, a message is read to its end or refused, and never beyond. */
-  @ParameterizedTest
-  @ValueSource(longs = {3, 4})
+  @SeededTest(5)
   void damagedMessagesAreRefused(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     ProtoWriter inner = new ProtoWriter().fixed64(0x09, 1).varint(0x10, 1L << 40).field(0x1a, "ab");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.airlift.compress.v3.snappy.SnappyJavaCompressor;
 import io.airlift.compress.v3.snappy.SnappyJavaDecompressor;
+import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -52,8 +53,7 @@ class SnappyTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @SeededTest(4)
   void damagedBlocksAreRefusedOrReadAsTheOtherDoes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] block = snappy.compress(text(random, 2_000), 2_000);

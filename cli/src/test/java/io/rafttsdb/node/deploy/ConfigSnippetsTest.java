@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.rules.RuleFile;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
 /** The configuration in the docs is valid as printed. */
+@Integration
 final class ConfigSnippetsTest {
 
   private static final Set<String> PROMETHEUS_KEYS =
@@ -129,8 +131,7 @@ final class ConfigSnippetsTest {
     try {
       run("python3", "-c", "import tomllib");
     } catch (IOException e) {
-      System.out.println("skipped: no python3 with tomllib to parse TOML: " + e.getMessage());
-      Assumptions.abort();
+      Assumptions.abort("no python3 with tomllib to parse TOML: " + e.getMessage());
     }
     run("python3", "-c", "import sys, tomllib; tomllib.loads(sys.argv[1])", text);
   }

@@ -23,6 +23,7 @@ import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -52,6 +53,7 @@ import picocli.CommandLine.ParseResult;
  * The files below deploy/ say what the program does: names, ports, paths, flags, exit codes. It
  * reads them as the program, or else a YAML parser, does; it starts no container engine.
  */
+@Integration
 final class DeployFilesTest {
 
   private static final Path CONFIG_FILE = Path.of("/etc/raft-tsdb/node.conf");

@@ -8,9 +8,10 @@ import com.typesafe.config.ConfigObject;
 import io.rafttsdb.cli.Program;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The pages below docs/ say everything that a running node has. */
+@Integration
 final class DocsTest {
 
   private static final String OPERATIONS = read("docs/operations.md");

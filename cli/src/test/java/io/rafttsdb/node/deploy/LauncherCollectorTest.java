@@ -3,6 +3,7 @@ package io.rafttsdb.node.deploy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The launcher's choice of garbage collector, on one processor as in a small container. */
+@Integration
 final class LauncherCollectorTest {
 
   @TempDir Path directory;

@@ -8,8 +8,9 @@ import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Slow;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SelfWatchTest {
 
   /** Waits until alerts would fire. Otherwise it is enough that they are pending, or are not. */
-  private static final boolean IS_LONGER = Boolean.getBoolean("rafttsdb.longer");
+  private static final boolean IS_LONGER = Scope.ALL.isIncluded();
 
   private static final Duration LIMIT = Duration.ofMinutes(3);
 

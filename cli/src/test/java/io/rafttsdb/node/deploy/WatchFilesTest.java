@@ -16,6 +16,7 @@ import io.rafttsdb.node.rules.Rule;
 import io.rafttsdb.node.rules.RuleFile;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.testing.Integration;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The files for Prometheus and Grafana ask for what nodes have, in the language that they know. */
+@Integration
 final class WatchFilesTest {
 
   private static final String ALERTS = "prometheus/alerts.yaml";
@@ -183,10 +185,7 @@ final class WatchFilesTest {
         .map(place -> place.resolve("promtool"))
         .filter(Files::isExecutable)
         .findFirst()
-        .orElseGet(() -> {
-          System.out.println("skipped: no promtool in PROMETHEUS_HOME or on the PATH");
-          return abort();
-        });
+        .orElseGet(() -> abort("no promtool in PROMETHEUS_HOME or on the PATH"));
   }
 
   private static Stream<?> alerts() {

@@ -6,6 +6,8 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.function.Functions;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Scope;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,9 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
  * times what fits, alone and eight at once. Each client gets its answer or a refusal that names the
  * limit, and the node answers {@code /-/healthy} and a small query meanwhile.
  *
- * <p>A few rows run by default, all with {@code -Drafttsdb.longer=true}, and those whose name
- * contains a match of a regular expression with {@code -Drafttsdb.heap.rows=REGEX}.
+ * <p>A few rows run by default, all at night, and those whose name contains a match of a regular
+ * expression with {@code -Drafttsdb.heap.rows=REGEX}.
  */
+@Integration
 final class SmallHeapTest {
 
   private static final String QUICK_ROWS = "^function (abs|rate|label_join)$";
@@ -62,7 +65,7 @@ final class SmallHeapTest {
 
   @Test
   void tenTimesWhatFitsIsAnsweredOrRefused() throws Exception {
-    String byDefault = Boolean.getBoolean("rafttsdb.longer") ? "" : QUICK_ROWS;
+    String byDefault = Scope.ALL.isIncluded() ? "" : QUICK_ROWS;
     Pattern wanted = Pattern.compile(System.getProperty("rafttsdb.heap.rows", byDefault));
     List<Row> rows = table().stream().filter(row -> wanted.matcher(row.name()).find()).toList();
     assertThat(rows).as("rows that match %s", wanted).isNotEmpty();

@@ -6,11 +6,13 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.SampleOutcome;
 import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.WriterOptions;
+import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testkit.RaftTsdbExtension;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Integration
 class FullReadTest {
 
   private static final long START_MS = 1_767_225_600_000L;

@@ -7,6 +7,7 @@ import io.rafttsdb.jepsen.history.Action.ReadRegister;
 import io.rafttsdb.jepsen.history.Action.WriteRegister;
 import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
+import io.rafttsdb.testing.Seeds;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** The quick decision and the exhaustive search say the same of random histories. */
 class RegisterOrderAgreesTest {
 
-  private static final long SEED = 20_261_218;
+  private static final long SEED = Seeds.first();
   private static final int HISTORIES = 20_000;
 
   @Test

@@ -15,9 +15,8 @@ final class Mutants {
   /** More seeds than a build runs, since only about one in four finds the rarest mistake. */
   private static final Detector MIXED_SIMULATION =
       Detector.of(
-              "io.rafttsdb.node.simulation.MixedSimulationTest"
-                  + "#replicasAgreeAndKeepWhatWasAcknowledged")
-          .with("rafttsdb.mixed.seeds=24");
+          "io.rafttsdb.node.simulation.MixedSimulationTest"
+              + "#replicasAgreeAndKeepWhatWasAcknowledged");
 
   private Mutants() {}
 
@@ -305,9 +304,8 @@ final class Mutants {
                   "(earlier == null || nowMs - earlier.slotMs() < 2 * plan.intervalMs())"
                       + " && each.isToBeSent("),
               Detector.of(
-                      "io.rafttsdb.jepsen.LateAlertsTest"
-                          + "#aGroupThatIsSlowerThanItsIntervalSendsItsAlerts")
-                  .with("rafttsdb.longer=true")),
+                  "io.rafttsdb.jepsen.LateAlertsTest"
+                      + "#aGroupThatIsSlowerThanItsIntervalSendsItsAlerts")),
           new Mutant(
               "wiped-voter",
               "a node with an empty disk goes on voting in the name of the one before",

@@ -2,7 +2,7 @@ package io.rafttsdb.jepsen.mutant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.Slow;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

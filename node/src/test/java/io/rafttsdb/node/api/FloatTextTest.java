@@ -2,11 +2,11 @@ package io.rafttsdb.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.SeededTest;
 import java.math.BigDecimal;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class FloatTextTest {
 
@@ -45,8 +45,7 @@ class FloatTextTest {
     assertThat(FloatText.of(value)).isEqualTo(text);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @SeededTest(5)
   void readsBackAsTheSameNumberInPlainDecimalWithinTheBounds(long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {

@@ -9,6 +9,7 @@ import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Copies of a real node's backup, under names of several days. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Integration
 final class BackupCopiesTest {
 
   private static final Duration SILENCE_MAX = Duration.ofHours(1); // no sign of life in a test

@@ -3,6 +3,7 @@ package io.rafttsdb.node.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that has a directory for backups, and nobody who asks for one. */
+@Integration
 final class BackupScheduleTest {
 
   @TempDir private Path directory;

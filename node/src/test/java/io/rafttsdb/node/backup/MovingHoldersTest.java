@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.http.PeerTransport;
@@ -29,6 +28,7 @@ import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,20 +9,16 @@ import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.SimulatedNodes.Node;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.util.HashSet;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
+@Integration
 final class BootstrapTest {
 
   private static final int ROUNDS_MAX = 20;
-
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 64), new SplittableRandom().longs(8));
-  }
 
   @Test
   void aLoneNodeIsACluster() {
@@ -252,8 +248,7 @@ final class BootstrapTest {
   }
 
   /** Crashes, wipes and interleavings at random: never two clusters on the disks. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void neverTwoClusters(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     SimulatedNodes nodes = started(3 + random.nextInt(3), seed);
@@ -288,8 +283,7 @@ final class BootstrapTest {
   }
 
   /** The same without wipes: when the crashes end, all are members of one cluster. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void crashesOnlyDelay(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     SimulatedNodes nodes = started(3, seed);

@@ -28,6 +28,8 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -46,6 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The bootstrap over real HTTP on loopback, with real directories. */
+@Integration
 final class PeerClientTest {
 
   private static final ClusterShape SHAPE = new ClusterShape(1000, 1);

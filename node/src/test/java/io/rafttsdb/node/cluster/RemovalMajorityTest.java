@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.FutureTask;

@@ -4,15 +4,14 @@ import static io.rafttsdb.node.NodesInProcess.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -67,12 +66,7 @@ final class ReturningListenerTest {
 
   @Test
   void itVotesIfItStoppedHalfwayThroughItsPromotion() throws Exception {
-    List<Member> all = members(0, 1, 2);
-    nodes.stop(follower);
-    assertThatThrownBy(() -> change(all, List.of())).isInstanceOf(ReplicaFailure.class);
-    assumeFalse(
-        replica(listener).membership().present().settled(),
-        "the leader stepped down before the change began");
+    beginPromotionWithoutTheFollower();
     nodes.stop(listener);
     nodes.start(follower);
     await().atMost(LIMIT).until(() -> replica(leader).membership().present().settled());
@@ -87,6 +81,24 @@ final class ReturningListenerTest {
     assertThat(returned.membership().present().settled())
         .as("the replica ran until its promotion was complete")
         .isTrue();
+  }
+
+  /** On a busy machine the leader may step down before the change begins, so this tries again. */
+  private void beginPromotionWithoutTheFollower() throws Exception {
+    List<Member> all = members(0, 1, 2);
+    for (int attempt = 0; attempt < 10; attempt++) {
+      nodes.stop(follower);
+      assertThatThrownBy(() -> change(all, List.of())).isInstanceOf(ReplicaFailure.class);
+      if (!replica(leader).membership().present().settled()) {
+        await().atMost(LIMIT).until(() -> !replica(listener).membership().present().settled());
+        return;
+      }
+      nodes.start(follower);
+      write(follower);
+      leader = nodes.leader();
+      follower = 3 - leader - listener;
+    }
+    throw new AssertionError("the leader always stepped down before the change began");
   }
 
   private ShardReplica replica(int node) {

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.MembershipChanges.RoleChange;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;

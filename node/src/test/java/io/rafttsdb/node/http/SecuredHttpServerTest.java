@@ -3,11 +3,11 @@ package io.rafttsdb.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.security.TestAuthority;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -27,6 +27,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.testing.SeededTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -196,8 +197,7 @@ final class HaPairTest {
         .anyMatch(each -> each[0] == replica && fromMs < each[2] && toMs >= each[1]);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  @SeededTest(13)
   void noScrapeIsMissedAndNoneIsDoubledWhoeverDies(long seed) throws Exception {
     begin(IngestSettings.DEFAULT);
     for (Delivery each : deliveries(new SplittableRandom(seed), 6_000)) {
@@ -210,8 +210,7 @@ final class HaPairTest {
   }
 
   /** What it turned away is then lost; and what comes late by more than a scrape. */
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @SeededTest(7)
   void aLeaderThatDiesAsWellCostsAScrapeAtMost(long seed) throws Exception {
     begin(IngestSettings.DEFAULT);
     SplittableRandom random = new SplittableRandom(seed);
@@ -227,8 +226,7 @@ final class HaPairTest {
   }
 
   /** Some of many series share a place in it, and push each other out at every request. */
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @SeededTest(7)
   void aSeriesThatTheCacheHasLostMissesNoScrape(long seed) throws Exception {
     begin(IngestSettings.DEFAULT);
     HaFilter replicas = new HaFilter(new HaActivity(System::nanoTime));

@@ -10,10 +10,9 @@ import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
-import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,12 +30,7 @@ final class HistogramDecoderTest {
     return decoder.histogram();
   }
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 12), new Random().longs(4));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void histogramsAreDecodedBitForBit(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 100; i++) {

@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class LabelComparisonTest {
 
@@ -17,8 +16,7 @@ final class LabelComparisonTest {
 
   private static final List<String> NAMES = List.of("__name__", "a", "b", "instance", "job");
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @SeededTest(5)
   void aSeriesIsTheSameOnlyIfEachLabelIsWhateverCameBeforeIt(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     LabelIndex index = new LabelIndex();

@@ -14,6 +14,7 @@ import com.influxdb.exceptions.BadRequestException;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.ingest.otlp.OtlpBodies;
+import io.rafttsdb.testing.Integration;
 import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
 import java.net.URLEncoder;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** OTLP and texts over HTTP, into a node with two shards. */
+@Integration
 final class OtherProtocolsTest {
 
   private static final String OTLP = "/api/v1/otlp/v1/metrics";

@@ -5,24 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 final class RawLabelsTest {
-
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 40), new Random().longs(4));
-  }
 
   /** Sorted names, among them long strings and ones beyond ASCII. */
   private static String[] randomLabels(SplittableRandom random) {
@@ -51,8 +44,7 @@ final class RawLabelsTest {
     return each;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(44)
   void theSameLabelsAreRecognizedAndOthersAreNot(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     String[] labels = randomLabels(random);
@@ -71,8 +63,7 @@ final class RawLabelsTest {
     assertThat(RawLabels.isSame(raw, 0, cut, known)).as("cut at %d", cut).isFalse();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(44)
   void arbitraryBytesAreParsedOrRejected(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int round = 0; round < 500; round++) {

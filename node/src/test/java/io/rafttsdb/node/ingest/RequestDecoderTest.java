@@ -18,6 +18,8 @@ import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
+import io.rafttsdb.testing.Slow;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,11 +31,8 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 final class RequestDecoderTest {
 
@@ -128,8 +127,7 @@ final class RequestDecoderTest {
   }
 
   /** Series come in the order of their refs mostly, but some go, and others come between. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void seriesAreFoundInWhateverOrderTheyCome(long seed) throws BadRequest {
     SplittableRandom random = new SplittableRandom(seed);
     List<String[]> order = new ArrayList<>();
@@ -241,6 +239,7 @@ final class RequestDecoderTest {
 
   /** An empty histogram takes two bytes of the message, and a hundred times as many in memory. */
   @Test
+  @Slow
   void aSliceFitsIntoOneLogEntry() throws BadRequest {
     int count = 1_200_000;
     RawRequest series = new RawRequest().raw(UP);
@@ -272,8 +271,7 @@ final class RequestDecoderTest {
   }
 
   /** However short the slices are. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void slicesAddUpToTheWholeRequest(long seed) throws BadRequest {
     SplittableRandom random = new SplittableRandom(seed);
     RawRequest request = new RawRequest();
@@ -456,8 +454,7 @@ final class RequestDecoderTest {
   }
 
   /** Protobuf lets fields come in any order, and some writers put those of one number last. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void theFieldsOfASeriesMayComeInAnyOrder(long seed) throws BadRequest {
     List<byte[]> fields = new ArrayList<>();
     for (String label : new String[] {"__name__", "instance", "job", "zone"}) {
@@ -489,8 +486,7 @@ final class RequestDecoderTest {
   }
 
   /** Telegraf, Datadog's pipelines and others collect them so. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void theSamplesOfASeriesAreSortedByTime(long seed) throws BadRequest {
     SplittableRandom random = new SplittableRandom(seed);
     NativeHistogram histogram = RawHistogram.any(random);
@@ -594,12 +590,7 @@ final class RequestDecoderTest {
         .hasMessageContaining("the limit of 16777216");
   }
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 20), new Random().longs(4));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void arbitraryBytesEndInABatchOrARefusal(long seed) throws BadRequest {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] good =

@@ -6,11 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RandomWrites.Protocol;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
+import io.rafttsdb.testing.SeededTest;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -18,13 +19,11 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -96,12 +95,7 @@ final class UntrustedWritesTest {
     return body.replaceAll("\"appliedIndex\"\\s*:\\s*\\d+", "");
   }
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 3), LongStream.of(System.nanoTime()));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(4)
   void whateverARestrictedUserSendsHasTheLabel(long seed) throws Exception {
     RandomWrites random = new RandomWrites(seed);
     for (Protocol protocol : Protocol.values()) {

@@ -14,10 +14,12 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.Node;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Writes into a cluster of three nodes in this process, over real HTTP, and reads them back. */
+@Integration
 final class WriteEndpointTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -305,6 +308,7 @@ final class WriteEndpointTest {
   }
 
   @Test
+  @Slow
   void moreNewLabelsThanAnEntryTakesAreStoredThroughAnyNode() throws Exception {
     int series = 10_000;
     for (int i = 0; i < NODES; i++) {
@@ -319,6 +323,7 @@ final class WriteEndpointTest {
 
   /** What is refused of any part is told as of one request, and all the rest is stored. */
   @Test
+  @Slow
   void oneSeriesMayHaveMoreSamplesThanAnEntryTakes() throws Exception {
     int samples = 530_000;
     RawRequest series = new RawRequest().raw(RawRequest.labels("__name__", "long_series"));

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.shard.LeaderHints;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.rafttsdb.node.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a node keeps free on its disk. */
+@Integration
 final class DiskReserveTest {
 
   private static final Pattern RESERVE =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a real file system has left. */
+@Integration
 final class FreeSpaceTest {
 
   @TempDir Path directory;
@@ -20,8 +22,7 @@ final class FreeSpaceTest {
   @Test
   void freeInodesMatchStat() throws Exception {
     if (!System.getProperty("os.name").equals("Linux")) {
-      System.out.println("skipped: inodes are counted on Linux");
-      abort();
+      abort("inodes are counted on Linux");
     }
     Process stat = new ProcessBuilder("stat", "-f", "-c", "%c %d", directory.toString()).start();
     String[] told =

@@ -9,6 +9,7 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Integration
 final class SelfMonitorTest {
 
   private static final InstantSource CLOCK = InstantSource.system();

@@ -3,9 +3,10 @@ package io.rafttsdb.node.placement;
 import static io.rafttsdb.node.placement.SimulatedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.testing.SeededTest;
+import io.rafttsdb.testing.Slow;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -15,24 +16,16 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** The planner and the shards' leaders with 48 nodes and 96 shards, under random failures. */
 @Slow
 final class LargeClusterTest {
   private static final int NODES = 48;
 
-  static IntStream seeds() {
-
-    return IntStream.range(0, Integer.getInteger("rafttsdb.placement.seeds", 4));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
-  void convergesAndRemovesNoCopyBeforeItsSuccessorVotes(int seed) {
+  @SeededTest(4)
+  void convergesAndRemovesNoCopyBeforeItsSuccessorVotes(long seed) {
     int replicas = seed % 3 == 2 ? 5 : 3;
-    String zones = List.of("abc", "a", "aabbccd", "aaabb").get(seed % 4);
+    String zones = List.of("abc", "a", "aabbccd", "aaabb").get((int) (seed % 4));
     SimulatedCluster cluster = new SimulatedCluster(seed, 42, 96, replicas, 3);
     Random random = new Random(seed);
     List<String> shuffled =

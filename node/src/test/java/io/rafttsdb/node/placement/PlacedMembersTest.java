@@ -7,11 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;

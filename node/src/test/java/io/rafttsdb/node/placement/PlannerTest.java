@@ -9,6 +9,7 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.testing.SeededTest;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -176,44 +177,42 @@ final class PlannerTest {
         .isEqualTo("7 replicas (4480 MiB) left, about 3m51s");
   }
 
-  @Test
-  void overlappingChangesEndEvenAndWithAllCopies() {
-    for (int seed = 0; seed < 15; seed++) {
-      int replicas = List.of(Placement.ALL_NODES, 3, 5).get(seed % 3);
-      SimulatedCluster nodes = new SimulatedCluster(seed, 6, 8, replicas);
-      Random random = new Random(seed);
-      for (int event = 0; event < 12; event++) {
-        String node = nodes.members.get(random.nextInt(nodes.members.size()));
-        nodes.down.clear();
-        switch (random.nextInt(5)) {
-          case 0 -> nodes.members.add(id(10 + event));
-          case 1 -> nodes.table = nodes.table.withDraining(List.of(node));
-          case 2 -> nodes.down.add(node);
-          case 3 -> {
-            nodes.settle();
-            nodes.lose(node, 1 + random.nextInt(8));
-            nodes.settle();
-          }
-          default -> {
-            nodes.settle();
-            nodes.members.set(nodes.members.indexOf(node), id(10 + event));
-          }
-        }
-        for (int rounds = random.nextInt(12); rounds > 0; rounds--) {
-          nodes.round(0.5);
-        }
-      }
+  @SeededTest(15)
+  void overlappingChangesEndEvenAndWithAllCopies(long seed) {
+    int replicas = List.of(Placement.ALL_NODES, 3, 5).get((int) (seed % 3));
+    SimulatedCluster nodes = new SimulatedCluster(seed, 6, 8, replicas);
+    Random random = new Random(seed);
+    for (int event = 0; event < 12; event++) {
+      String node = nodes.members.get(random.nextInt(nodes.members.size()));
       nodes.down.clear();
-      nodes.settle();
-      List<String> eligible = nodes.survey().eligible();
-      for (ShardRow row : nodes.table.rows()) {
-        assertThat(row.wanted())
-            .as("seed %d", seed)
-            .isSubsetOf(eligible)
-            .hasSize(replicas == Placement.ALL_NODES ? eligible.size() : replicas);
+      switch (random.nextInt(5)) {
+        case 0 -> nodes.members.add(id(10 + event));
+        case 1 -> nodes.table = nodes.table.withDraining(List.of(node));
+        case 2 -> nodes.down.add(node);
+        case 3 -> {
+          nodes.settle();
+          nodes.lose(node, 1 + random.nextInt(8));
+          nodes.settle();
+        }
+        default -> {
+          nodes.settle();
+          nodes.members.set(nodes.members.indexOf(node), id(10 + event));
+        }
       }
-      List<Long> counts = eligible.stream().map(nodes::shardsOn).sorted().toList();
-      assertThat(counts.getLast() - counts.getFirst()).as("seed %d", seed).isLessThan(2);
+      for (int rounds = random.nextInt(12); rounds > 0; rounds--) {
+        nodes.round(0.5);
+      }
     }
+    nodes.down.clear();
+    nodes.settle();
+    List<String> eligible = nodes.survey().eligible();
+    for (ShardRow row : nodes.table.rows()) {
+      assertThat(row.wanted())
+          .as("seed %d", seed)
+          .isSubsetOf(eligible)
+          .hasSize(replicas == Placement.ALL_NODES ? eligible.size() : replicas);
+    }
+    List<Long> counts = eligible.stream().map(nodes::shardsOn).sorted().toList();
+    assertThat(counts.getLast() - counts.getFirst()).as("seed %d", seed).isLessThan(2);
   }
 }

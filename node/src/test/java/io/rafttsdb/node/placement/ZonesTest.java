@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.stream.IntStream;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.api.ReadToken;
+import io.rafttsdb.testing.Integration;
 import io.rafttsdb.wire.Snappy;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What reads promise, on three nodes of which two stop. */
+@Integration
 final class ConsistencyTest {
 
   private static final String QUERY = "/api/v1/query?query=sum(up)";

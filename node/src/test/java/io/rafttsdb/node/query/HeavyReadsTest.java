@@ -3,7 +3,7 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.Slow;
+import io.rafttsdb.testing.Slow;
 import java.io.BufferedReader;
 import java.net.URI;
 import java.net.http.HttpClient;

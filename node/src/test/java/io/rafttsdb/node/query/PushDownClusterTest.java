@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.Slow;
 import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
 import java.net.URLEncoder;

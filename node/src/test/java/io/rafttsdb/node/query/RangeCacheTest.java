@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.HeadImages;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
@@ -37,19 +36,18 @@ import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.testing.SeededTest;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Dashboards that are refreshed get what an evaluation of all steps gives, whatever happened. */
 @Slow
@@ -135,13 +133,7 @@ class RangeCacheTest {
     other.publish(index);
   }
 
-  static LongStream seeds() {
-    long fresh = System.nanoTime();
-    return LongStream.concat(LongStream.range(0, 3), LongStream.range(fresh, fresh + 1));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(4)
   void cachedResultsEqualAFullEvaluation(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> panels = random.ints(PANELS, 0, QUERIES.size()).mapToObj(QUERIES::get).toList();

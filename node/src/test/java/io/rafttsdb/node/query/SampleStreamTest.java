@@ -19,6 +19,7 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +27,6 @@ import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client's stream of stored samples: what it decodes is what was stored, bit for bit. */
 class SampleStreamTest {
@@ -46,8 +45,7 @@ class SampleStreamTest {
         ClientOptions.of(List.of(server.request("").build().uri().resolve("/"))));
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @SeededTest(9)
   void storedSamplesAreReadBack(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, NavigableMap<Long, Object>> stored = new TreeMap<>();

@@ -8,7 +8,6 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.api.ApiError;
-import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.cluster.ShardPeers;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.http.HttpRequest;
@@ -31,6 +30,8 @@ import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One node leads three shards. */
+@Integration
 final class ShardFanOutTest {
 
   private static final int SHARDS = 3;

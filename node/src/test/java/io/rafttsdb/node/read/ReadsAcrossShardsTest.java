@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.UserLabel;
@@ -30,6 +29,7 @@ import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

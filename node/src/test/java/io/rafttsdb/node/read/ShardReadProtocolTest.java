@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
@@ -23,6 +22,7 @@ import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

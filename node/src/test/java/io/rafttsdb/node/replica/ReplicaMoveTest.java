@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.ReplicaReport.State;
@@ -17,6 +16,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.security.TestAuthority;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

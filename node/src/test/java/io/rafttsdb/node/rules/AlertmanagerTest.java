@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The queue in front of a stand-in for an Alertmanager. */
+@Integration
 final class AlertmanagerTest {
 
   private static final long HEAP_BYTES = 512 << 20;

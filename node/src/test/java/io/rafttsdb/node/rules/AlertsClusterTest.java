@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Alerts of three nodes, as Alertmanagers and users see them. */
+@Slow
 final class AlertsClusterTest {
 
   private static final String GROUP =

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.template.AlertExample;
 import io.rafttsdb.node.template.Template;
+import io.rafttsdb.testing.Slow;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -165,10 +165,7 @@ final class PromtoolRulesTest {
   private static Map<String, List<RuleGroup>> mixinsOrSkip() throws Exception {
     String place = System.getenv(MIXINS);
     if (place == null) {
-      String reason =
-          "skipped: " + MIXINS + " names no directory of rule files; .ci/run fetches some";
-      System.out.println(reason);
-      return abort(reason);
+      return abort(MIXINS + " names no directory of rule files; .ci/run fetches some");
     }
     return RuleFiles.read(List.of(place));
   }
@@ -262,9 +259,7 @@ final class PromtoolRulesTest {
         return program;
       }
     }
-    String reason = "skipped: no promtool 3 in PROMETHEUS_HOME or on the PATH";
-    System.out.println(reason);
-    return abort(reason);
+    return abort("no promtool 3 in PROMETHEUS_HOME or on the PATH");
   }
 
   private static boolean isOfVersion3(Path program) throws Exception {

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.testing.Integration;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests as mimirtool, Alloy and Grafana send them, with the answers that they go by. */
+@Integration
 final class RuleEndpointsTest {
 
   private static final String GROUP =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.rules.RuleFile.RuleError;
 import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -171,8 +172,7 @@ final class RuleFileTest {
             """);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @SeededTest(9)
   void ruleFilesSurviveARoundTrip(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<RuleGroup> groups = new ArrayList<>();

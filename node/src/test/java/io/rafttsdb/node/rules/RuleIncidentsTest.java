@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
 import io.rafttsdb.node.RecordingAlertmanager.Sent;
-import io.rafttsdb.node.Slow;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

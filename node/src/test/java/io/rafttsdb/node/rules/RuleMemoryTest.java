@@ -13,6 +13,7 @@ import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ClusterStore.Proposal;
 import io.rafttsdb.node.shard.ClusterStore.Proposer;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The limits on the memory of rules, and of their expressions. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Integration
 final class RuleMemoryTest {
 
   private final PeerTransport peers = new PeerTransport(null, () -> true);

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

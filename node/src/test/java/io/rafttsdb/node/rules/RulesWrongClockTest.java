@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
-import io.rafttsdb.node.Slow;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package io.rafttsdb.node.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;

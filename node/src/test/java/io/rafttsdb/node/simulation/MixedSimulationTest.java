@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.rafttsdb.node.Slow;
 import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,20 +28,14 @@ import org.slf4j.LoggerFactory;
  * must stay equal to one that never stops ({@link TwinShard}), and both must keep what was
  * acknowledged under its own labels ({@link Ledger}). Then the shards are split ({@link ScaleOut}),
  * and the children must go on as an {@link UnsplitShard} does.
- *
- * <p>More seeds: {@code -Drafttsdb.mixed.seeds=1000}; other ones: {@code
- * -Drafttsdb.mixed.first=1000}.
  */
+@Integration
 class MixedSimulationTest {
 
-  /** So many seeds reach everything that {@link Coverage} asks for. */
-  private static final int SEEDS_DEFAULT = 12;
+  /** So many seeds from 0 on reach everything that {@link Coverage} asks for. */
+  private static final int SEEDS_FOR_EVERYTHING = 12;
 
   private static final int STEPS = 180;
-
-  private static final int SEEDS =
-      Integer.getInteger("rafttsdb.mixed.seeds", Slow.Choice.isQuick() ? 2 : SEEDS_DEFAULT);
-  private static final long FIRST = Long.getLong("rafttsdb.mixed.first", 0);
 
   private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.rafttsdb");
 
@@ -57,10 +53,12 @@ class MixedSimulationTest {
   @TestFactory
   Stream<DynamicTest> replicasAgreeAndKeepWhatWasAcknowledged() {
     Coverage coverage = new Coverage();
+    long[] numbers = Seeds.take(Scope.size(2, 24, 1000)).toArray();
     Stream<DynamicTest> seeds =
-        LongStream.range(FIRST, FIRST + SEEDS)
-            .mapToObj(seed -> dynamicTest("seed " + seed, () -> run(seed, STEPS, coverage)));
-    if (FIRST != 0 || SEEDS < SEEDS_DEFAULT) {
+        LongStream.of(numbers)
+            .mapToObj(
+                seed -> dynamicTest(Seeds.NAME_PREFIX + seed, () -> run(seed, STEPS, coverage)));
+    if (numbers[0] != 0 || numbers.length < SEEDS_FOR_EVERYTHING) {
       return seeds;
     }
     return Stream.concat(
@@ -84,24 +82,21 @@ class MixedSimulationTest {
 
   @Test
   void aSeedGivesTheSameHistoryAgain() throws IOException {
-    assertThat(run(FIRST, STEPS / 4, new Coverage()))
-        .isEqualTo(run(FIRST, STEPS / 4, new Coverage()));
+    assertThat(run(Seeds.first(), STEPS / 4, new Coverage()))
+        .isEqualTo(run(Seeds.first(), STEPS / 4, new Coverage()));
   }
 
   private static List<String> run(long seed, int steps, Coverage coverage) throws IOException {
     Chance chance = Chance.of(seed);
     Path directory = temporaryDirectory();
-    boolean isQuick = Slow.Choice.isQuick();
+    boolean isQuick = !Scope.FULL.isIncluded();
     int crashStride = !isQuick && seed % 4 == 1 ? 1 : 40;
     int stepsAfter = isQuick && seed == 0 ? 0 : steps / 3;
     try (Simulation simulation = new Simulation(chance, directory, coverage, crashStride)) {
       // Some shards are split while they are young, or still empty.
       return simulation.run(seed % 7 == 6 ? (int) (seed / 7 % 10 * 4) : steps, stepsAfter);
     } catch (Exception | AssertionError e) {
-      throw new AssertionError(
-          "seed %d fails with %s; run it alone with -Drafttsdb.mixed.seeds=1 -Drafttsdb.mixed.first=%d"
-              .formatted(seed, chance.features(), seed),
-          e);
+      throw new AssertionError("seed %d fails with %s".formatted(seed, chance.features()), e);
     } finally {
       new LocalDisk().delete(directory);
     }

@@ -10,6 +10,7 @@ import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.testing.Slow;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -197,6 +198,7 @@ final class TemplateTest {
           {{ reReplaceAll "" (printf "%1000d" 1) (printf "%1000d" 1) }} => characters, got more
           {{ $x := printf "%60000d" 1 }}{{ range 1000 }}{{ if match "a*b" $x }}{{ end }}{{ end }} => steps, got more
           """)
+  @Slow
   void noTemplateTakesMoreThanItsShare(String template, String message) {
     Template parsed = Template.parse(template);
     assertThatThrownBy(() -> parsed.expand(ALERT))

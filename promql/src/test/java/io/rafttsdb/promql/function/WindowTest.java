@@ -7,25 +7,18 @@ import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 final class WindowTest {
 
-  static LongStream seeds() {
-    return LongStream.range(0, 64);
-  }
-
   /** Ranges overlap or have gaps between them; samples are read ahead or not. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(64)
   void hasTheSamplesOfEachRangeWithoutStaleMarkers(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     TreeMap<Long, Double> samples = new TreeMap<>();

@@ -64,7 +64,7 @@ final class FileAccessTest {
         LOG + "log_inprogress_6"
       })
   void anInaccessibleFileIsReported(String name) throws Exception {
-    skipUnless(!IS_ROOT, "skipped: nothing is out of reach for root");
+    assumeTrue(!IS_ROOT, "nothing is out of reach for root");
     Path file = directory.resolve(name);
     FileAccess.check(directory, GROUP);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r-xr-xr-x"));
@@ -88,7 +88,7 @@ final class FileAccessTest {
         LOG + "log_inprogress_6.bak"
       })
   void foreignFilesMayBeInaccessible(String name) throws Exception {
-    skipUnless(!IS_ROOT, "skipped: nothing is out of reach for root");
+    assumeTrue(!IS_ROOT, "nothing is out of reach for root");
     Path foreign = Files.createDirectory(directory.resolve(name));
     Files.setPosixFilePermissions(foreign, PosixFilePermissions.fromString("---------"));
 
@@ -98,7 +98,7 @@ final class FileAccessTest {
 
   @Test
   void filesCreatedByRootAreGivenToTheDirectoryOwner() throws IOException {
-    skipUnless(IS_ROOT, "skipped: needs root");
+    assumeTrue(IS_ROOT, "needs root");
     Files.setAttribute(directory, "unix:uid", SERVICE);
     Files.setAttribute(directory, "unix:gid", SERVICE);
 
@@ -116,7 +116,7 @@ final class FileAccessTest {
   /** Such as a file of the system that somebody has given a second name here. */
   @Test
   void olderFilesOfRootKeepTheirOwner() throws IOException {
-    skipUnless(IS_ROOT, "skipped: needs root");
+    assumeTrue(IS_ROOT, "needs root");
     FileTime old = created("lock");
     Awaitility.await()
         .until(() -> created(Files.createTempFile(directory, "", "")).compareTo(old) > 0);
@@ -138,17 +138,10 @@ final class FileAccessTest {
 
   @Test
   void aDirectoryOwnedByRootIsUnchanged() throws IOException {
-    skipUnless(IS_ROOT, "skipped: needs root");
+    assumeTrue(IS_ROOT, "needs root");
 
     DirectoryOwner.of(directory).takeNew(directory);
 
     assertThat(Files.getAttribute(directory.resolve("lock"), "unix:uid")).isEqualTo(0);
-  }
-
-  private static void skipUnless(boolean isMet, String reason) {
-    if (!isMet) {
-      System.out.println(reason);
-    }
-    assumeTrue(isMet, reason);
   }
 }

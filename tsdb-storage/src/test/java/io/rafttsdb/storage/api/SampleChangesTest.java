@@ -2,22 +2,15 @@ package io.rafttsdb.storage.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.SeededTest;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class SampleChangesTest {
 
-  static LongStream seeds() {
-    return LongStream.range(0, 20);
-  }
-
   /** Against a plain list of all entries; the oldest may be forgotten, and then all has changed. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(20)
   void reportsTheEarliestTimeChangedByNewerEntries(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     TreeMap<Long, Long> entries = new TreeMap<>();

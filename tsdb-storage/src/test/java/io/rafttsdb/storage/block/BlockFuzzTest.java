@@ -2,7 +2,6 @@ package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
@@ -19,6 +18,9 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -30,15 +32,12 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Whatever the files of a block hold, reading them gives what was written or an {@link
@@ -49,9 +48,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ParameterizedClass
 @EnumSource(BlockEncoding.class)
+@Integration
 class BlockFuzzTest {
 
-  private static final int ROUNDS = Integer.getInteger("rafttsdb.fuzz.rounds", 25);
+  private static final int ROUNDS =
+      Integer.getInteger("rafttsdb.fuzz.rounds", Scope.size(25, 250, 2000));
 
   private static final Ulid ULID = Ulid.parse("01HF7XKM00000000000000000A");
 
@@ -69,10 +70,6 @@ class BlockFuzzTest {
   /** What is asked of a block. */
   private record Answers(
       List<Labels> some, SortedMap<Labels, List<Sample>> all, List<String> values) {}
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(6, 2);
-  }
 
   @BeforeEach
   void writeBlock() throws IOException {
@@ -141,8 +138,7 @@ class BlockFuzzTest {
     return List.of("index", "chunks/000001", "tombstones", "meta.json");
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void aDamagedFileIsAnErrorOrChangesNothing(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Path copy = scratch.resolve("damaged" + seed).resolve(ULID.toString());
@@ -164,8 +160,7 @@ class BlockFuzzTest {
     assertThat(ask(copy)).isEqualTo(expected);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void aForgedFileIsAnErrorOrAnotherAnswer(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Path copy = scratch.resolve("forged" + seed).resolve(ULID.toString());

@@ -3,7 +3,6 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.Block.BlockSeries;
@@ -17,6 +16,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,10 +29,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Blocks of random series against a plain map of the same series. */
 class BlockTest {
@@ -61,12 +58,7 @@ class BlockTest {
 
   @TempDir private Path directory;
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(12, 4);
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void returnsWhatWasWritten(long seed) throws IOException {
     SortedMap<Labels, List<Sample>> series = new RandomSeries(seed).next(80);
     long segmentBytes = seed % 3 == 0 ? 2_000 : BlockWriter.SEGMENT_BYTES_MAX;
@@ -119,8 +111,7 @@ class BlockTest {
     return samples;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void selectsAsAPlainMapDoes(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(~seed);
     SortedMap<Labels, List<Sample>> series = new RandomSeries(seed).next(120);

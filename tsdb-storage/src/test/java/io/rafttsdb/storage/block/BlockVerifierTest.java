@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.chunk.Chunk;
@@ -13,6 +12,7 @@ import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -22,11 +22,8 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** What the scrubber finds: damage, and files that are whole but do not belong together. */
 class BlockVerifierTest {
@@ -37,10 +34,6 @@ class BlockVerifierTest {
   private static final int SYMBOLS = 5;
 
   @TempDir private Path directory;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(4, 2);
-  }
 
   private Path write(long seed) throws IOException {
     return RandomSeries.write(directory, ULID, new RandomSeries(seed).exactly(10));
@@ -64,8 +57,7 @@ class BlockVerifierTest {
             Files.size(block.resolve("index")) + Files.size(block.resolve("chunks/000001")));
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(6)
   void everyFlippedByteIsFound(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Path block = write(seed);

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.BlockDirectory.Opened;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.file.CrashingDisk;
@@ -13,6 +12,8 @@ import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,12 +24,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A crash at every step of whatever changes a directory of blocks: what opens afterwards is the
@@ -36,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>System property {@code rafttsdb.crash.variants}: random outcomes of each crash, 2 if not set.
  */
+@Integration
 class CrashTest {
 
   private static final int VARIANTS = Integer.getInteger("rafttsdb.crash.variants", 2);
@@ -148,10 +147,6 @@ class CrashTest {
     assertOldOrNew(disk -> new BlockDirectory(root, disk).quarantine(FIRST, "test"));
   }
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(3, 1);
-  }
-
   /** One of the changes above, drawn for the blocks that are there. */
   private void change(SplittableRandom random, Disk disk, List<Ulid> there, Ulid next)
       throws IOException {
@@ -170,8 +165,7 @@ class CrashTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(4)
   void completedOperationsAreDurableAndInterruptedOnesAtomic(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     CrashingDisk disk = new CrashingDisk(root);

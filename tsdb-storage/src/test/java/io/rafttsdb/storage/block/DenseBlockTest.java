@@ -22,6 +22,8 @@ import io.rafttsdb.storage.model.SeriesView.ChunkStream;
 import io.rafttsdb.storage.model.SeriesView.EncodedChunk;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -44,11 +46,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Integration
 class DenseBlockTest {
 
   private static final Ulid ULID = Ulid.parse("01HF7XKM00000000000000000A");
-  private static final Path DATA_SETS =
-      Path.of(System.getProperty("rafttsdb.data", "../../shared/data"));
 
   @TempDir private Path scratch = Path.of("");
   private long pacedBytes;
@@ -175,6 +176,7 @@ class DenseBlockTest {
   }
 
   @Test
+  @Slow
   void sharedTimesAreForgottenOnlyWhenTheTableIsFull() {
     int limit = SharedTimes.SLOTS_MAX / 4 * 3;
     ByteBuffer times = ByteBuffer.allocate(Integer.BYTES);
@@ -204,10 +206,13 @@ class DenseBlockTest {
   @ParameterizedTest
   @CsvSource({"demo,0.435", "laptop,0.241", "node1s,0.318", "otel,0.239", "cloudwatch,1.467"})
   void realDataIsAsSmallAsDesigned(String name, double designedBytes) throws Exception {
-    Path file = DATA_SETS.resolve(name + ".txt.gz");
-    if (!Files.exists(file)) {
-      System.err.println("skipped: " + file + " is missing; set -Drafttsdb.data to its directory");
-    }
+    String sets = System.getProperty("test.data", "");
+    assumeFalse(
+        sets.isEmpty(),
+        "no recorded data sets (docs/benchmarks.md#disk); name them with -Dtest.data=DIR");
+    // A relative path is meant from the top of the checkout, where Maven was started.
+    Path file = Path.of("..").resolve(sets).resolve(name + ".txt.gz");
+    assertThat(file.getParent()).isDirectory();
     assumeTrue(Files.exists(file), file + " is missing");
     SortedMap<Labels, List<Sample>> series = readDataSet(file);
     Path block = write(series, BlockWriter.SEGMENT_BYTES_MAX);

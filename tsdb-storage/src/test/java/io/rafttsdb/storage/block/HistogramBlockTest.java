@@ -3,7 +3,6 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -19,6 +18,8 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,24 +31,18 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Native histograms in a block, alone and among floats. */
+@Integration
 class HistogramBlockTest {
 
   private static final Ulid ULID = Ulid.parse("01HF7XKM00000000000000000A");
   private static final int SAMPLES = 300;
 
   @TempDir private Path directory;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(8, 2);
-  }
 
   /** A sample each second: histograms, and floats where there is none. */
   private static final class Walk implements SampleCursor {
@@ -124,8 +119,7 @@ class HistogramBlockTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(10)
   void returnsWhatWasWritten(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     SortedMap<Labels, List<Chunk>> series = new TreeMap<>();
@@ -170,8 +164,7 @@ class HistogramBlockTest {
   void promtoolReadsThem() throws Exception {
     List<Promtool> promtools = Promtool.all();
     if (promtools.isEmpty()) {
-      System.out.println(Promtool.NONE);
-      abort();
+      abort(Promtool.NONE);
     }
     SplittableRandom random = new SplittableRandom(5);
     SortedMap<Labels, List<Chunk>> series = new TreeMap<>();

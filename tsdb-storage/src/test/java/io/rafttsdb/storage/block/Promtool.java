@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 public record Promtool(Path program) {
 
   public static final String NONE =
-      "skipped: no promtool in PROMETHEUS_HOME or on the PATH (Debian: prometheus)";
+      "no promtool in PROMETHEUS_HOME or on the PATH (Debian: prometheus)";
 
   /** A run takes less, or something is wrong. */
   private static final long RUN_SECONDS_MAX = 60;

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Blocks of ours in the promtool of a real Prometheus, and its blocks here. Skipped where there is
  * none: {@link Promtool} says where it is looked for.
  */
+@Integration
 class PromtoolTest {
 
   private static final Ulid ULID = Ulid.parse("01HF7XKM00000000000000000B");
@@ -33,8 +35,7 @@ class PromtoolTest {
   private static List<Promtool> promtools() {
     List<Promtool> all = Promtool.all();
     if (all.isEmpty()) {
-      System.out.println(Promtool.NONE);
-      abort();
+      abort(Promtool.NONE);
     }
     return all;
   }

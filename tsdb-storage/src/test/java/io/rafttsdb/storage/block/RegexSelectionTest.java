@@ -15,16 +15,14 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RandomRegexes;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A matcher, the Head's index and a block's index select the series that plain RE2/J does, both for
@@ -37,12 +35,7 @@ class RegexSelectionTest {
 
   @TempDir private Path directory;
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 7), LongStream.of(System.nanoTime()));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void shortcutsSelectWhatPlainMatchingDoes(long seed) throws IOException {
     RandomRegexes random = new RandomRegexes(seed);
     SortedMap<Labels, List<Sample>> samples = new TreeMap<>();

@@ -3,7 +3,6 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Intervals.Interval;
@@ -16,6 +15,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +28,6 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class TombstonesTest {
 
@@ -38,10 +36,6 @@ class TombstonesTest {
   private static final long START = RandomSeries.START_MS;
 
   @TempDir private Path directory;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(8, 2);
-  }
 
   private static Tombstones random(SplittableRandom random) {
     SortedMap<Long, Intervals> all = new TreeMap<>();
@@ -56,8 +50,7 @@ class TombstonesTest {
     return new Tombstones(all);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(10)
   void returnsWhatWasWritten(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Tombstones some = random(random);

@@ -3,27 +3,20 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class ChunkEncoderTest {
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(24, 4);
-  }
 
   /** A float's bits, or a histogram. */
   private record Sample(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {
@@ -95,8 +88,7 @@ class ChunkEncoderTest {
     return samples;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void aChunkAboveASizeIsCutUntilItsPartsFit(long seed) {
     for (Chunk chunk : encode(draw(new SplittableRandom(seed)))) {
       int bytes = chunk.data().length;
@@ -132,8 +124,7 @@ class ChunkEncoderTest {
     return chunks;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void chunksHoldTheSamplesAndEndInTime(long seed) {
     List<Sample> given = draw(new SplittableRandom(seed));
     int at = 0;
@@ -161,8 +152,7 @@ class ChunkEncoderTest {
     assertThat(at).isEqualTo(given.size());
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void encodingWhatWasEncodedChangesNoSample(long seed) {
     List<Sample> given = draw(new SplittableRandom(seed));
     List<Sample> again = new ArrayList<>();
@@ -192,8 +182,7 @@ class ChunkEncoderTest {
     assertThat(at).isEqualTo(given.size());
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void seekFindsTheFirstSampleAtOrAfterATime(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (Chunk chunk : encode(draw(random))) {

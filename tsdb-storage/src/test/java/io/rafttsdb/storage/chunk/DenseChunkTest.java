@@ -7,6 +7,7 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Sha256;
+import io.rafttsdb.testing.SeededTest;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -16,8 +17,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class DenseChunkTest {
 
@@ -35,10 +34,6 @@ class DenseChunkTest {
     bits(0x1p53),
     bits(1 - 0x1p53)
   };
-
-  static LongStream seeds() {
-    return LongStream.range(0, 8);
-  }
 
   private static long bits(double value) {
     return Double.doubleToRawLongBits(value);
@@ -85,8 +80,7 @@ class DenseChunkTest {
     return new DenseWriter().encode(times, values(random, times.length), times.length);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void anyTimesAndBitsComeBackHoweverTheyAreRead(long seed) {
     Random random = new Random(seed);
     DenseWriter writer = new DenseWriter();
@@ -148,8 +142,7 @@ class DenseChunkTest {
         .isEqualTo("bc66f6c8629dbeee0ccdccd1c343776fdb79296ea5e2a967261e0a7323640a96");
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void damagedBytesThrowNothingButCorruptChunk(long seed) {
     Random random = new Random(seed);
     int detected = 0;

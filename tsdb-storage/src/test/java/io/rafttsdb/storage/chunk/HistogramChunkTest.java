@@ -3,7 +3,6 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.chunk.Continuation.CounterState;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
@@ -13,17 +12,15 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class HistogramChunkTest {
 
@@ -68,10 +65,6 @@ class HistogramChunkTest {
     Double.doubleToRawLongBits(1.0),
   };
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(24, 4);
-  }
-
   /** One sample of a series as it was given. */
   private record Sample(long timestampMs, NativeHistogram histogram) {}
 
@@ -111,8 +104,7 @@ class HistogramChunkTest {
     return bits.toString();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void returnsWhatItWasGiven(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomHistograms series = RandomHistograms.any(random);
@@ -165,8 +157,7 @@ class HistogramChunkTest {
     return new HistogramWriter(continuation.ifRefused(), timestampMs, next);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void aReaderOfAPrefixIsNotDisturbed(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomHistograms series = RandomHistograms.any(random);
@@ -195,8 +186,7 @@ class HistogramChunkTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void aResumedWriterWritesTheSameBytes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomHistograms series = RandomHistograms.any(random);
@@ -233,8 +223,7 @@ class HistogramChunkTest {
     return chunks.stream().map(HexFormat.of()::formatHex).toList();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void anyBitsAreKept(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     BucketSpans positive = BucketSpans.of(random.nextInt(), random.nextInt(1, 40));
@@ -299,8 +288,7 @@ class HistogramChunkTest {
     return random.longs(count).map(_ -> odd(random)).toArray();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void arbitraryBytesGiveSamplesOrCorruptChunk(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int round = 0; round < 200; round++) {

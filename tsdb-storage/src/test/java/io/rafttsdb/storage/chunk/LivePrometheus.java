@@ -8,14 +8,12 @@ import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.testing.FreePorts;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -32,7 +30,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -62,10 +59,10 @@ public final class LivePrometheus implements AutoCloseable {
    */
   public static Path programOrSkip() throws IOException {
     Path program =
-        program().orElseGet(() -> skip("no prometheus in PROMETHEUS_HOME or on the PATH"));
+        program().orElseGet(() -> abort("no prometheus in PROMETHEUS_HOME or on the PATH"));
     String version = version(program);
     if (!version.matches("prometheus, version 3\\.([5-9]|[1-9][0-9])\\..*")) {
-      skip("expected Prometheus 3.5 or later, found " + version);
+      abort("expected Prometheus 3.5 or later, found " + version);
     }
     return program;
   }
@@ -105,7 +102,7 @@ public final class LivePrometheus implements AutoCloseable {
    */
   public static LivePrometheus start(Path program, Path directory, String config)
       throws IOException {
-    int port = freePort();
+    int port = FreePorts.next();
     Path file = Files.writeString(directory.resolve("prometheus.yml"), config);
     Process process =
         new ProcessBuilder(
@@ -381,24 +378,6 @@ public final class LivePrometheus implements AutoCloseable {
 
     byte[] toBytes() {
       return bytes.toByteArray();
-    }
-  }
-
-  private static Path skip(String reason) {
-    System.out.println("skipped: " + reason);
-    return abort(reason);
-  }
-
-  /** Below the ephemeral range, so that no outgoing connection takes it before Prometheus does. */
-  private static int freePort() throws IOException {
-    for (int port = new SplittableRandom().nextInt(10_000, 30_000); ; port++) {
-      try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        return port;
-      } catch (BindException e) {
-        if (port == 31_000) {
-          throw e;
-        }
-      }
     }
   }
 }

@@ -11,6 +11,8 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,10 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
  * 3.5.3 was given by remote write, and the chunks of a snapshot of its Head; the samples, appended
  * here, must give the same bytes, cut at the same places.
  *
- * <p>Where a Prometheus 3.5 or later is found, fresh random series are compared in the same way;
- * {@code -Dhistograms.rounds=20} takes more of them, {@code -Dhistograms.record=FILE} makes the
- * recorded file of that, to be packed by gzip.
+ * <p>Where a Prometheus 3.5 or later is found, other random series are compared in the same way;
+ * {@code -Dhistograms.record=FILE} makes the recorded file of that, to be packed by gzip.
  */
+@Integration
 class PrometheusHistogramChunksTest {
 
   private static final String RECORDED = "prometheus-3.5.3-histograms.txt.gz";
@@ -58,28 +60,23 @@ class PrometheusHistogramChunksTest {
     }
   }
 
-  @Test
-  void aLivePrometheusMakesTheSameChunks(@TempDir Path directory) throws Exception {
+  @SeededTest(1)
+  void aLivePrometheusMakesTheSameChunks(long seed, @TempDir Path directory) throws Exception {
     Path program = LivePrometheus.programOrSkip();
-    long firstSeed = Long.getLong("histograms.seed", System.nanoTime());
-    for (int round = 0; round < Integer.getInteger("histograms.rounds", 1); round++) {
-      long seed = firstSeed + round;
-      List<RecordedSeries> all = draw(new SplittableRandom(seed));
-      Path data = Files.createDirectory(directory.resolve("round" + round));
-      try (LivePrometheus prometheus = LivePrometheus.start(program, data)) {
-        prometheus.record(all, STEP_MS);
-      }
-      String file = System.getProperty("histograms.record");
-      if (file != null) {
-        Files.write(Path.of(file), RecordedSeries.toLines(all));
-      }
-      for (RecordedSeries series : all) {
-        try {
-          assertHolds(series);
-          assertSameChunks(series);
-        } catch (AssertionError e) {
-          throw new AssertionError("-Dhistograms.seed=" + seed + " " + series.name(), e);
-        }
+    List<RecordedSeries> all = draw(new SplittableRandom(seed));
+    try (LivePrometheus prometheus = LivePrometheus.start(program, directory)) {
+      prometheus.record(all, STEP_MS);
+    }
+    String file = System.getProperty("histograms.record");
+    if (file != null) {
+      Files.write(Path.of(file), RecordedSeries.toLines(all));
+    }
+    for (RecordedSeries series : all) {
+      try {
+        assertHolds(series);
+        assertSameChunks(series);
+      } catch (AssertionError e) {
+        throw new AssertionError(series.name(), e);
       }
     }
   }

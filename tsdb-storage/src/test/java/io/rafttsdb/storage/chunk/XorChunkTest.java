@@ -3,19 +3,16 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.merge.Sample;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class XorChunkTest {
 
@@ -60,10 +57,6 @@ class XorChunkTest {
     Long.MIN_VALUE,
   };
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(64, 8);
-  }
-
   @Test
   void writesThePrometheusBytesOfTheFormatFacts() {
     XorWriter writer = new XorWriter();
@@ -74,8 +67,7 @@ class XorChunkTest {
         .isEqualTo("0002" + "80a0abfef962" + "3ff0000000000000" + "9f75" + "c267ff80");
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void returnsWhatItWasGiven(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int count = random.nextInt(1, 400);
@@ -97,8 +89,7 @@ class XorChunkTest {
     assertThat(inRuns.bitLength()).isEqualTo(writer.bitLength());
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void whatWasWrittenStaysWhileTheChunkGrows(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int count = 300;
@@ -123,8 +114,7 @@ class XorChunkTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void arbitraryBytesGiveSamplesOrCorruptChunk(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] bytes = new byte[random.nextInt(0, 200)];
@@ -142,8 +132,7 @@ class XorChunkTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(72)
   void arbitraryBytesGiveTheSameInRuns(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] bytes = new byte[random.nextInt(0, 200)];

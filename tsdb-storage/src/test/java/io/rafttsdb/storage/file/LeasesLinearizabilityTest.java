@@ -2,6 +2,7 @@ package io.rafttsdb.storage.file;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.testing.Nightly;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.LincheckAssertionError;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
@@ -11,17 +12,14 @@ import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.jetbrains.lincheck.datastructures.ThreadIdGen;
 import org.jetbrains.lincheck.datastructures.Validate;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * {@link Leases} under all interleavings of short histories, and under many of real threads: as
  * though calls came one after the other, nobody gets a lease after the close, a thing is there as
  * long as anybody has one, and is given up once.
- *
- * <p>Takes long: {@code mvn -Pconcurrency -pl tsdb-storage verify}.
  */
-@Tag("concurrency")
+@Nightly
 class LeasesLinearizabilityTest {
 
   private static final int THREADS = 3;

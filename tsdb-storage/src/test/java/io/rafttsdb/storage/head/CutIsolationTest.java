@@ -19,6 +19,7 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * another ref. Where full chunks go to disk, another thread brings them there all the time, and
  * deletes files.
  */
+@Slow
 class CutIsolationTest {
 
   private static final int SERIES = 90;

@@ -6,14 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkPlace;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** What one array says of chunks on disk, beside what went into it. */
 class DiskChunkTest {
@@ -41,12 +38,7 @@ class DiskChunkTest {
     }
   }
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 50), new Random().longs(5));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(55)
   void chunksAreReadAsTheyWerePacked(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Known> known = series(random);
@@ -58,8 +50,7 @@ class DiskChunkTest {
         .isEqualTo(known.stream().map(each -> each.recounted(more)).toList());
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(55)
   void unlinkingAChunkRemovesAllOlderOnes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Known> known = series(random);
@@ -75,8 +66,7 @@ class DiskChunkTest {
     assertThat(chunks(after)).isEqualTo(known.subList(kept + 1, known.size()));
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(55)
   void chunksCanBePrepended(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Known> known = series(random);

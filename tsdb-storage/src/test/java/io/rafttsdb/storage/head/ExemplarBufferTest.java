@@ -2,21 +2,18 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.ExemplarBuffer.SeriesExemplar;
 import io.rafttsdb.storage.head.ExemplarBuffer.Verdict;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class ExemplarBufferTest {
 
@@ -24,10 +21,6 @@ class ExemplarBufferTest {
   private static final Labels DOWN = Labels.of("__name__", "down");
 
   private final ExemplarBuffer buffer = new ExemplarBuffer();
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(8, 2);
-  }
 
   private static Exemplar exemplar(long timestampMs, double value, String... labels) {
     return new Exemplar(Labels.of(labels), timestampMs, Double.doubleToRawLongBits(value));
@@ -90,8 +83,7 @@ class ExemplarBufferTest {
   }
 
   /** Slices taken at any moment stay what they were, over many borders of arrays. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(10)
   void keepsTheNewestExemplars(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int max = random.nextInt(1, 3 * ExemplarSlice.BLOCK);

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -24,7 +25,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * deleted, and are read only then; the writer looks for repeats in chunks that go to disk just now.
  * Captures of each reader: system property {@code rafttsdb.headchunk.captures}, 3,000 if not set.
  */
-@Tag("concurrency")
+@Nightly
 class FlushStressTest {
 
   private static final int CAPTURES = Integer.getInteger("rafttsdb.headchunk.captures", 3_000);

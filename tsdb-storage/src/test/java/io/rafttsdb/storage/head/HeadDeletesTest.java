@@ -3,23 +3,15 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.testing.SeededTest;
 import java.util.Arrays;
-import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class HeadDeletesTest {
 
   private static final int SERIES = 6;
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 50), new Random().longs(5));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(55)
   void joinedTablesHaveTheUnionOfTheirIntervals(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Intervals[] model = new Intervals[SERIES];

@@ -16,6 +16,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -23,11 +24,8 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * What garbage collection frees is there for whoever holds a state from before it, and for nobody
@@ -117,13 +115,8 @@ class HeadGcTest {
     assertThat(contents.immutableHeads.unlinked().get(1)).isNull();
   }
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 12), new SplittableRandom().longs(4));
-  }
-
   /** A Head of some series, of which some end for a while, some get samples late. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void snapshotsKeepTheirImmutableHeads(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     TestChunks chunks = random.nextBoolean() ? TestChunks.ON_DISK : TestChunks.IN_MEMORY;

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.testing.Nightly;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -12,16 +13,13 @@ import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Options;
 import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.StressOptions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Captures by {@link Isolation} and {@link NotesSince} under all interleavings of short histories:
  * an entry that changes two series is seen whole or not at all, in one order for all readers.
- *
- * <p>Takes long: {@code mvn -Pconcurrency -pl tsdb-storage verify}.
  */
-@Tag("concurrency")
+@Nightly
 class IsolationLinearizabilityTest {
 
   private static final int SERIES = 3;

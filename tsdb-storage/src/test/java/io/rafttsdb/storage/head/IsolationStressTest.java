@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.testing.Nightly;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,10 +22,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Isolation} and {@link NotesSince} alone: each state that they get is exactly that of its entry,
  * or they are told that the ring was overwritten.
  *
- * <p>Takes long: {@code mvn -Pconcurrency -pl tsdb-storage verify}. System property {@code
- * rafttsdb.ring.captures}: captures of each reader, 30,000 if not set.
+ * <p>System property {@code rafttsdb.ring.captures}: captures of each reader, 30,000 if not set.
  */
-@Tag("concurrency")
+@Nightly
 class IsolationStressTest {
 
   private static final int CAPTURES = Integer.getInteger("rafttsdb.ring.captures", 30_000);

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.testing.Integration;
 import org.junit.jupiter.api.Test;
 
+@Integration
 class IsolationTest {
 
   @Test

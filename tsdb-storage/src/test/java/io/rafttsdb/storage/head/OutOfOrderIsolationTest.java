@@ -21,6 +21,8 @@ import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Scope;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -38,11 +40,12 @@ import org.junit.jupiter.api.Test;
  * histogram. So a query is right exactly when every series has all samples from index steps before
  * to index steps after, whatever was cut meanwhile.
  */
+@Integration
 class OutOfOrderIsolationTest {
 
   private static final int SERIES = 20;
   private static final int READERS = 2;
-  private static final int ENTRIES = 1200;
+  private static final int ENTRIES = Scope.size(400, 1200, 1200);
   private static final long RANGE_MS = 1000;
   private static final long STEP_MS = 20;
   private static final long MIDDLE_MS = 1000 * RANGE_MS;

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.merge.ChunkCursor;
 import io.rafttsdb.storage.block.merge.Sample;
@@ -19,27 +18,22 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** The samples of a series that came out of order, floats and histograms among each other. */
 class OutOfOrderTest {
 
   private static final long RANGE_MS = 1000;
   private static final int FULL = OutOfOrder.BUFFER_SAMPLES;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(12, 4);
-  }
 
   private static BucketLayout layout(int schema) {
     return BucketLayout.exponential(schema, 0, BucketSpans.of(0, 1), BucketSpans.NONE);
@@ -200,8 +194,7 @@ class OutOfOrderTest {
   }
 
   /** Any insertions, with what was captured between them, against sorted maps. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void holdsWhatWasInserted(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<RandomHistograms> kinds =

@@ -11,6 +11,8 @@ import io.rafttsdb.storage.chunk.RecordedSeries.Sample;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * found, fresh series are compared likewise; {@code -Dkinds.record=FILE} makes the recorded file,
  * to be packed by gzip.
  */
+@Integration
 class PrometheusKindsTest {
 
   private static final String RECORDED = "prometheus-3.5.3-kinds.txt.gz";
@@ -50,8 +53,7 @@ class PrometheusKindsTest {
   @Test
   void aLivePrometheusMakesTheSameChunks(@TempDir Path directory) throws Exception {
     Path program = LivePrometheus.programOrSkip();
-    long seed = Long.getLong("kinds.seed", System.nanoTime());
-    List<RecordedSeries> all = draw(new SplittableRandom(seed));
+    List<RecordedSeries> all = draw(new SplittableRandom(Seeds.first()));
     try (LivePrometheus prometheus = LivePrometheus.start(program, directory)) {
       prometheus.record(all, STEP_MS);
     }
@@ -63,7 +65,7 @@ class PrometheusKindsTest {
       try {
         assertSameChunks(series);
       } catch (AssertionError e) {
-        throw new AssertionError("-Dkinds.seed=" + seed + " " + series.name(), e);
+        throw new AssertionError(series.name(), e);
       }
     }
   }

@@ -12,6 +12,8 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Scope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,12 +33,13 @@ import org.junit.jupiter.params.provider.CsvSource;
  * now and then creates a series; so a query is right exactly when every series in it has the
  * samples from the one of its birth to that of the query's index.
  */
+@Integration
 class QueryIsolationTest {
 
   private static final int SERIES = 50;
   private static final int SERIES_LATER = 100;
   private static final int READERS = 3;
-  private static final int CAPTURES = 300;
+  private static final int CAPTURES = Scope.size(100, 300, 300);
 
   @TempDir private Path directory;
 

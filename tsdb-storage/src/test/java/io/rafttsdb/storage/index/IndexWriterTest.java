@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.AbstractList;
@@ -12,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 class IndexWriterTest {
 
   /** Each chunk takes three numbers of six bytes in its series' entry. */

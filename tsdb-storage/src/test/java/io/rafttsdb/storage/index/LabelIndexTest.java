@@ -2,11 +2,11 @@ package io.rafttsdb.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.index.LabelIndex.IndexRemoval;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,16 +18,10 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class LabelIndexTest {
 
   private static final long FAR = 1L << 32;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(16, 4);
-  }
 
   private static List<Long> list(Refs refs) {
     return LongStream.range(0, refs.count()).mapToObj(i -> refs.get((int) i)).toList();
@@ -42,8 +36,7 @@ class LabelIndexTest {
     };
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(20)
   void listsAreWhatAModelSaysHoweverFarRefsLieApart(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     LabelIndex index = new LabelIndex();
@@ -113,8 +106,7 @@ class LabelIndexTest {
     return set;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(20)
   void narrowAndWideLabelSetsAreCompatible(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 50; i++) {
@@ -137,8 +129,7 @@ class LabelIndexTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(20)
   void setsAreComparedAsTheirLabels(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     LabelIndex index = new LabelIndex();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -13,19 +14,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** The shortcuts that order label sets, refs and label values agree with a plain sort. */
 final class LabelOrderTest {
 
-  static LongStream seeds() {
-    return LongStream.range(0, 12);
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(12)
   void labelSetsAreSortedStablyAndRepeatsAreMarked(long seed) {
     Random random = new Random(seed);
     List<LabelIndex> indexes = List.of(new LabelIndex(), new LabelIndex());
@@ -61,8 +54,7 @@ final class LabelOrderTest {
     return labels.build();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(12)
   void denseAndSparseUnionsAreSortedAndDistinct(long seed) {
     Random random = new Random(seed);
     long first = 1 + random.nextLong(1L << 40);
@@ -80,8 +72,7 @@ final class LabelOrderTest {
         .isEqualTo(List.copyOf(expected));
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(12)
   void sortedValuesFollowAddedAndRemovedSeries(long seed) {
     Random random = new Random(seed);
     LabelIndex index = new LabelIndex();

@@ -3,23 +3,16 @@ package io.rafttsdb.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class LabelPairsTest {
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(6, 2);
-  }
 
   /** A label of a series. */
   private record Label(int seriesId, int name, int value) {}
@@ -35,8 +28,7 @@ class LabelPairsTest {
     return labels;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void postingsDoNotDependOnTheMemoryLimit(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     List<Label> labels = labels(random);

@@ -16,18 +16,15 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 final class ManifestTest {
 
@@ -305,8 +302,7 @@ final class ManifestTest {
         .hasMessageContaining("not valid UTF-8");
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(44)
   void damagedBytesAreRefusedOrAnotherManifest(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int version = seed % 2 == 0 ? ClusterVersions.DIGESTS : ClusterVersions.RECOVERY;
@@ -326,13 +322,8 @@ final class ManifestTest {
     }
   }
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 40), new Random().longs(4));
-  }
-
   /** Any command, fitting or not, leaves a manifest whose parts are named once and whole. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(44)
   void anyHistoryKeepsTheInvariants(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Manifest manifest = Manifest.EMPTY;

@@ -3,25 +3,18 @@ package io.rafttsdb.storage.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
+import io.rafttsdb.testing.SeededTest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class HistogramTest {
 
   private static final BucketSpans TWO = BucketSpans.of(-1, 2);
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(24, 4);
-  }
 
   private static long bits(double value) {
     return Double.doubleToRawLongBits(value);
@@ -246,8 +239,7 @@ class HistogramTest {
         .isEqualTo("0f");
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void encodingRoundTrips(long seed) {
     RandomHistograms series = RandomHistograms.any(new SplittableRandom(seed));
     for (int i = 0; i < 100; i++) {
@@ -258,8 +250,7 @@ class HistogramTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(28)
   void onlyCanonicalEncodingsAreAccepted(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomHistograms series = RandomHistograms.any(random);

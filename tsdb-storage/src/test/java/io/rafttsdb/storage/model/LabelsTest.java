@@ -4,24 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.testing.SeededTest;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class LabelsTest {
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 32), new Random().longs(4));
-  }
-
-  @ParameterizedTest(name = "seed {0}")
-  @MethodSource("seeds")
+  @SeededTest(36)
   void behavesLikeASortedMap(long seed) {
     Random random = new Random(seed);
     for (int round = 0; round < 100; round++) {
@@ -45,8 +38,7 @@ class LabelsTest {
     }
   }
 
-  @ParameterizedTest(name = "seed {0}")
-  @MethodSource("seeds")
+  @SeededTest(36)
   void ordersByLabelThenValueBytewise(long seed) {
     Random random = new Random(seed);
     for (int round = 0; round < 200; round++) {
@@ -58,8 +50,7 @@ class LabelsTest {
     }
   }
 
-  @ParameterizedTest(name = "seed {0}")
-  @MethodSource("seeds")
+  @SeededTest(36)
   void refusesBytesThatAreNotCanonical(long seed) {
     Random random = new Random(seed);
     for (int round = 0; round < 300; round++) {

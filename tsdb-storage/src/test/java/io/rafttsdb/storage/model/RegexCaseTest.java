@@ -7,17 +7,16 @@ import com.google.re2j.Pattern;
 import io.rafttsdb.storage.regex.RegexCases;
 import io.rafttsdb.storage.regex.RegexLimits;
 import io.rafttsdb.storage.regex.RegexSyntax;
+import io.rafttsdb.testing.SeededTest;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Expressions that ignore case, in which RE2/J has faults. The JDK's engine is the oracle. */
@@ -50,12 +49,7 @@ class RegexCaseTest {
     check(expression, List.of(value), List.of(matches));
   }
 
-  static LongStream seeds() {
-    return LongStream.range(0, 4);
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(4)
   void matchesWhatTheJdkDoes(long seed) {
     RandomRegexes random = new RandomRegexes(seed);
     for (int i = 0; i < 500; i++) {

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.model.RegexCompiler.TooManyRegexes;
 import io.rafttsdb.storage.regex.RegexAlternatives;
 import io.rafttsdb.storage.regex.RegexTemplate;
 import io.rafttsdb.storage.regex.WildcardRegex;
+import io.rafttsdb.testing.SeededTest;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
@@ -120,8 +121,7 @@ class RegexCompilerTest {
         .isInstanceOf(CancellationException.class);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @SeededTest(4)
   void wildcardsMatchWhatTheCompiledPatternDoes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> elements =

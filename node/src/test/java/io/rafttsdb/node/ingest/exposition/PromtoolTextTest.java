@@ -8,6 +8,7 @@ import io.rafttsdb.node.ingest.exposition.ExpositionParser.Entry;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.testing.Integration;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The same OpenMetrics text read by Prometheus's own parser, in promtool, and by this one. */
+@Integration
 final class PromtoolTextTest {
 
   private static final int SERIES = 400;
@@ -197,9 +199,7 @@ final class PromtoolTextTest {
             .filter(Files::isExecutable)
             .findFirst();
     if (found.isEmpty()) {
-      String reason = "skipped: no promtool in PROMETHEUS_HOME";
-      System.out.println(reason);
-      abort(reason);
+      abort("no promtool in PROMETHEUS_HOME");
     }
     return found.orElseThrow();
   }

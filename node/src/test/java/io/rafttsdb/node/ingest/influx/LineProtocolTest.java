@@ -11,19 +11,17 @@ import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.influx.LineParser.Point;
 import io.rafttsdb.node.ingest.influx.LineParser.Precision;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lines, and the samples that they become. */
@@ -205,8 +203,7 @@ final class LineProtocolTest {
   }
 
   /** Lines in any order, with several spellings of each series. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void onlyTheFirstTimeOfASeriesInAMillisecondIsWritten(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     int perMs = random.nextBoolean() ? 1_000 : 1_000_000;
@@ -313,13 +310,8 @@ final class LineProtocolTest {
         .contains("line 1: expected a measurement and tags of at most 65535");
   }
 
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 20), new Random().longs(4));
-  }
-
   /** However it is damaged, a text is read to its end, and each line once. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(24)
   void arbitraryBytesEndInSamplesOrRefusals(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] good = "cpu,host=a\\ b,dc=\"x\" v=1i,t=\"a\\\"b\",u=t 17\n".repeat(3).getBytes(UTF_8);

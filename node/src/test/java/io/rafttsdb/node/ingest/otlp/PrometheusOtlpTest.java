@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.FreePorts;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Seeds;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -28,9 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
  * The same OTLP requests sent to a real Prometheus and to a node give the same series and samples.
  * Needs a Prometheus 3.5 that takes OTLP; Debian's takes none, and the test is skipped with it.
  */
+@Integration
 final class PrometheusOtlpTest {
 
-  private static final long SEED = 20_261_125;
+  private static final long SEED = Seeds.first();
   private static final int REQUESTS = 150;
   private static final String PROMOTED = "service.name,a.b";
   private static final String SETTINGS =
@@ -117,7 +120,7 @@ final class PrometheusOtlpTest {
 
   private static Path programOrSkip() throws Exception {
     String home = System.getenv().getOrDefault("PROMETHEUS_HOME", "");
-    String reason = "skipped: no prometheus in PROMETHEUS_HOME";
+    String reason = "no prometheus in PROMETHEUS_HOME";
     for (Path program :
         Stream.of(home, home + "/bin")
             .filter(_ -> !home.isEmpty())
@@ -129,9 +132,8 @@ final class PrometheusOtlpTest {
       if (new String(help.getInputStream().readAllBytes(), UTF_8).contains("otlp-receiver")) {
         return program;
       }
-      reason = "skipped: the prometheus in PROMETHEUS_HOME was built without OTLP";
+      reason = "the prometheus in PROMETHEUS_HOME was built without OTLP";
     }
-    System.out.println(reason);
     return abort(reason);
   }
 }

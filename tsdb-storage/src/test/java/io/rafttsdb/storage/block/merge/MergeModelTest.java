@@ -12,6 +12,8 @@ import io.rafttsdb.storage.chunk.ChunkCut;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,24 +23,13 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Random parts, merged for queries and for compaction, compared with a sorted map a series. More
- * rounds by -Draft-tsdb.merge.seeds=1000.
- */
+/** Random parts, merged for queries and for compaction, compared with a sorted map a series. */
+@Integration
 class MergeModelTest {
 
   private static final long START_MS = 1_700_000_000_000L;
   private static final long RANGE_MS = 5_000;
-  private static final int SEEDS = Integer.getInteger("raft-tsdb.merge.seeds", 24);
-
-  static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, SEEDS), new SplittableRandom().longs(SEEDS / 4).map(Math::abs));
-  }
 
   private final List<Part> parts = new ArrayList<>();
 
@@ -50,8 +41,7 @@ class MergeModelTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(30)
   void aMergedCursorSeesWhatTheModelSees(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     fill(random);
@@ -103,8 +93,7 @@ class MergeModelTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(30)
   void aCompactionHasWhatTheModelSees(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     fill(random);
@@ -141,8 +130,7 @@ class MergeModelTest {
     return samples;
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(30)
   void untouchedChunksAreNotReencoded(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     fill(random);

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head.chunkfile;
 
+import io.rafttsdb.testing.Nightly;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
@@ -9,17 +10,14 @@ import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.jetbrains.lincheck.datastructures.ThreadIdGen;
 import org.jetbrains.lincheck.datastructures.Validate;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * {@link Epochs}, by which files are leased, under all interleavings of short histories, and under
  * many of real threads: whoever entered finds what he captured then, and everything that came
  * later, until he leaves; each thing is given up once.
- *
- * <p>Takes long: {@code mvn -Pconcurrency -pl tsdb-storage verify}.
  */
-@Tag("concurrency")
+@Nightly
 class EpochsLinearizabilityTest {
 
   private static final int THREADS = 3;

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.head.chunkfile.RandomChunks.Owned;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>System property {@code rafttsdb.crash.variants}: random outcomes of each crash, 2 if not set.
  */
+@Integration
 class HeadChunkCrashTest {
 
   private static final int VARIANTS = Integer.getInteger("rafttsdb.crash.variants", 2);

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.head.chunkfile.RandomChunks.Owned;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Damaged files: every byte changed, cut at every length. Whatever is read then is what was
  * written, and whatever is not is a {@link CorruptFile}.
  */
+@Integration
 class HeadChunkFuzzTest {
 
   private static final Disk DISK = new ForgetfulDisk();

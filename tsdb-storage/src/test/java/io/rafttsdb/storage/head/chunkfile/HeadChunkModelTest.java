@@ -8,6 +8,8 @@ import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.head.chunkfile.RandomChunks.Owned;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,17 +21,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Long random histories of a directory against a map of what was appended.
- *
- * <p>System property {@code rafttsdb.headchunk.histories}: random histories, 2 if not set, beside
- * the fixed ones.
- */
+/** Long random histories of a directory against a map of what was appended. */
+@Integration
 class HeadChunkModelTest {
 
   private static final Disk DISK = new ForgetfulDisk();
@@ -37,14 +32,7 @@ class HeadChunkModelTest {
 
   @TempDir private Path root;
 
-  static LongStream seeds() {
-    long fresh = Long.getLong("rafttsdb.headchunk.histories", 2);
-    return LongStream.concat(
-        LongStream.range(0, 6), new SplittableRandom().longs(fresh, 100, Long.MAX_VALUE));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(8)
   void whatWasAppendedIsRead(long seed) throws IOException {
     new History(seed).run();
   }

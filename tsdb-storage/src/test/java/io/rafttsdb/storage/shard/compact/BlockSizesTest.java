@@ -15,6 +15,7 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
+import io.rafttsdb.testing.SeededTest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +28,6 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The planners keep blocks within their limits, whatever blocks there are to begin with. A block is
@@ -46,10 +45,6 @@ class BlockSizesTest {
   private final SplitHistory history = new SplitHistory();
   private long names;
   private long indexBytes;
-
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 60), new SplittableRandom().longs(10));
-  }
 
   private Ulid name() {
     return new Ulid(0, ++names);
@@ -143,8 +138,7 @@ class BlockSizesTest {
         RANGE_MS, random.nextInt(2, 5), random.nextLong(RANGE_MS, 1000), largestBytes);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(70)
   void noMergeExceedsTheLimitsAndNoSampleChanges(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     BlockLimits limits = randomLimits(random);
@@ -179,8 +173,7 @@ class BlockSizesTest {
     assertThat(manifest.parts()).allMatch(part -> part.sizeBytes() <= 300);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(70)
   void cleaningTombstonesStaysWithinTheLimitsToo(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     enterBlocks(random);
@@ -218,8 +211,7 @@ class BlockSizesTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(70)
   void aShardUnderItsLimitLosesNothingHoweverLargeTheIndex(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     indexBytes = random.nextLong(2000);
@@ -238,8 +230,7 @@ class BlockSizesTest {
   /**
    * With an index of half the block, a tenth of the samples must go for a twentieth of its size.
    */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(70)
   void beingALittleOverTheLimitCostsLittleDespiteALargeIndex(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     long endMs = RANGE_MS * random.nextLong(32, 256);
@@ -253,8 +244,7 @@ class BlockSizesTest {
     assertThat((long) visible().size()).isGreaterThan(endMs * 3 / 4);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(70)
   void retentionBySizeKeepsNineTenthsOfTheLimit(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     long endMs = 0;
@@ -271,8 +261,7 @@ class BlockSizesTest {
     assertThat(visible().firstKey()).as("the newest stay").isEqualTo(endMs - visible().size());
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(70)
   void overlappingBlocksEndUpWithinTheLimit(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     indexBytes = random.nextLong(100);

@@ -18,6 +18,7 @@ import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>System property {@code rafttsdb.crash.variants}: random outcomes of each crash, 1 if not set.
  */
+@Integration
 class CompactionCrashTest {
 
   private static final int VARIANTS = Integer.getInteger("rafttsdb.crash.variants", 1);

@@ -10,6 +10,8 @@ import io.rafttsdb.storage.block.merge.Sample;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,16 +21,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random blocks on disk that overlap, hold other values at the same times and have deletions, are
- * compacted in random groups or as the planner says: no step changes what a query sees. More rounds
- * by -Draft-tsdb.compaction.seeds=200.
+ * compacted in random groups or as the planner says: no step changes what a query sees.
  */
+@Integration
 class CompactionModelTest {
 
   private static final long START_MS = 1_699_999_920_000L; // a multiple of the longest range
@@ -36,14 +35,8 @@ class CompactionModelTest {
   private static final BlockLimits RANGES =
       new BlockLimits(RANGE_MS, 2, 8 * RANGE_MS, Long.MAX_VALUE);
   private static final int SERIES = 6;
-  private static final int SEEDS = Integer.getInteger("raft-tsdb.compaction.seeds", 6);
 
   @TempDir private Path directory;
-
-  static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, SEEDS), new SplittableRandom().longs(SEEDS / 4).map(Math::abs));
-  }
 
   private final List<Part> parts = new ArrayList<>();
 
@@ -56,8 +49,7 @@ class CompactionModelTest {
     return RandomParts.seen(parts, Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(7)
   void anyGroupingOfAdjacentBlocksGivesTheSameSamples(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     RandomParts source = new RandomParts(random);
@@ -78,8 +70,7 @@ class CompactionModelTest {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(7)
   void plannedCompactionsPreserveSamples(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     RandomParts source = new RandomParts(random);
@@ -102,8 +93,7 @@ class CompactionModelTest {
   }
 
   /** The same steps in two directories at the same time; every file is the same after each. */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(7)
   void theSameInputsGiveTheSameBytes(long seed) throws Exception {
     try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
       List<Future<List<SortedMap<String, String>>>> runs = new ArrayList<>();

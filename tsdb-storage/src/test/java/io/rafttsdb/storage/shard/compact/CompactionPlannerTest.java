@@ -3,11 +3,11 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -16,12 +16,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Manifests as text: {@code A0-20 B20-40x} are the blocks A of [0, 20) and B of [20, 40), which
@@ -151,17 +149,12 @@ class CompactionPlannerTest {
     assertThat(plan.endMs()).isEqualTo(80);
   }
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(60, 20);
-  }
-
   /**
    * Random manifests, compacted until nothing is left to do: it ends; no plan leaves a block
    * outside that overlaps a source; no order of entry changes the set of sources; excluded blocks
    * stay.
    */
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(80)
   void planningTerminatesWithoutNewOverlaps(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<BlockEntry> manifest = randomManifest(random);

@@ -3,13 +3,13 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
+import io.rafttsdb.testing.SeededTest;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
@@ -17,7 +17,6 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class CutPlannerTest {
 
@@ -84,12 +83,7 @@ class CutPlannerTest {
         .toList();
   }
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(100, 25);
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(125)
   void refusesNothingThatWasGood(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     long rangeMs = 1 + random.nextLong(1L << random.nextInt(1, 45));

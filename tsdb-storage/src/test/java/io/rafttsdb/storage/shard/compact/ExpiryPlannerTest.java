@@ -13,6 +13,7 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.Slow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,6 +109,7 @@ class ExpiryPlannerTest {
 
   @ParameterizedTest
   @CsvSource({"0, 0, 0, 8", "1, 7, 0, 9", "2, 7, 23, 10", "32, 14, 0, 9", "32, 1, 1, 35"})
+  @Slow
   void aYearKeepsPendingDeletesBelowHalfTheirLimit(
       int count, int firstDays, int daysApart, double rewritesMax) {
     IntStream.range(0, count).forEach(i -> addFilter(firstDays + i * daysApart));

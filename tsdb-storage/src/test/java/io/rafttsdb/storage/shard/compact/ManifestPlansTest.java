@@ -2,7 +2,6 @@ package io.rafttsdb.storage.shard.compact;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -12,14 +11,12 @@ import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
+import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Plans from a manifest, carried out in it: it refuses none of them. */
 class ManifestPlansTest {
@@ -113,12 +110,7 @@ class ManifestPlansTest {
     }
   }
 
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(40, 10);
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(50)
   void aManifestAcceptsEveryPlan(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     long headMs = 0;

@@ -14,6 +14,8 @@ import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.SeededTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,13 +25,12 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Blocks that were compacted here, overlaps and deletions among them, in the hands of a real
  * Prometheus. Skipped where there is none; {@link Promtool} says where it is looked for.
  */
+@Integration
 class PrometheusReadsBlocksTest {
 
   private static final long START_MS = 1_699_999_920_000L;
@@ -42,9 +43,6 @@ class PrometheusReadsBlocksTest {
 
   private static List<Promtool> promtools() {
     List<Promtool> all = Promtool.all();
-    if (all.isEmpty()) {
-      System.out.println(Promtool.NONE);
-    }
     assumeTrue(!all.isEmpty(), Promtool.NONE);
     return all;
   }
@@ -68,8 +66,7 @@ class PrometheusReadsBlocksTest {
     return RandomParts.seen(parts, Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2})
+  @SeededTest(3)
   void promtoolDumpsTheSamples(long seed) throws Exception {
     List<Promtool> promtools = promtools();
     compacted(RandomParts.ofFloats(new SplittableRandom(seed)));
@@ -138,8 +135,7 @@ class PrometheusReadsBlocksTest {
       }
     }
     if (promtools.isEmpty()) {
-      System.out.println("skipped: no Prometheus 3");
-      abort();
+      abort("no Prometheus 3");
     }
     compacted(new RandomParts(new SplittableRandom(5)));
     for (Promtool promtool : promtools) {

@@ -3,7 +3,6 @@ package io.rafttsdb.storage.shard.part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader;
@@ -19,6 +18,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,11 +29,8 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Blocks whose series get other labels, against plain maps. */
 class RelabeledBlockTest {
@@ -43,10 +40,6 @@ class RelabeledBlockTest {
   private static final Ulid AGAIN = new Ulid(1, 2);
 
   @TempDir private Path directory;
-
-  static LongStream seeds() {
-    return Seeds.fixedAndFresh(12, 4);
-  }
 
   private void write(Ulid name, BlockReader source) throws Exception {
     assertThat(
@@ -79,8 +72,7 @@ class RelabeledBlockTest {
     return new Part(series);
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
+  @SeededTest(16)
   void seriesComeInTheOrderOfTheirNewLabels(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     Part part = part(random);

@@ -1,4 +1,4 @@
-package io.rafttsdb.node.cluster;
+package io.rafttsdb.testing;
 
 import java.io.IOException;
 import java.net.BindException;
@@ -28,6 +28,10 @@ public final class FreePorts {
   private static final AtomicInteger TURN = new AtomicInteger();
 
   private FreePorts() {}
+
+  public static int next() throws IOException {
+    return take(1).getFirst();
+  }
 
   public static List<Integer> take(int count) throws IOException {
     List<Integer> ports = new ArrayList<>();
