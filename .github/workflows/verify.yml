@@ -25,7 +25,7 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - run: mvn -B -ntp verify
+      - run: ./raft-tsdb test -B -ntp -Plint
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
