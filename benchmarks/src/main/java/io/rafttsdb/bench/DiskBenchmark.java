@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Gatherers;
@@ -59,12 +60,14 @@ final class DiskBenchmark {
   public static void main(String[] arguments) throws Exception {
     Arguments given = Arguments.parse(arguments, "--data-sets", "--data");
     Path data = given.path("--data", "data");
-    List<SampleSet> sets =
-        load(
-            given
-                .text("--data-sets")
-                .map(Path::of)
-                .orElse(Arguments.HOME.resolve("../shared/data")));
+    Optional<Path> recorded = given.text("--data-sets").map(Path::of);
+    List<SampleSet> sets = new ArrayList<>();
+    if (recorded.isPresent()) {
+      sets.addAll(load(recorded.get()));
+    } else {
+      System.out.println("Measuring only the generated set; --data-sets DIR adds recorded ones.");
+    }
+    sets.add(SampleSet.generate(GENERATED_SERIES, GENERATED_STEPS, START_MS));
     Contender peer = new Contender.VictoriaMetrics(1);
     boolean hasPeer = peer.takesPart();
     System.out.println("| data set | series | samples | XOR | dense | VictoriaMetrics |");
@@ -102,14 +105,13 @@ final class DiskBenchmark {
       }
     }
     if (sets.isEmpty()) {
-      System.out.println(
-          "skipped: the recorded data sets: no *"
+      throw new IllegalArgumentException(
+          "--data-sets: found no *"
               + SampleSet.SUFFIX
               + " in "
               + directory
-              + "; name their directory with --data-sets");
+              + "; name a directory of recorded sets, or leave the option out");
     }
-    sets.add(SampleSet.generate(GENERATED_SERIES, GENERATED_STEPS, START_MS));
     return sets;
   }
 
