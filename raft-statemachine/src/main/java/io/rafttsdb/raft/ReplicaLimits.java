@@ -34,6 +34,8 @@ public record ReplicaLimits(
 
   static final int SEGMENT_BYTES_MIN = 64 << 10;
 
+  // Smaller segments trade CPU time for memory: 8 MiB, together with the JVM's compact object
+  // headers, took 15 % less memory under full load but 6 % more CPU time, so neither is used.
   public static final ReplicaLimits DEFAULT =
       new ReplicaLimits(
           Duration.ofMillis(1500),
