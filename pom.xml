@@ -32,7 +32,6 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- Of the sources, as the command line tells it with its version: ./raft-tsdb and the packages set it. -->
     <build.commit>unknown</build.commit>
-    <format.goal>spotless:check</format.goal>
     <!-- Set by jacoco:prepare-agent in the profile coverage. -->
     <argLine></argLine>
     <!-- javac is done before the optimizing compiler pays. -->
@@ -514,41 +513,18 @@
               </annotationProcessorPaths>
             </configuration>
           </plugin>
-          <!-- The formatter parses Java with the compiler of the JVM that it runs in, so on Maven's JDK 17 it cannot read
-               Java 25. This starts the same Maven again on the toolchain's JDK for that one goal, once, for all modules.
-               To format: ./raft-tsdb test -N -q -Plint -Dformat.goal=spotless:apply -->
+          <!-- It parses Java with the compiler of Maven's own JVM, so Maven must run on JDK 25, as with ./raft-tsdb. -->
           <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <version>3.6.4</version>
-            <inherited>false</inherited>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
             <executions>
               <execution>
-                <id>format-check</id>
                 <phase>process-sources</phase>
                 <goals>
-                  <goal>exec</goal>
+                  <goal>check</goal>
                 </goals>
               </execution>
             </executions>
-            <configuration>
-              <executable>java</executable>
-              <arguments>
-                <argument>-XX:TieredStopAtLevel=1</argument>
-                <argument>-XX:+UseSerialGC</argument>
-                <argument>--sun-misc-unsafe-memory-access=allow</argument>
-                <argument>--enable-native-access=ALL-UNNAMED</argument>
-                <argument>-Dmaven.home=${maven.home}</argument>
-                <argument>-Dmaven.multiModuleProjectDirectory=${maven.multiModuleProjectDirectory}</argument>
-                <argument>-Dclassworlds.conf=${maven.home}/bin/m2.conf</argument>
-                <argument>-cp</argument>
-                <argument>${maven.home}/boot/*</argument>
-                <argument>org.codehaus.plexus.classworlds.launcher.Launcher</argument>
-                <argument>-q</argument>
-                <argument>-B</argument>
-                <argument>${format.goal}</argument>
-              </arguments>
-            </configuration>
           </plugin>
         </plugins>
       </build>
