@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Nightly;
 import com.typesafe.config.Config;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Real nodes with a deliberate bug: dropped series count towards their metric's limit until a node
  * restarts. A restarted node then accepts a series that the others refuse, and its refs shift.
  */
-@Slow
+@Nightly
 class DivergedNodeTest {
   private static final long HOUR_MS = 3_600_000;
   private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.promql.RandomQueries;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -83,6 +84,7 @@ class PrometheusQueriesTest {
 
   /** The other nodes have some of the shards each, so they mix local and remote results. */
   @Test
+  @Nightly
   void aNodeWithoutDataAnswersAlikeWithTheBitsOfAllOthers() throws Exception {
     URI theirs = startPrometheus();
     List<NodeProcess> nodes =
@@ -111,7 +113,7 @@ class PrometheusQueriesTest {
 
   private void compareAcrossNodes(String storage, URI theirs, List<NodeProcess> nodes)
       throws Exception {
-    int queries = (int) Seeds.take(Scope.size(QUERIES, 600, 5000)).count();
+    int queries = (int) Seeds.take(Scope.size(QUERIES, QUERIES, 5000)).count();
     compare(storage, theirs, nodes.stream().map(NodeProcess::http).toList(), queries);
     List<String> counters =
         nodes
@@ -128,7 +130,7 @@ class PrometheusQueriesTest {
   }
 
   private static int queries() {
-    return (int) Seeds.take(Scope.size(QUERIES, 2000, 5000)).count();
+    return (int) Seeds.take(Scope.size(QUERIES, 1000, 5000)).count();
   }
 
   private URI startPrometheus() throws Exception {

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.Nightly;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.client.Consistency;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * settings, late samples and deletes is backed up and destroyed, and one command restores it into a
  * new one.
  */
-@Slow
+@Nightly
 class RestoreDrillTest {
 
   private static final long HOUR_MS = Duration.ofHours(1).toMillis();

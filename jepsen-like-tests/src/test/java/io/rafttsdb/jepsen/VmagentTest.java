@@ -36,11 +36,11 @@ class VmagentTest {
 
   private final HttpClient client = HttpClient.newHttpClient();
 
-  /** The program, in VICTORIA_METRICS_HOME or on the PATH; without one the test is skipped. */
+  /** The program, in VICTORIAMETRICS_HOME or on the PATH; without one the test is skipped. */
   private static Path programOrSkip() {
     Stream<String> places =
         Stream.concat(
-            Stream.ofNullable(System.getenv("VICTORIA_METRICS_HOME")),
+            Stream.ofNullable(System.getenv("VICTORIAMETRICS_HOME")),
             Stream.of(System.getenv("PATH").split(File.pathSeparator, -1)));
     return places
         .map(place -> Path.of(place, "vmagent"))
@@ -48,7 +48,7 @@ class VmagentTest {
         .findFirst()
         .orElseGet(() ->
             abort(
-                "no vmagent in VICTORIA_METRICS_HOME or on the PATH (Debian:"
+                "no vmagent in VICTORIAMETRICS_HOME or on the PATH (Debian:"
                     + " victoria-metrics, from version 1.100 on)"));
   }
 

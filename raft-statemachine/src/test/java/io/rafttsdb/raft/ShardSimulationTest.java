@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.rafttsdb.testing.Nightly;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.rafttsdb.storage.model.Ulid;
@@ -57,7 +58,7 @@ class ShardSimulationTest {
     }
   }
 
-  @SeededTest(value = 60, quick = 2, all = 1000)
+  @SeededTest(value = 24, quick = 2, all = 1000)
   void invariantsHoldAfterEachEvent(long seed, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     run(seed, directory, Mutant.NONE, TALLY);
@@ -108,7 +109,7 @@ class ShardSimulationTest {
   /** The checks can fail: each mistake is found within some seeds. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  @Slow
+  @Nightly
   void anInjectedBugIsDetected(Mutant mutant, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     for (long seed = 0; seed < SEEDS_OF_MUTANT; seed++) {

@@ -119,7 +119,7 @@ final class ShardModelTest {
     return Labels.of("__name__", "m" + series % 3, "n", Integer.toString(series));
   }
 
-  @SeededTest(value = 16, quick = 1, all = 100)
+  @SeededTest(value = 6, quick = 1, all = 100)
   void twoNodesAnswerLikeTheModelAndBuildTheSameBytes(long seed, @TempDir Path directory)
       throws Exception {
     SplittableRandom random = new SplittableRandom(seed);

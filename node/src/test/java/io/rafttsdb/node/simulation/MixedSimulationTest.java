@@ -53,7 +53,7 @@ class MixedSimulationTest {
   @TestFactory
   Stream<DynamicTest> replicasAgreeAndKeepWhatWasAcknowledged() {
     Coverage coverage = new Coverage();
-    long[] numbers = Seeds.take(Scope.size(2, 24, 1000)).toArray();
+    long[] numbers = Seeds.take(Scope.size(2, SEEDS_FOR_EVERYTHING, 1000)).toArray();
     Stream<DynamicTest> seeds =
         LongStream.of(numbers)
             .mapToObj(

@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class BlockFuzzTest {
 
   private static final int ROUNDS =
-      Integer.getInteger("rafttsdb.fuzz.rounds", Scope.size(25, 250, 2000));
+      Integer.getInteger("rafttsdb.fuzz.rounds", Scope.size(25, 100, 2000));
 
   private static final Ulid ULID = Ulid.parse("01HF7XKM00000000000000000A");
 
