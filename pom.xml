@@ -296,7 +296,7 @@
           <configuration>
             <oldVersion>
               <file>
-                <path>${project.basedir}/src/test/released/${project.artifactId}-0.1.0.jar</path>
+                <path>${project.basedir}/src/test/released/${project.artifactId}-0.2.0.jar</path>
               </file>
             </oldVersion>
             <newVersion>
