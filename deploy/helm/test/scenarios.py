@@ -15,7 +15,6 @@ from pods import NAMES, Image, Pod, create_network, publish_ready_pod
 HERE = Path(__file__).resolve().parent
 CHART = HERE.parent / "raft-tsdb"
 MANIFEST = HERE.parents[1] / "kubernetes/raft-tsdb.yaml"
-RELEASED_MANIFEST = "fd57fb9b:deploy/kubernetes/raft-tsdb.yaml"
 STARTED = time.monotonic()
 
 
@@ -51,14 +50,9 @@ def wrong_values():
     passed("with three copies on six pods, the preStop hook asks for all five others")
 
 
-def upgrade(api, earlier, current):
-    released = subprocess.run(["git", "-c", "safe.directory=*", "-C", HERE, "show", RELEASED_MANIFEST],
-                              capture_output=True, text=True)
-    if released.returncode != 0:
-        print(f"skipped: the upgrade, as git cannot show {RELEASED_MANIFEST}")
-        return
+def upgrade(api, earlier_manifest, earlier, current):
     api.create_namespace("plain")
-    kubectl("-n", "plain", "apply", "-f-", stdin=released.stdout)
+    kubectl("-n", "plain", "apply", "-f", earlier_manifest)
     pods = start_pods(api, "plain", earlier)
     api.restrict("plain")
     copy = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "copy"}, "spec": pods[0].spec}
@@ -175,16 +169,17 @@ def main(work, launcher, earlier_launcher):
     launcher = Path(launcher).resolve()
     java_home = run(launcher, "java-home").strip()
     current = Image(launcher, java_home)
-    earlier = Image(Path(earlier_launcher).resolve(), java_home) if earlier_launcher else current
-    if not earlier_launcher:
-        print("skipped: nodes of 0.1.0, as no launcher was given; its manifest runs the current program")
     os.chdir(work)
     create_network()
     wrong_values()
     api = ControlPlane()
     passed("Kubernetes " + json.loads(api.request("/version"))["gitVersion"] + " is running")
     fewer_replicas(api)
-    upgrade(api, earlier, current)
+    if earlier_launcher:
+        earlier = Path(earlier_launcher).resolve()
+        upgrade(api, earlier.parent / "deploy/kubernetes/raft-tsdb.yaml", Image(earlier, java_home), current)
+    else:
+        print("skipped: the upgrade from 0.1.0, as this checkout lacks the history")
     majority(api, all_options(api, current))
 
 

@@ -2,73 +2,62 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import org.opentest4j.TestAbortedException;
 
-/**
- * The program as an earlier commit has it, built from the history of this repository by its own
- * launcher. What was built is kept below {@code target} for the next time.
- */
-final class EarlierProgram {
+/** An earlier version of the program, which {@value #SCRIPT} builds from the history. */
+public final class EarlierProgram {
 
-  private static final Path KEPT = Path.of("target", "earlier");
+  static final String SCRIPT = "jepsen-like-tests/released/build";
+
+  private static final int NO_HISTORY = 3;
 
   /** Beside other tests of real processes. */
   private static final Duration BUILD_MAX = Duration.ofMinutes(10);
 
+  /** Skips a test in a shallow clone or a source archive. */
+  public static final class NoHistory extends TestAbortedException {
+    private static final long serialVersionUID = 1L;
+
+    private NoHistory(String reason) {
+      super(reason);
+    }
+  }
+
   private final Workshop workshop;
-  private final Path repository = Path.of(CommandLineTest.launcher()).resolveSibling("");
-  private final String commit;
+  private final String version;
 
   /**
    * An earlier program, not built yet.
    *
-   * @param commit as git knows it
+   * @param version a release such as 0.2.0, or a commit
    */
-  EarlierProgram(Workshop workshop, String commit) {
+  EarlierProgram(Workshop workshop, String version) {
     this.workshop = workshop;
-    this.commit = commit;
+    this.version = version;
   }
 
-  /** Its launcher; builds the program if that was not done yet. */
-  Path launcher() throws IOException {
-    Path home = KEPT.resolve(commit).toAbsolutePath();
-    if (!Files.exists(home)) {
-      unpack(home);
+  /** Its launcher; builds the program if that was not done yet, or throws {@link NoHistory}. */
+  Path launcher() {
+    Path script = Path.of(CommandLineTest.launcher()).resolveSibling(SCRIPT);
+    ServerProcess build = workshop.process("earlier-build", List.of(script.toString(), version));
+    build.start();
+    try {
+      return awaitLauncher(build);
+    } catch (NoHistory e) {
+      System.out.println("skipped: " + e.getMessage()); // Maven only counts skipped tests
+      throw e;
     }
-    Path launcher = home.resolve("raft-tsdb");
-    run("build", List.of(launcher.toString(), "--version"), "it does not build");
-    return launcher;
   }
 
-  private void unpack(Path home) throws IOException {
-    // Whoever builds may be another user than who has made the clone.
-    String git = "git -c safe.directory='*' -C '" + repository + "' ";
-    run(
-        "history",
-        List.of("sh", "-c", git + "cat-file -e " + commit + "^{commit}"),
-        "this clone has no commit " + commit + "; get the whole history: git fetch --unshallow");
-    Path half = home.resolveSibling(commit + ".new");
-    Workshop.delete(half);
-    Files.createDirectories(half);
-    Path archive = half.resolveSibling(commit + ".tar");
-    run(
-        "archive",
-        List.of("sh", "-c", git + "archive -o '" + archive + "' " + commit),
-        "git can't write " + archive);
-    run("unpack", List.of("tar", "-xf", archive.toString(), "-C", half.toString()), "no tar");
-    Files.delete(archive);
-    Files.move(half, home, StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  private void run(String name, List<String> command, String failure) {
-    ServerProcess process = workshop.process("earlier-" + name, command);
-    process.start();
-    assertThat(process.endsWithin(BUILD_MAX)).as("an end of %s", process.describe()).isTrue();
-    assertThat(process.awaitExit()).as("%s: %s", failure, process.describe()).isZero();
+  static Path awaitLauncher(ServerProcess build) {
+    assertThat(build.endsWithin(BUILD_MAX)).as(build::describe).isTrue();
+    if (build.awaitExit() == NO_HISTORY) {
+      throw new NoHistory(build.output().strip());
+    }
+    assertThat(build.awaitExit()).as(build::describe).isZero();
+    return Path.of(build.output().lines().toList().getLast());
   }
 }

@@ -90,18 +90,8 @@ class PackageTest {
     }
   }
 
-  /** Of the commit before; of the first that has packages, this one's. */
   private Path earlierPackage() throws IOException {
-    Path home = Path.of(CommandLineTest.launcher()).resolveSibling("");
-    ServerProcess git =
-        workshop.process(
-            "parent",
-            List.of("git", "-c", "safe.directory=*", "-C", home.toString(), "rev-parse", "HEAD~1"));
-    git.start();
-    assertThat(git.awaitExit()).as(git.describe()).isZero();
-    Path launcher = new EarlierProgram(workshop, git.output().strip()).launcher();
-    boolean isPacked = Files.exists(launcher.resolveSibling("deploy/package/build"));
-    return packed("earlier", isPacked ? launcher : Path.of(CommandLineTest.launcher()));
+    return packed("earlier", new EarlierProgram(workshop, "HEAD~1").launcher());
   }
 
   private Path packed(String name, Path launcher) throws IOException {

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Three nodes of the last release are upgraded one by one, by the steps in docs/operations.md,
+ * Three nodes of release 0.1.0 are upgraded one by one, by the steps in docs/upgrading.md,
  * while they are written to and queried without pause. They have a series limit per metric and an
  * HA pair, and start in a state in which a restart without those steps makes them diverge. As long
  * as one old node is left, all apply each entry as it does.
@@ -49,8 +49,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Slow
 class RollingUpgradeTest {
 
-  /** Release 0.1.0. */
-  private static final String EARLIER = "fd57fb9b";
+  private static final String EARLIER = "0.1.0";
 
   private static final int EARLIER_VERSION = 5;
   private static final long SEED = 12_031;
