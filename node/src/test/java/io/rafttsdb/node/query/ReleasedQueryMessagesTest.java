@@ -1,0 +1,130 @@
+package io.rafttsdb.node.query;
+
+import static io.rafttsdb.node.ReleasedMessages.assertWritten;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.read.ShardOperation;
+import io.rafttsdb.node.read.ShardView;
+import io.rafttsdb.node.read.WireReader;
+import io.rafttsdb.node.read.WireWriter;
+import io.rafttsdb.promql.PromQl;
+import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.promql.ShardedSource;
+import io.rafttsdb.promql.value.QueryResult;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The released arguments and results of the operations that this package runs on other nodes. */
+final class ReleasedQueryMessagesTest {
+
+  private final PromQl engine = new PromQl(QueryLimits.DEFAULT);
+
+  @Test
+  void theSummaryOfAHead() throws IOException {
+    SummarizeHead head = new SummarizeHead(10);
+    SummarizeHead.Summary summary = new SummarizeHead.Summary(new HeadStats(1, 2, 3, 4, 5, 6, 7),
+        List.of(new Cardinality.Count("m", 8)), List.of(new Cardinality.Count("id=1", 9)),
+        List.of(new SummarizeHead.LabelSummary("id", 10, 11, List.of(12L, 13L))));
+    assertThat(SummarizeHead.readRequest(sent("head", head))).isEqualTo(head);
+    assertThat(answered("head", head, summary)).isEqualTo(summary);
+  }
+
+  @Test
+  void blocks() throws IOException {
+    List<ListBlocks.Block> blocks = List.of(new ListBlocks.Block(new Ulid(1, 2), 3, 4, 5, 6, 7, 8, List.of(new Ulid(9, 10))));
+    sent("blocks", new ListBlocks());
+    assertThat(answered("blocks", new ListBlocks(), blocks)).isEqualTo(blocks);
+  }
+
+  /** The rate of a gauge adds an annotation to the answer. */
+  @Test
+  void everyAggregationThatIsPushedDown() {
+    String query = "sum by (job) (m) + avg without (id) (m) + min by (job) (m) + max by (job) (rate(m[2m]))"
+        + " + count by (job) (m) + group by (job) (m)";
+    Shard shard = new Shard();
+    shard.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    for (int id = 0; id < 4; id++) {
+      batch.series(Labels.of("__name__", "m", "id", "" + id, "job", "j" + id % 2));
+      batch.sample(0, 0).sample(60_000, Double.doubleToRawLongBits(id + 0.5));
+    }
+    shard.append(batch.build());
+    shard.publish(1);
+    OtherNode other = new OtherNode(query, shard);
+    QueryResult pushed = engine.range(engine.parse(query), 30_000, 90_000, 30_000, other);
+    QueryResult local = engine.range(engine.parse(query), 30_000, 90_000, 30_000, other::select);
+    assertThat(other.hasAggregated).isTrue();
+    assertThat(pushed.value()).usingRecursiveComparison().isEqualTo(local.value());
+    assertThat(pushed.infos()).isNotEmpty().isEqualTo(local.infos());
+  }
+
+  /** Asks and answers through the golden files. */
+  private final class OtherNode implements ShardedSource {
+    private final String query;
+    private final ShardView shard;
+    private boolean hasAggregated;
+
+    OtherNode(String query, Shard shard) {
+      this.query = query;
+      this.shard = new ShardView(shard, null);
+    }
+
+    @Override
+    public String queryText() {
+      return query;
+    }
+
+    @Override
+    public boolean isStored(Selection selection) {
+      return true;
+    }
+
+    @Override
+    public List<List<SeriesView>> select(List<Selection> selections) {
+      return shard.select(selections, Integer.MAX_VALUE, RequestBudget.UNLIMITED).series();
+    }
+
+    @Override
+    public Selected selectAndAggregate(List<Selection> selections, int plainCount, byte[] request) {
+      hasAggregated = true;
+      try {
+        AggregateSeries asked = new AggregateSeries(engine, selections, plainCount, request);
+        AggregateSeries received = AggregateSeries.readRequest(engine, sent("aggregate", asked));
+        AggregateSeries.Result result = answered("aggregate", asked, received.run(shard, RequestBudget.UNLIMITED));
+        return new Selected(result.plain().series(), List.of(result.aggregates()));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private static WireReader sent(String name, ShardOperation<?> operation) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    operation.writeRequest(new WireWriter(bytes).text(operation.name()));
+    WireReader in = released(name + "-arguments.bin", bytes);
+    assertThat(in.text()).isEqualTo(name);
+    return in;
+  }
+
+  private static <T> T answered(String name, ShardOperation<T> operation, T result) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    operation.writeResult(result, new WireWriter(bytes));
+    return operation.readResult(released(name + "-result.bin", bytes));
+  }
+
+  private static WireReader released(String file, ByteArrayOutputStream written) throws IOException {
+    return new WireReader(assertWritten("read/" + file, written.toByteArray()), RequestBudget.UNLIMITED);
+  }
+}
