@@ -20,6 +20,7 @@ final class DetectorProcess {
     ALL_PASSED("no test fails"),
     ONE_FAILED("a test fails"),
     NEVER_ENDED("no end within " + LIMIT.toSeconds() + " s"),
+    NO_HISTORY("it needs an earlier release, which a shallow clone or a source archive lacks"),
     DID_NOT_RUN("the tests did not run");
 
     private final String words;
@@ -41,11 +42,12 @@ final class DetectorProcess {
   /**
    * Runs it.
    *
+   * @param home the checkout, in which the tests look for its scripts
    * @param directory gets what the tests print, and their files until they end
    * @param classes come first on the class path; may be missing
    * @param address last byte of the loopback address that the tests have for themselves
    */
-  static Result run(Detector detector, Path directory, Path classes, int address)
+  static Result run(Detector detector, Path home, Path directory, Path classes, int address)
       throws IOException, InterruptedException {
     Path files = Files.createDirectories(directory.resolve("tmp"));
     List<String> command =
@@ -73,6 +75,7 @@ final class DetectorProcess {
     long start = System.nanoTime();
     Process process =
         new ProcessBuilder(command)
+            .directory(home.toFile())
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("output.txt").toFile())
             .start();
@@ -83,6 +86,7 @@ final class DetectorProcess {
               ? outcome(process.exitValue())
               : Outcome.NEVER_ENDED;
     } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly); // nodes, after a timeout
       process.destroyForcibly().waitFor();
     }
     return new Result(outcome, Duration.ofNanos(System.nanoTime() - start));
@@ -92,6 +96,7 @@ final class DetectorProcess {
     return switch (exitCode) {
       case SelectedTests.ALL_PASSED -> Outcome.ALL_PASSED;
       case SelectedTests.ONE_FAILED -> Outcome.ONE_FAILED;
+      case SelectedTests.NO_HISTORY -> Outcome.NO_HISTORY;
       default -> Outcome.DID_NOT_RUN;
     };
   }

@@ -52,6 +52,14 @@ final class MutantRun implements Callable<Integer> {
   /** The product as it is, and with a mistake, before the same tests. */
   private record Trial(Mutant mutant, Future<Result> sound, Future<Result> changed) {
 
+    boolean lacksHistory() throws InterruptedException {
+      try {
+        return sound.get().outcome() == Outcome.NO_HISTORY;
+      } catch (ExecutionException e) {
+        return false; // problem() reports it
+      }
+    }
+
     /** Why nobody can say that the mistake is seen; empty where it is. */
     String problem() throws InterruptedException {
       try {
@@ -72,6 +80,7 @@ final class MutantRun implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     int caught = 0;
+    int skipped = 0;
     List<Trial> trials = new ArrayList<>();
     try (ExecutorService workers = Executors.newFixedThreadPool(AT_ONCE)) {
       Map<Detector, Future<Result>> sound = new HashMap<>();
@@ -87,16 +96,22 @@ final class MutantRun implements Callable<Integer> {
       }
       print.printf(Locale.ROOT, ROW, "mutant", "what it does", "after", "seen by");
       for (Trial trial : trials) {
-        caught += tell(trial) ? 1 : 0;
+        if (trial.lacksHistory()) {
+          tell(trial.mutant, "skipped", Outcome.NO_HISTORY.words());
+          skipped++;
+        } else if (tell(trial)) {
+          caught++;
+        }
       }
     }
-    print.printf(Locale.ROOT, "%d passed, %d failed%n", caught, trials.size() - caught);
-    return caught == trials.size() && caught > 0 ? 0 : 1;
+    int failed = trials.size() - caught - skipped;
+    print.printf(Locale.ROOT, "%d passed, %d failed%n", caught, failed);
+    return failed == 0 && !trials.isEmpty() ? 0 : 1;
   }
 
   private Callable<Result> run(Detector detector, Path directory) {
     int own = address++;
-    return () -> DetectorProcess.run(detector, directory, directory.resolve("classes"), own);
+    return () -> DetectorProcess.run(detector, home, directory, directory.resolve("classes"), own);
   }
 
   private Callable<Result> run(Mutant mutant, Path directory) {

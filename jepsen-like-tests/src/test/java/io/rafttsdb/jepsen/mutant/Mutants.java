@@ -340,6 +340,35 @@ final class Mutants {
                   "io.rafttsdb.node.placement.GroupViewTest"
                       + "#votersLeaveOnlyIfAMajorityOfTheRestHasEveryBlock")),
           new Mutant(
+              "renamed-field",
+              "a field of a message between nodes gets a new name in its writer and its reader",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.shard.NodeReport",
+                  """
+                  .with("headLimitBytes", headLimitBytes)
+                  .with("replicas", replicas, ReplicaReport::toJson);
+                  }
+                  public static NodeReport of(JsonObject json) throws IOException {
+                  return new NodeReport(
+                  json.text("member"),
+                  json.number("revision"),
+                  json.number("spareDiskBytes"),
+                  json.number("headLimitBytes"),
+                  """,
+                  """
+                  .with("headBytesMax", headLimitBytes)
+                  .with("replicas", replicas, ReplicaReport::toJson);
+                  }
+                  public static NodeReport of(JsonObject json) throws IOException {
+                  return new NodeReport(
+                  json.text("member"),
+                  json.number("revision"),
+                  json.number("spareDiskBytes"),
+                  json.number("headBytesMax"),
+                  """),
+              Detector.of("io.rafttsdb.jepsen.MixedVersionsTest#underALeaderOfTheRelease")),
+          new Mutant(
               "older-copy",
               "a node whose disk was put back to an older copy votes as if it remembered",
               new SourceEdit(

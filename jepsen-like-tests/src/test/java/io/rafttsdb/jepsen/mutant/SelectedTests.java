@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen.mutant;
 
+import io.rafttsdb.jepsen.EarlierProgram;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,10 +22,12 @@ final class SelectedTests implements TestExecutionListener {
   static final int ALL_PASSED = 0;
   static final int ONE_FAILED = 10;
   static final int DID_NOT_RUN = 11;
+  static final int NO_HISTORY = 12;
 
   private final CancellationToken rest = CancellationToken.create();
   private int passed;
   private int failed;
+  private boolean lacksHistory;
 
   /** What is made before tests, or cleared away after them, may fail for many reasons. */
   private boolean surroundingsFailed;
@@ -56,6 +59,9 @@ final class SelectedTests implements TestExecutionListener {
     if (failed > 0) {
       return ONE_FAILED;
     }
+    if (lacksHistory) {
+      return NO_HISTORY;
+    }
     return passed > 0 && !surroundingsFailed ? ALL_PASSED : DID_NOT_RUN;
   }
 
@@ -80,6 +86,8 @@ final class SelectedTests implements TestExecutionListener {
       rest.cancel();
     } else if (test.isTest() && result.getStatus() == TestExecutionResult.Status.SUCCESSFUL) {
       passed++;
+    } else if (result.getThrowable().orElse(null) instanceof EarlierProgram.NoHistory) {
+      lacksHistory = true;
     }
   }
 }

@@ -1,0 +1,262 @@
+package io.rafttsdb.jepsen;
+
+import static com.typesafe.config.ConfigFactory.parseString;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.typesafe.config.Config;
+import io.rafttsdb.client.Consistency;
+import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.client.Sample;
+import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.node.Slow;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Three nodes of one version hold a scaled-out cluster, and a newcomer of the other version joins
+ * them. Being the only one of its kind, it faces the other version in all that it sends or
+ * receives, whichever replica is chosen. The two tests swap the versions.
+ */
+@Slow
+class MixedVersionsTest {
+
+  private static final String RELEASE = "0.2.0";
+  private static final String METRIC = "mixed";
+  private static final String NEWCOMER = "node4";
+  private static final int SERIES = 40;
+  private static final long SCRAPE_MS = 15_000;
+  private static final Duration LIMIT = Duration.ofSeconds(90);
+
+  @RegisterExtension final Workshop workshop = new Workshop();
+
+  private final long startMs = InstantSource.system().instant().getEpochSecond() * 1000 - 600_000;
+  private int scrapes;
+
+  @Test
+  void underALeaderOfTheRelease() throws Exception {
+    run(name -> !name.equals(NEWCOMER));
+  }
+
+  @Test
+  void underALeaderOfThisVersion() throws Exception {
+    run(NEWCOMER::equals);
+  }
+
+  private void run(Predicate<String> runsRelease) throws Exception {
+    Ground ground =
+        new MixedGround(
+            new LinkedGround(workshop.ports(), new EarlierProgram(workshop, RELEASE).launcher()),
+            new Ground.Loopback(workshop.ports()),
+            runsRelease);
+    Cluster cluster = workshop.cluster(ground, 3, "admin-api = true", "shards = 1", "replicas = 3");
+    NodeProcess newcomer = workshop.stranger(cluster);
+    cluster.nodes().forEach(NodeProcess::start);
+    join(cluster, newcomer);
+    for (NodeProcess node : cluster.nodes()) {
+      String version = ask(node, "status").getString("version");
+      assertThat(version.equals(RELEASE))
+          .as("%s runs %s", node.name(), version)
+          .isEqualTo(runsRelease.test(node.name()));
+    }
+
+    readAcrossNodes(cluster, newcomer);
+    backUpAndImport(cluster, newcomer);
+    NodeProcess emptied = cluster.node(3);
+    move(cluster, emptied, newcomer);
+    split(cluster, newcomer);
+
+    // The shares of two shards with one leader are forwarded in one request.
+    lead(newcomer, 2);
+    lead(newcomer, 3);
+    readAcrossNodes(cluster, emptied);
+    List<String> arguments = List.of("verify", "--url", newcomer.http().toString());
+    ServerProcess verify = workshop.process("verify", NodeProcess.command(arguments));
+    verify.start();
+    assertThat(verify.awaitExit()).as(verify::describe).isZero();
+  }
+
+  /** This version runs from the test's class path, where a mutant can take a class's place. */
+  private record MixedGround(Ground release, Ground present, Predicate<String> runsRelease)
+      implements Ground {
+
+    @Override
+    public Member member(int number) {
+      return present.member(number);
+    }
+
+    @Override
+    public List<String> command(Member member, Path config) {
+      return (runsRelease.test(member.name()) ? release : present).command(member, config);
+    }
+  }
+
+  private static void join(Cluster cluster, NodeProcess newcomer) {
+    cluster.others(newcomer).forEach(NodeProcess::awaitReady);
+    awaitShards(cluster.others(newcomer), List.of(0, 1));
+    URI http = newcomer.http();
+    String addresses =
+        "&http=" + http.getAuthority() + "&raft=" + http.getHost() + ":" + newcomer.raftPort();
+    change(cluster.node(1), "members?name=" + newcomer.name() + addresses);
+    newcomer.awaitReady();
+  }
+
+  private void readAcrossNodes(Cluster cluster, NodeProcess asker) throws Exception {
+    assertThat(asker.shards()).as("no series on %s", asker.name()).containsExactly(0);
+    writeAndRead(cluster);
+    long second = sample(0, scrapes - 1).timestampMs() / 1000;
+    long sum = IntStream.range(0, SERIES).mapToLong(id -> value(id, scrapes - 1)).sum();
+    assertThat(get(asker, "/api/v1/query?query=sum(" + METRIC + ")&time=" + second))
+        .contains("\"" + sum + "\"");
+    // A part that the other version can't compute is declined, and the answer is still right.
+    assertThat(get(asker, "/metrics"))
+        .containsPattern("raft_tsdb_pushdown_queries_total\\{result=\"pushed\"} [1-9]")
+        .contains("raft_tsdb_pushdown_queries_total{result=\"declined\"} 0");
+    assertThat(parseString(get(asker, "/api/v1/label/id/values")).getStringList("data"))
+        .hasSize(SERIES);
+    assertThat(parseString(get(asker, "/api/v1/status/tsdb")).getInt("data.headStats.numSeries"))
+        .isEqualTo(SERIES);
+  }
+
+  /** The import shows what the backup has, and leaves a block to be moved and split. */
+  private void backUpAndImport(Cluster cluster, NodeProcess asker) throws Exception {
+    String name = parseString(post(asker, "/api/v1/admin/tsdb/snapshot")).getString("data.name");
+    post(asker, "/api/v1/admin/tsdb/delete_series?match%5B%5D=" + METRIC);
+    assertThat(stored(asker)).flatMap(TimeSeries::samples).isEmpty();
+    String backup = asker.data().resolve("backups").resolve(name).toString();
+    post(asker, "/api/v1/admin/tsdb/import?dir=" + URLEncoder.encode(backup, UTF_8));
+    assertThat(asker.shards()).as("others did the work").containsExactly(0);
+    writeAndRead(cluster);
+  }
+
+  private void move(Cluster cluster, NodeProcess from, NodeProcess newcomer) throws Exception {
+    lead(cluster.node(1), 0);
+    change(newcomer, "members/" + from.name() + "/drain");
+    awaitShards(List.of(from), List.of(0));
+    awaitShards(cluster.others(from), List.of(0, 1));
+    assertThat(cluster.others(newcomer))
+        .as("the leader that planned the move")
+        .anyMatch(node -> node.output().contains("shard 1 is moving from"));
+    writeAndRead(cluster);
+  }
+
+  private void split(Cluster cluster, NodeProcess newcomer) throws Exception {
+    NodeProcess leader = cluster.node(1);
+    lead(leader, 0);
+    lead(leader, 1);
+    int printed = leader.output().length();
+    change(newcomer, "scale-out?shards=2");
+    awaitShards(List.of(leader, cluster.node(2), newcomer), List.of(0, 2, 3));
+    assertThat(leader.output().substring(printed)).contains("scale-out: ");
+    // A node whose fork differs would be outvoted, and copy the children, which have no hash then.
+    assertThat(forkHashes(newcomer)).hasSize(2).isEqualTo(forkHashes(leader));
+    writeAndRead(cluster);
+  }
+
+  private static List<String> forkHashes(NodeProcess node) {
+    return ask(node, "report").getConfigList("replicas").stream()
+        .filter(replica -> replica.getInt("shard") > 1)
+        .map(replica -> replica.getString("forkHash"))
+        .filter(hash -> !hash.isEmpty())
+        .sorted()
+        .toList();
+  }
+
+  /** Writes a scrape through each node, and reads all samples so far through each. */
+  private void writeAndRead(Cluster cluster) throws Exception {
+    for (NodeProcess node : cluster.nodes()) {
+      try (RaftTsdbClient client = node.onlyClient()) {
+        assertThat(client.write(RemoteWriteRequest.of(series(scrapes, scrapes + 1)), LIMIT))
+            .isEqualTo(new WriteOutcome.Acknowledged());
+      }
+      scrapes++;
+    }
+    for (NodeProcess node : cluster.nodes()) {
+      assertThat(stored(node))
+          .as(node.name())
+          .containsExactlyInAnyOrderElementsOf(series(0, scrapes));
+    }
+  }
+
+  private static List<TimeSeries> stored(NodeProcess node) throws Exception {
+    return Stored.read(node, METRIC, Consistency.LINEARIZABLE).series();
+  }
+
+  private List<TimeSeries> series(int firstScrape, int endScrape) {
+    return IntStream.range(0, SERIES)
+        .mapToObj(id ->
+            new TimeSeries(
+                Map.of(TimeSeries.METRIC_NAME, METRIC, "id", "" + id),
+                IntStream.range(firstScrape, endScrape).mapToObj(i -> sample(id, i)).toList()))
+        .toList();
+  }
+
+  private Sample sample(int id, int scrape) {
+    return Sample.of(startMs + scrape * SCRAPE_MS, value(id, scrape));
+  }
+
+  private static int value(int id, int scrape) {
+    return scrape * SERIES + id;
+  }
+
+  private static void awaitShards(List<NodeProcess> nodes, List<Integer> shards) {
+    for (NodeProcess node : nodes) {
+      node.await(
+          node.name() + " has the shards " + shards + ", and no split goes on",
+          LIMIT,
+          () -> node.shards().equals(shards) && !ask(node, "scale-out").getBoolean("inProgress"));
+    }
+  }
+
+  private static void lead(NodeProcess node, int shard) {
+    change(node, "leader?to=" + node.name() + "&shard=" + shard);
+  }
+
+  private static Config ask(NodeProcess node, String route) {
+    return parseString(get(node, "/api/v1/cluster/" + route));
+  }
+
+  private static void change(NodeProcess node, String route) {
+    post(node, "/api/v1/cluster/" + route);
+  }
+
+  private static String get(NodeProcess node, String path) {
+    return send(node, "GET", path);
+  }
+
+  private static String post(NodeProcess node, String path) {
+    return send(node, "POST", path);
+  }
+
+  /** A timeout shows the last of these, whose body says what the node was waiting for. */
+  private record Answer(int statusCode, String body) {
+    Answer(HttpResponse<String> response) {
+      this(response.statusCode(), response.body());
+    }
+  }
+
+  /** Asks again while the node says to, as the command line does. */
+  private static String send(NodeProcess node, String method, String path) {
+    Answer answer =
+        await(method + " " + path + " on " + node.name())
+            .atMost(LIMIT)
+            .until(
+                () -> new Answer(node.request(method, path)),
+                each -> each.statusCode() != 202 && each.statusCode() != 503);
+    assertThat(answer.statusCode()).as("%s: %s", path, answer.body()).isIn(200, 204);
+    return answer.body();
+  }
+}
