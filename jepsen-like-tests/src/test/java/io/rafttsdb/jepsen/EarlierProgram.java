@@ -44,12 +44,7 @@ public final class EarlierProgram {
     Path script = Path.of(CommandLineTest.launcher()).resolveSibling(SCRIPT);
     ServerProcess build = workshop.process("earlier-build", List.of(script.toString(), version));
     build.start();
-    try {
-      return awaitLauncher(build);
-    } catch (NoHistory e) {
-      System.out.println("skipped: " + e.getMessage()); // Maven only counts skipped tests
-      throw e;
-    }
+    return awaitLauncher(build);
   }
 
   static Path awaitLauncher(ServerProcess build) {

@@ -12,7 +12,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
-import io.rafttsdb.node.Slow;
+import io.rafttsdb.testing.Slow;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Plays a node of release 0.2.0: sends its requests to a real node, and expects the replies that
  * the release gave. The head of {@value #SCRIPT} explains the notation.
  */
+@Integration
 final class ReleasedExchangesTest {
 
   private static final String SCRIPT = "exchanges.txt";
