@@ -2,13 +2,12 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.testing.Nightly;
 import com.typesafe.config.Config;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.mutant.MutantGround;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.time.Duration;

@@ -33,6 +33,7 @@ class EarlierProgramTest {
         mkdir bin
         echo '#!/bin/sh' >bin/mvn
         echo '#!/bin/sh' >full/raft-tsdb
+        echo 'exec "$@"' >>full/raft-tsdb
         chmod -R u+x bin full
         cd full
         git init -q

@@ -2,10 +2,10 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.promql.RandomQueries;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Scope;
 import io.rafttsdb.testing.Seeds;
 import io.rafttsdb.testing.Slow;

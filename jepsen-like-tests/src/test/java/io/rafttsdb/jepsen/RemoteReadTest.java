@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -128,8 +129,8 @@ class RemoteReadTest {
 
   private static List<Map<String, String>> questions() {
     List<Map<String, String>> all = new ArrayList<>();
-    for (long seed = 1; seed <= QUERIES; seed++) {
-      String query = RandomQueries.comparable(seed, BEGIN_MS / 1000).query(1 + (int) seed % 3);
+    for (long seed : Seeds.take(QUERIES).toArray()) {
+      String query = RandomQueries.comparable(seed, BEGIN_MS / 1000).query(1 + (int) (seed % 3));
       if (!query.matches(KNOWN)) {
         all.add(seed % 2 == 0 ? instant(query, seed) : range(query, seed));
       }

@@ -2,7 +2,6 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.testing.Nightly;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.client.Consistency;
@@ -12,7 +11,7 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.api.BlockEncoding;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

@@ -20,6 +20,8 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Seeds;
 import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -41,10 +43,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Three nodes of release 0.1.0 are upgraded one by one, by the steps in docs/upgrading.md,
- * while they are written to and queried without pause. They have a series limit per metric and an
- * HA pair, and start in a state in which a restart without those steps makes them diverge. As long
- * as one old node is left, all apply each entry as it does.
+ * Three nodes of release 0.1.0 are upgraded one by one, by the steps in docs/upgrading.md, while
+ * they are written to and queried without pause. They have a series limit per metric and an HA
+ * pair, and start in a state in which a restart without those steps makes them diverge. As long as
+ * one old node is left, all apply each entry as it does.
  */
 @Slow
 class RollingUpgradeTest {
@@ -52,7 +54,7 @@ class RollingUpgradeTest {
   private static final String EARLIER = "0.1.0";
 
   private static final int EARLIER_VERSION = 5;
-  private static final long SEED = 12_031;
+  private static final long SEED = Seeds.first();
   private static final int STEP = 100;
 
   private static final int SERIES_OF_METRIC_MAX = 1_000;
@@ -85,7 +87,6 @@ class RollingUpgradeTest {
             .start();
     awaitVersion(cluster, EARLIER_VERSION);
     String window = leaveStateThatSnapshotsLack(cluster);
-    System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 2, 5, SEED));
     QueryLoad queries = workshop.use(new QueryLoad(cluster, load));
     load.awaitAcknowledged(STEP);
@@ -137,6 +138,7 @@ class RollingUpgradeTest {
   }
 
   @Test
+  @Nightly
   void applicationsMayBeUpgradedBeforeTheNodes() throws Exception {
     Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
     LinkedGround ground = new LinkedGround(workshop.ports(), earlier);
@@ -157,6 +159,7 @@ class RollingUpgradeTest {
   }
 
   @Test
+  @Nightly
   void applicationsMayBeUpgradedAfterTheNodes() throws Exception {
     Path libraries =
         new EarlierProgram(workshop, EARLIER).launcher().resolveSibling("node/target/lib/*");

@@ -34,7 +34,8 @@ final class ReleasedExchangesTest {
   private static final Pattern VARIABLE = Pattern.compile("\\$\\{(\\w+)}");
 
   /** Routes below /api/v1/cluster that no node asks another. */
-  private static final Set<String> OF_CLIENTS = Set.of("scrub", "placement", "scale-out", "recover-shard", "members/{name}/status");
+  private static final Set<String> OF_CLIENTS =
+      Set.of("scrub", "placement", "scale-out", "recover-shard", "members/{name}/status");
 
   private final Map<String, String> variables = new HashMap<>();
 
@@ -42,7 +43,10 @@ final class ReleasedExchangesTest {
   private record Exchange(String text) {
 
     List<String> lines(String mark) {
-      return text.lines().filter(line -> line.startsWith(mark + " ")).map(line -> line.substring(mark.length() + 1)).toList();
+      return text.lines()
+          .filter(line -> line.startsWith(mark + " "))
+          .map(line -> line.substring(mark.length() + 1))
+          .toList();
     }
 
     String joined(String mark) {
@@ -60,7 +64,11 @@ final class ReleasedExchangesTest {
 
   @Test
   void aNodeAnswersTheReleasedRequestsAsTheReleaseDid(@TempDir Path directory) throws Exception {
-    List<Exchange> exchanges = Stream.of(new String(ReleasedMessages.read(SCRIPT), UTF_8).split("\n\n", -1)).skip(1).map(Exchange::new).toList();
+    List<Exchange> exchanges =
+        Stream.of(new String(ReleasedMessages.read(SCRIPT), UTF_8).split("\n\n", -1))
+            .skip(1)
+            .map(Exchange::new)
+            .toList();
     try (NodesInProcess node = new NodesInProcess(directory, 1, "admin-api = true");
         HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       node.startAll();
@@ -74,7 +82,9 @@ final class ReleasedExchangesTest {
         HttpRequest request = request(exchange, node);
         boolean waits = !exchange.lines("?").isEmpty();
         if (waits) {
-          await(exchange.joined("?")).atMost(NodesInProcess.LIMIT).untilAsserted(() -> assertReply(exchange, send(client, request)));
+          await(exchange.joined("?"))
+              .atMost(NodesInProcess.LIMIT)
+              .untilAsserted(() -> assertReply(exchange, send(client, request)));
         } else {
           assertReply(exchange, send(client, request));
         }
@@ -87,7 +97,8 @@ final class ReleasedExchangesTest {
       String[] parts = route.split(" /api/v1/cluster/", 2);
       if (parts.length == 2 && !OF_CLIENTS.contains(parts[1])) {
         String pattern = route.replaceAll("\\{.*?}", "[^/]+") + "(\\?.*)?";
-        assertThat(exchanges).withFailMessage("add %s to %s, or to the routes of clients", route, SCRIPT)
+        assertThat(exchanges)
+            .withFailMessage("add %s to %s, or to the routes of clients", route, SCRIPT)
             .anyMatch(exchange -> exchange.requestLine().matches(pattern));
       }
     }
@@ -95,17 +106,22 @@ final class ReleasedExchangesTest {
 
   private HttpRequest request(Exchange exchange, NodesInProcess node) throws IOException {
     String[] line = filled(exchange.requestLine()).split(" ", 2);
-    HttpRequest.Builder request = HttpRequest.newBuilder(node.uri(0, line[1]))
-        .method(line[0], HttpRequest.BodyPublishers.ofByteArray(bytes(exchange.joined(">>"))))
-        .header("X-Raft-Tsdb-To", self());
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(node.uri(0, line[1]))
+            .method(line[0], HttpRequest.BodyPublishers.ofByteArray(bytes(exchange.joined(">>"))))
+            .header("X-Raft-Tsdb-To", self());
     headers(exchange.lines(">")).forEach(request::setHeader);
     return request.build();
   }
 
   /** A job that takes long is answered with 202, and asked for again. */
   private static HttpResponse<String> send(HttpClient client, HttpRequest request) {
-    return await(request.toString()).pollDelay(Duration.ZERO).atMost(NodesInProcess.LIMIT)
-        .until(() -> client.send(request, HttpResponse.BodyHandlers.ofString()), reply -> reply.statusCode() != 202);
+    return await(request.toString())
+        .pollDelay(Duration.ZERO)
+        .atMost(NodesInProcess.LIMIT)
+        .until(
+            () -> client.send(request, HttpResponse.BodyHandlers.ofString()),
+            reply -> reply.statusCode() != 202);
   }
 
   private void assertReply(Exchange exchange, HttpResponse<String> reply) throws IOException {
@@ -119,19 +135,25 @@ final class ReleasedExchangesTest {
     }
     Set<String> varying = exchange.varying();
     assertThat(reply.headers().firstValue("X-Raft-Tsdb-From")).as(shown).contains(self());
-    headers(exchange.lines("<")).forEach((name, value) ->
-        assertThat(reply.headers().allValues(name)).as("%s: %s in %s", name, value, shown)
-            .anyMatch(found -> varying.contains(name) || found.equals(value)));
+    headers(exchange.lines("<"))
+        .forEach((name, value) ->
+            assertThat(reply.headers().allValues(name))
+                .as("%s: %s in %s", name, value, shown)
+                .anyMatch(found -> varying.contains(name) || found.equals(value)));
     String released = filled(exchange.joined("<<"));
     if (released.startsWith("{")) {
-      assertThat(ReleasedMessages.fields(reply.body(), varying)).as(shown).containsAllEntriesOf(ReleasedMessages.fields(released, varying));
+      assertThat(ReleasedMessages.fields(reply.body(), varying))
+          .as(shown)
+          .containsAllEntriesOf(ReleasedMessages.fields(released, varying));
     } else if (!varying.contains("body")) {
       assertThat(reply.body().strip()).as(shown).isEqualTo(released);
     }
   }
 
   private Map<String, String> headers(List<String> head) {
-    return head.stream().skip(1).map(line -> filled(line).split(":", 2))
+    return head.stream()
+        .skip(1)
+        .map(line -> filled(line).split(":", 2))
         .collect(Collectors.toMap(header -> header[0], header -> header[1].strip()));
   }
 
@@ -149,6 +171,8 @@ final class ReleasedExchangesTest {
   }
 
   private String filled(String text) {
-    return VARIABLE.matcher(text).replaceAll(found -> Objects.requireNonNull(variables.get(found.group(1)), found.group()));
+    return VARIABLE
+        .matcher(text)
+        .replaceAll(found -> Objects.requireNonNull(variables.get(found.group(1)), found.group()));
   }
 }

@@ -45,7 +45,10 @@ public final class ReleasedMessages {
       String file, T message, Function<T, JsonObject> writer, JsonObject.Reader<T> reader)
       throws IOException {
     assertMessage(
-        file, message, each -> writer.apply(each).toBytes(), json -> JsonObject.parse(json, reader));
+        file,
+        message,
+        each -> writer.apply(each).toBytes(),
+        json -> JsonObject.parse(json, reader));
   }
 
   /** JSON may have gained fields; anything else must be equal. Returns the released bytes. */
@@ -86,7 +89,8 @@ public final class ReleasedMessages {
           String type = token.isBoolean() ? "BOOLEAN" : token.name();
           fields.put(path, varies ? type : type + " " + parser.getText());
         } else if (token.isStructEnd()) {
-          fields.put(path, token == JsonToken.END_ARRAY && !varies ? "list of " + entries : token.name());
+          fields.put(
+              path, token == JsonToken.END_ARRAY && !varies ? "list of " + entries : token.name());
         }
         entries = parser.getParsingContext().getEntryCount();
       }

@@ -16,7 +16,9 @@ final class ReleasedMessagesTest {
   private static final String FILE = "cluster/block-files.json";
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', value = {"sizeBytes | size", "7 | \"7\"", "7 | 7.0", "7 | 8", "7 | null", "] | ,{}]"})
+  @CsvSource(
+      delimiter = '|',
+      value = {"sizeBytes | size", "7 | \"7\"", "7 | 7.0", "7 | 8", "7 | null", "] | ,{}]"})
   void anotherNameTypeOrValueFails(String before, String after) throws IOException {
     byte[] changed = changed(before, after);
     assertThatThrownBy(() -> assertWritten(FILE, changed)).isInstanceOf(AssertionError.class);

@@ -23,14 +23,14 @@ final class InstantRankingTest {
   private final PromQl engine = new PromQl(QueryLimits.DEFAULT, EnumSet.noneOf(Feature.class));
   private final MemorySource source = new MemorySource();
 
-  @SeededTest(24)
+  @SeededTest(value = 24, quick = 24)
   void keepsTheFirstOfEachSortedGroup(long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < 60; i++) {
       Labels labels = Labels.of("__name__", "m", "i", "i" + i, "zone", "z" + random.nextInt(6));
       source.add(labels, 0, Double.doubleToRawLongBits(VALUES[random.nextInt(VALUES.length)]));
     }
-    long k = seed / 2;
+    long k = seed / 2 % 12;
     int sign = seed % 2 == 0 ? -1 : 1;
     Map<String, List<Element>> groups = new LinkedHashMap<>();
     for (Element each : query("m")) {

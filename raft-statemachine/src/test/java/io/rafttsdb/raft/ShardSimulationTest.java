@@ -3,11 +3,11 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.rafttsdb.testing.Nightly;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;

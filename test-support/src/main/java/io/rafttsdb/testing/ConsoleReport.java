@@ -6,6 +6,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -27,7 +28,12 @@ public final class ConsoleReport implements TestExecutionListener {
   private static final Pattern SEEDED = Pattern.compile(Seeds.NAME_PREFIX + "(\\d+)");
   private static final Pattern PLAIN_WORD = Pattern.compile("[\\w./,:-]+");
 
+  /** They name what tests compare with. {@code .ci/setup} sets them, and a user's shell may not. */
+  private static final List<String> VARIABLES =
+      List.of("PROMETHEUS_HOME", "VICTORIAMETRICS_HOME", "MIXINS_HOME");
+
   private final Properties properties;
+  private final Map<String, String> environment;
   private final Consumer<String> console;
 
   /** The cases of a parameterized test would repeat their line. */
@@ -39,14 +45,16 @@ public final class ConsoleReport implements TestExecutionListener {
   public ConsoleReport() {
     this(
         (Properties) System.getProperties().clone(),
+        System.getenv(),
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8)::println);
     // A misspelt value must end the run, and not select the default tests.
     var _ = Scope.current();
     var _ = Seeds.first();
   }
 
-  ConsoleReport(Properties properties, Consumer<String> console) {
+  ConsoleReport(Properties properties, Map<String, String> environment, Consumer<String> console) {
     this.properties = properties;
+    this.environment = environment;
     this.console = console;
   }
 
@@ -89,7 +97,14 @@ public final class ConsoleReport implements TestExecutionListener {
     if (seeded.matches()) {
       options.put(Seeds.PROPERTY, seeded.group(1) + ".." + seeded.group(1));
     }
-    StringBuilder command = new StringBuilder("./raft-tsdb test");
+    StringBuilder command = new StringBuilder();
+    for (String name : VARIABLES) {
+      String value = environment.get(name);
+      if (value != null) {
+        command.append(name).append('=').append(quoted(value)).append(' ');
+      }
+    }
+    command.append("./raft-tsdb test");
     String module = options.remove("test.module");
     if (module != null) {
       command.append(" -pl :").append(module).append(" -am");

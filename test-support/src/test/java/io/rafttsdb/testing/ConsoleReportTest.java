@@ -17,7 +17,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 final class ConsoleReportTest {
 
   private static final String REPEAT =
-      "A test failed. To repeat it: ./raft-tsdb test -pl :node -am -Drafttsdb.rows='a|b' -Dtest=";
+      "A test failed. To repeat it: PROMETHEUS_HOME=/opt/prometheus"
+          + " ./raft-tsdb test -pl :node -am -Drafttsdb.rows='a|b' -Dtest=";
 
   static final class FailsForOneSeed {
     @SeededTest(value = 2, regressions = 9_876_543_210L)
@@ -76,7 +77,10 @@ final class ConsoleReportTest {
             LauncherConfig.builder().enableTestExecutionListenerAutoRegistration(false).build())
         .execute(
             LauncherDiscoveryRequestBuilder.request().selectors(selectClass(tests)).build(),
-            new ConsoleReport(properties, lines::add));
+            new ConsoleReport(
+                properties,
+                Map.of("PROMETHEUS_HOME", "/opt/prometheus", "TOKEN", "secret"),
+                lines::add));
     return lines;
   }
 }

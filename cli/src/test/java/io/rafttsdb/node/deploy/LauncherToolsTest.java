@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.node.deploy.FreshMachine.Run;
 import io.rafttsdb.node.deploy.ToolMirror.Fault;
+import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the launcher finds or fetches a JDK and Maven. Every path has a blank in it. */
+@Integration
 final class LauncherToolsTest {
 
   private static final String BOTH = "a JDK 99 (with javac) and Maven 3.8 or newer";
@@ -62,7 +64,8 @@ final class LauncherToolsTest {
     assertThat(machine.launch("demo").exitsWith(0).err()).isEmpty();
     assertThat(mirror.downloads()).hasSize(2);
     assertThat(mirror.downloads().getFirst())
-        .matches("/temurin/jdk-(25.*)%2B(\\d+)/OpenJDK25U-jdk_" + platform + "_hotspot_\\1_\\2.tar.gz");
+        .matches(
+            "/temurin/jdk-(25.*)%2B(\\d+)/OpenJDK25U-jdk_" + platform + "_hotspot_\\1_\\2.tar.gz");
     assertThat(mirror.downloads().getLast())
         .matches("/maven/(3.*)/binaries/apache-maven-\\1-bin.tar.gz");
   }

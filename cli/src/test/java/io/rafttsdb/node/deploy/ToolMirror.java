@@ -72,7 +72,9 @@ final class ToolMirror implements AutoCloseable {
         sendArchive(exchange, archive);
       } else if (fault != Fault.NO_CHECKSUM && path.endsWith(isMaven ? ".sha512" : ".sha256.txt")) {
         String text =
-            isMaven ? checksum("SHA-512", archive) : checksum("SHA-256", archive) + "  jdk.tar.gz\n";
+            isMaven
+                ? checksum("SHA-512", archive)
+                : checksum("SHA-256", archive) + "  jdk.tar.gz\n";
         exchange.sendResponseHeaders(200, 0);
         exchange.getResponseBody().write(text.getBytes(UTF_8));
       } else {

@@ -45,9 +45,8 @@ final class DetectorProcess {
    * @param home the checkout, in which the tests look for its scripts
    * @param directory gets what the tests print, and their files until they end
    * @param classes come first on the class path; may be missing
-   * @param address last byte of the loopback address that the tests have for themselves
    */
-  static Result run(Detector detector, Path home, Path directory, Path classes, int address)
+  static Result run(Detector detector, Path home, Path directory, Path classes)
       throws IOException, InterruptedException {
     Path files = Files.createDirectories(directory.resolve("tmp"));
     List<String> command =
@@ -63,8 +62,7 @@ final class DetectorProcess {
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-Djava.io.tmpdir=" + files,
-                "-Drafttsdb.workshop=" + files,
-                "-Drafttsdb.test.fork=" + address));
+                "-Drafttsdb.workshop=" + files));
     detector.properties().forEach(property -> command.add("-D" + property));
     command.addAll(
         List.of(

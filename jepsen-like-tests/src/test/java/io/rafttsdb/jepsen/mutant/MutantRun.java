@@ -42,9 +42,6 @@ final class MutantRun implements Callable<Integer> {
 
   private final PrintStream print = System.out;
 
-  /** Last byte of the loopback address of the next process: tests beside it have others. */
-  private int address = 100;
-
   public static void main(String[] arguments) {
     System.exit(new CommandLine(new MutantRun()).execute(arguments));
   }
@@ -110,8 +107,7 @@ final class MutantRun implements Callable<Integer> {
   }
 
   private Callable<Result> run(Detector detector, Path directory) {
-    int own = address++;
-    return () -> DetectorProcess.run(detector, home, directory, directory.resolve("classes"), own);
+    return () -> DetectorProcess.run(detector, home, directory, directory.resolve("classes"));
   }
 
   private Callable<Result> run(Mutant mutant, Path directory) {

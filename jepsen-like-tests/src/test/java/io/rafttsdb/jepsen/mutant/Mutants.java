@@ -15,8 +15,9 @@ final class Mutants {
   /** More seeds than a build runs, since only about one in four finds the rarest mistake. */
   private static final Detector MIXED_SIMULATION =
       Detector.of(
-          "io.rafttsdb.node.simulation.MixedSimulationTest"
-              + "#replicasAgreeAndKeepWhatWasAcknowledged");
+              "io.rafttsdb.node.simulation.MixedSimulationTest"
+                  + "#replicasAgreeAndKeepWhatWasAcknowledged")
+          .with("test.seed=0..23");
 
   private Mutants() {}
 

@@ -22,22 +22,38 @@ import org.junit.jupiter.api.Test;
 final class ReleasedBackupMessagesTest {
 
   private static final Ulid ULID = new Ulid(1, 2);
-  private static final BackupBlock BLOCK = new BackupBlock(ULID, 10, 20, new BlockFacts(new Digest(1, 2, 3, 4), 5, 6, 7, 8),
-      BlockEncoding.DENSE, new BackupBlock.Source(new Digest(5, 6, 7, 8), new Digest(9, 10, 11, 12)));
+  private static final BackupBlock BLOCK =
+      new BackupBlock(
+          ULID,
+          10,
+          20,
+          new BlockFacts(new Digest(1, 2, 3, 4), 5, 6, 7, 8),
+          BlockEncoding.DENSE,
+          new BackupBlock.Source(new Digest(5, 6, 7, 8), new Digest(9, 10, 11, 12)));
 
   /** {@link BackupDescriptionTest} has golden files without these fields. */
   @Test
   void aShareWithAllOptionalFields() throws IOException {
-    ShardBackup shard = new ShardBackup(3, 17, new Settings(7_200_000, 60_000), 20, 19, List.of(BLOCK), List.of(ULID));
-    assertJson("backup/share.json", new BackupDescription("share-" + ULID, new UUID(3, 4).toString(), "node1", List.of(shard), null),
-        BackupDescription::toJson, BackupDescription::from);
+    ShardBackup shard =
+        new ShardBackup(
+            3, 17, new Settings(7_200_000, 60_000), 20, 19, List.of(BLOCK), List.of(ULID));
+    assertJson(
+        "backup/share.json",
+        new BackupDescription(
+            "share-" + ULID, new UUID(3, 4).toString(), "node1", List.of(shard), null),
+        BackupDescription::toJson,
+        BackupDescription::from);
   }
 
   @Test
   void anOrder() throws IOException {
-    JobEndpoint.Order order = new JobEndpoint.Order(ULID, Imports.KNOWN_JOB, List.of(1, 2), new JsonObject().with("id", ULID.toString()));
+    JobEndpoint.Order order =
+        new JobEndpoint.Order(
+            ULID, Imports.KNOWN_JOB, List.of(1, 2), new JsonObject().with("id", ULID.toString()));
     byte[] released = assertWritten("backup/order.json", order.toJson().toBytes());
-    assertThat(JsonObject.parse(released, JobEndpoint.Order::of)).usingRecursiveComparison().isEqualTo(order);
+    assertThat(JsonObject.parse(released, JobEndpoint.Order::of))
+        .usingRecursiveComparison()
+        .isEqualTo(order);
   }
 
   @Test
@@ -49,7 +65,8 @@ final class ReleasedBackupMessagesTest {
 
   @Test
   void theResultsOfAnImportTravelByName() {
-    assertThat(Imports.Result.values()).extracting(Imports.Result::name)
+    assertThat(Imports.Result.values())
+        .extracting(Imports.Result::name)
         .containsExactlyInAnyOrder("REPAIRED", "IMPORTED", "CONFLICTING", "PRESENT", "EMPTY");
   }
 }

@@ -46,7 +46,8 @@ final class ReleasedClusterMessagesTest {
       new MemberAddress("node1", new Address("::1", 9090), new Address("h1", 10090));
   private static final List<ClusterMember> MEMBERS = List.of(new ClusterMember(NODE, LIFE));
 
-  private static <T> void assertBothForms(String name, PeerMessage<T> kind, T message) throws IOException {
+  private static <T> void assertBothForms(String name, PeerMessage<T> kind, T message)
+      throws IOException {
     String file = "cluster/" + name;
     assertMessage(file + ".json", message, kind::json, json -> kind.read("application/json", json));
     assertMessage(file + ".txt", message, kind::text, text -> kind.read("text/plain", text));
@@ -56,8 +57,11 @@ final class ReleasedClusterMessagesTest {
   void identities() throws IOException {
     assertIdentity("empty", new Identity.Empty("node1"));
     assertIdentity("prepared", new Identity.Prepared("node1", "a1", "b2"));
-    assertIdentity("founded", new Identity.Joined(CLUSTER, "node1", PLACED, MEMBERS, Identity.Origin.FOUNDED, 11));
-    assertIdentity("added", new Identity.Joined(CLUSTER, "node1", ON_ALL, MEMBERS, Identity.Origin.ADDED));
+    assertIdentity(
+        "founded",
+        new Identity.Joined(CLUSTER, "node1", PLACED, MEMBERS, Identity.Origin.FOUNDED, 11));
+    assertIdentity(
+        "added", new Identity.Joined(CLUSTER, "node1", ON_ALL, MEMBERS, Identity.Origin.ADDED));
     assertIdentity("removed", new Identity.Removed(CLUSTER, "node1", "a1"));
   }
 
@@ -69,8 +73,12 @@ final class ReleasedClusterMessagesTest {
   void foundingAndJoining() throws IOException {
     for (ClusterShape shape : List.of(ON_ALL, PLACED)) {
       String suffix = shape.equals(PLACED) ? "-placed" : "";
-      assertBothForms("prepare" + suffix, PeerMessage.PREPARE, new PrepareRequest("a1", List.of(NODE), shape));
-      assertBothForms("invitation" + suffix, PeerMessage.INVITATION, new Invitation(CLUSTER, shape, NODE, MEMBERS));
+      assertBothForms(
+          "prepare" + suffix, PeerMessage.PREPARE, new PrepareRequest("a1", List.of(NODE), shape));
+      assertBothForms(
+          "invitation" + suffix,
+          PeerMessage.INVITATION,
+          new Invitation(CLUSTER, shape, NODE, MEMBERS));
     }
   }
 
@@ -78,15 +86,30 @@ final class ReleasedClusterMessagesTest {
   void starts() throws IOException {
     StartHistory history = new StartHistory(List.of(new StartMark(7, LIFE, 3)));
     StartMark remembered = new StartMark(5, "fedcba9876543210", 2);
-    assertJson("cluster/starts.json", new StartMessage("node1-" + LIFE, history, remembered), PeerJson::of, PeerJson::startMessage);
-    assertJson("cluster/starts-first.json", new StartMessage("node1-" + LIFE, history, null), PeerJson::of, PeerJson::startMessage);
+    assertJson(
+        "cluster/starts.json",
+        new StartMessage("node1-" + LIFE, history, remembered),
+        PeerJson::of,
+        PeerJson::startMessage);
+    assertJson(
+        "cluster/starts-first.json",
+        new StartMessage("node1-" + LIFE, history, null),
+        PeerJson::of,
+        PeerJson::startMessage);
   }
 
   @Test
   void statesAndBlocks() throws IOException {
-    assertBothForms("check", PeerMessage.CONSISTENCY, new ConsistencyReport(17, 9, List.of(new StateHash(5, ULID, DIGEST))));
-    assertBothForms("built-blocks", PeerMessage.BUILT_BLOCKS, Map.of(ULID, new BlockFacts(DIGEST, 1, 2, 3, 4)));
-    assertBothForms("block-files", PeerMessage.BLOCK_FILES, List.of(new BlockFile("index", 7), new BlockFile("meta.json", 9)));
+    assertBothForms(
+        "check",
+        PeerMessage.CONSISTENCY,
+        new ConsistencyReport(17, 9, List.of(new StateHash(5, ULID, DIGEST))));
+    assertBothForms(
+        "built-blocks", PeerMessage.BUILT_BLOCKS, Map.of(ULID, new BlockFacts(DIGEST, 1, 2, 3, 4)));
+    assertBothForms(
+        "block-files",
+        PeerMessage.BLOCK_FILES,
+        List.of(new BlockFile("index", 7), new BlockFile("meta.json", 9)));
   }
 
   @Test
@@ -94,11 +117,16 @@ final class ReleasedClusterMessagesTest {
     long unknown = MembersReport.UNKNOWN;
     Member voter = new Member("node1", LIFE, "h1:10090", "h1:9090");
     Member listener = new Member("node2", LIFE, "h2:10090", "h2:9090");
-    List<MembersReport.Line> lines = List.of(
-        new MembersReport.Line(voter, "voter", true, 9, 7, 2, 30),
-        new MembersReport.Line(listener, "listener", false, unknown, unknown, unknown, unknown));
-    assertMessage("cluster/members.json", new MembersReport(CLUSTER.toString(), 5, true, "adding node2", lines),
-        report -> report.toJson().toBytes(), MembersReport::parse);
+    List<MembersReport.Line> lines =
+        List.of(
+            new MembersReport.Line(voter, "voter", true, 9, 7, 2, 30),
+            new MembersReport.Line(
+                listener, "listener", false, unknown, unknown, unknown, unknown));
+    assertMessage(
+        "cluster/members.json",
+        new MembersReport(CLUSTER.toString(), 5, true, "adding node2", lines),
+        report -> report.toJson().toBytes(),
+        MembersReport::parse);
   }
 
   /** Only a running node writes a status or a digest: ReleasedExchangesTest checks that side. */
@@ -107,12 +135,15 @@ final class ReleasedClusterMessagesTest {
     ShardView view = new ShardView(Map.of(1, 4096L), Map.of(1, "node2-" + LIFE), Set.of("node2"));
     assertJson("cluster/shard-view.json", view, ShardView::toJson, ShardView::of);
     assertThat(NodeState.parse(ReleasedMessages.read("cluster/status.json"), 0, 0))
-        .isEqualTo(new NodeState(LIFE, "follower", false, 17, false, 8192, 3, 99, 0, Duration.ZERO, view));
+        .isEqualTo(
+            new NodeState(LIFE, "follower", false, 17, false, 8192, 3, 99, 0, Duration.ZERO, view));
     assertThat(digest("digest.json")).isEqualTo(new DigestReport(17, OptionalLong.of(-5), true));
-    assertThat(digest("digest-unknown.json")).isEqualTo(new DigestReport(17, OptionalLong.empty(), false));
+    assertThat(digest("digest-unknown.json"))
+        .isEqualTo(new DigestReport(17, OptionalLong.empty(), false));
   }
 
   private static DigestReport digest(String file) throws IOException {
-    return JsonObject.parse(ReleasedMessages.read("cluster/" + file), ConsistencyEndpoints::digestReport);
+    return JsonObject.parse(
+        ReleasedMessages.read("cluster/" + file), ConsistencyEndpoints::digestReport);
   }
 }

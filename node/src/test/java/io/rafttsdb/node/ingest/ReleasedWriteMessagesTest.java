@@ -30,24 +30,35 @@ final class ReleasedWriteMessagesTest {
     refusals.addDuplicateFloat();
     WriteReply refused = WriteReply.of(refusals);
     // One header each, since their order is not fixed.
-    HttpReply joined = JoinedReplies.join(List.of(
-        HttpReply.noContent().withHeader(WriteReply.Written.SAMPLES, "7"), refused.http(), refused.withPositions().http()));
-    byte[] released = assertWritten("write/joined-replies.bin", ((HttpReply.Bytes) joined.body()).bytes());
+    HttpReply joined =
+        JoinedReplies.join(
+            List.of(
+                HttpReply.noContent().withHeader(WriteReply.Written.SAMPLES, "7"),
+                refused.http(),
+                refused.withPositions().http()));
+    byte[] released =
+        assertWritten("write/joined-replies.bin", ((HttpReply.Bytes) joined.body()).bytes());
 
     List<PeerReply> replies = JoinedReplies.split(received(released), 3);
     assertThat(replies).extracting(PeerReply::status).containsExactly(204, 400, 400);
     assertThat(WriteReply.Written.of(replies.getFirst()).samples()).isEqualTo(7);
     for (PeerReply reply : replies.subList(1, 3)) {
-      assertThat(Refusals.of(reply)).extracting(Refusals::count, Refusals::duplicates, Refusals::text).containsExactly(2L, 1L, refusals.text());
+      assertThat(Refusals.of(reply))
+          .extracting(Refusals::count, Refusals::duplicates, Refusals::text)
+          .containsExactly(2L, 1L, refusals.text());
     }
-    assertThat(Refusals.of(replies.getLast()).positions()).usingRecursiveComparison().isEqualTo(refusals.positions());
+    assertThat(Refusals.of(replies.getLast()).positions())
+        .usingRecursiveComparison()
+        .isEqualTo(refusals.positions());
   }
 
   private static PeerReply received(byte[] body) throws Exception {
-    Router router = Router.builder().get("/", _ -> HttpReply.of(200, HttpReply.BINARY, body)).build();
+    Router router =
+        Router.builder().get("/", _ -> HttpReply.of(200, HttpReply.BINARY, body)).build();
     try (HttpServer server = PlainServer.start(router);
         PeerTransport transport = new PeerTransport(null, () -> false)) {
-      PeerAddress leader = new PeerAddress("localhost:" + server.address().getPort(), PeerName.called("leader"));
+      PeerAddress leader =
+          new PeerAddress("localhost:" + server.address().getPort(), PeerName.called("leader"));
       return transport.call(PeerRequest.get(leader, "/", Duration.ofMinutes(1)));
     }
   }

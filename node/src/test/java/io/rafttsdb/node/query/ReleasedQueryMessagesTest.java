@@ -34,16 +34,20 @@ final class ReleasedQueryMessagesTest {
   @Test
   void theSummaryOfAHead() throws IOException {
     SummarizeHead head = new SummarizeHead(10);
-    SummarizeHead.Summary summary = new SummarizeHead.Summary(new HeadStats(1, 2, 3, 4, 5, 6, 7),
-        List.of(new Cardinality.Count("m", 8)), List.of(new Cardinality.Count("id=1", 9)),
-        List.of(new SummarizeHead.LabelSummary("id", 10, 11, List.of(12L, 13L))));
+    SummarizeHead.Summary summary =
+        new SummarizeHead.Summary(
+            new HeadStats(1, 2, 3, 4, 5, 6, 7),
+            List.of(new Cardinality.Count("m", 8)),
+            List.of(new Cardinality.Count("id=1", 9)),
+            List.of(new SummarizeHead.LabelSummary("id", 10, 11, List.of(12L, 13L))));
     assertThat(SummarizeHead.readRequest(sent("head", head))).isEqualTo(head);
     assertThat(answered("head", head, summary)).isEqualTo(summary);
   }
 
   @Test
   void blocks() throws IOException {
-    List<ListBlocks.Block> blocks = List.of(new ListBlocks.Block(new Ulid(1, 2), 3, 4, 5, 6, 7, 8, List.of(new Ulid(9, 10))));
+    List<ListBlocks.Block> blocks =
+        List.of(new ListBlocks.Block(new Ulid(1, 2), 3, 4, 5, 6, 7, 8, List.of(new Ulid(9, 10))));
     sent("blocks", new ListBlocks());
     assertThat(answered("blocks", new ListBlocks(), blocks)).isEqualTo(blocks);
   }
@@ -51,8 +55,9 @@ final class ReleasedQueryMessagesTest {
   /** The rate of a gauge adds an annotation to the answer. */
   @Test
   void everyAggregationThatIsPushedDown() {
-    String query = "sum by (job) (m) + avg without (id) (m) + min by (job) (m) + max by (job) (rate(m[2m]))"
-        + " + count by (job) (m) + group by (job) (m)";
+    String query =
+        "sum by (job) (m) + avg without (id) (m) + min by (job) (m) + max by (job) (rate(m[2m]))"
+            + " + count by (job) (m) + group by (job) (m)";
     Shard shard = new Shard();
     shard.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
     SampleBatch.Builder batch = new SampleBatch.Builder();
@@ -102,7 +107,8 @@ final class ReleasedQueryMessagesTest {
       try {
         AggregateSeries asked = new AggregateSeries(engine, selections, plainCount, request);
         AggregateSeries received = AggregateSeries.readRequest(engine, sent("aggregate", asked));
-        AggregateSeries.Result result = answered("aggregate", asked, received.run(shard, RequestBudget.UNLIMITED));
+        AggregateSeries.Result result =
+            answered("aggregate", asked, received.run(shard, RequestBudget.UNLIMITED));
         return new Selected(result.plain().series(), List.of(result.aggregates()));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -118,13 +124,16 @@ final class ReleasedQueryMessagesTest {
     return in;
   }
 
-  private static <T> T answered(String name, ShardOperation<T> operation, T result) throws IOException {
+  private static <T> T answered(String name, ShardOperation<T> operation, T result)
+      throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     operation.writeResult(result, new WireWriter(bytes));
     return operation.readResult(released(name + "-result.bin", bytes));
   }
 
-  private static WireReader released(String file, ByteArrayOutputStream written) throws IOException {
-    return new WireReader(assertWritten("read/" + file, written.toByteArray()), RequestBudget.UNLIMITED);
+  private static WireReader released(String file, ByteArrayOutputStream written)
+      throws IOException {
+    return new WireReader(
+        assertWritten("read/" + file, written.toByteArray()), RequestBudget.UNLIMITED);
   }
 }

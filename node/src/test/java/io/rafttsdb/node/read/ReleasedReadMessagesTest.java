@@ -28,27 +28,33 @@ import org.junit.jupiter.api.Test;
 final class ReleasedReadMessagesTest {
 
   private static final Labels SECOND = Labels.of("__name__", "m", "id", "1");
-  private static final List<Matcher> MATCHERS = List.of(
-      new Matcher(Matcher.Type.EQUAL, "__name__", "m"),
-      new Matcher(Matcher.Type.NOT_EQUAL, "id", "0"),
-      new Matcher(Matcher.Type.REGEX, "id", ".+"),
-      new Matcher(Matcher.Type.NOT_REGEX, "id", "2|ä"));
+  private static final List<Matcher> MATCHERS =
+      List.of(
+          new Matcher(Matcher.Type.EQUAL, "__name__", "m"),
+          new Matcher(Matcher.Type.NOT_EQUAL, "id", "0"),
+          new Matcher(Matcher.Type.REGEX, "id", ".+"),
+          new Matcher(Matcher.Type.NOT_REGEX, "id", "2|ä"));
   private static final List<Selection> SELECTIONS = List.of(new Selection(MATCHERS, -5, 9_000));
 
   private final ServedShard served = new ServedShard(3, 4);
 
   @Test
   void series() throws IOException {
-    List<SeriesView> series = ask("select", new SelectSeries(SELECTIONS, 10, true)).series().getFirst();
+    List<SeriesView> series =
+        ask("select", new SelectSeries(SELECTIONS, 10, true)).series().getFirst();
     assertThat(series).extracting(SeriesView::labels).containsExactly(SECOND);
-    assertThat(series.getFirst().chunks().next()).extracting("minMs", "maxMs").containsExactly(0L, 3_000L);
+    assertThat(series.getFirst().chunks().next())
+        .extracting("minMs", "maxMs")
+        .containsExactly(0L, 3_000L);
     assertThat(ask("select-labels", new SelectSeries(SELECTIONS, 10, false)).series().getFirst())
-        .extracting(SeriesView::labels).containsExactly(SECOND);
+        .extracting(SeriesView::labels)
+        .containsExactly(SECOND);
   }
 
   @Test
   void labels() throws IOException {
-    assertThat(ask("label-names", new FindLabels(null, SELECTIONS))).containsExactly("__name__", "id");
+    assertThat(ask("label-names", new FindLabels(null, SELECTIONS)))
+        .containsExactly("__name__", "id");
     assertThat(ask("label-values", new FindLabels("id", SELECTIONS))).containsExactly("1");
   }
 
@@ -57,13 +63,23 @@ final class ReleasedReadMessagesTest {
     FindExemplars find = new FindExemplars(List.of(MATCHERS), -5, 9_000);
     assertThat(ask("exemplars", find))
         .isEqualTo(find.run(new ShardView(served.shard, null), RequestBudget.UNLIMITED))
-        .asString().contains("trace");
+        .asString()
+        .contains("trace");
   }
 
   @Test
   void aProbeOfARuleWithATokenAUserAndAMark() throws IOException {
-    ReadTarget target = new ReadTarget(ServedShard.NUMBER, new Piece(1, 2), new Freshness(Consistency.LINEARIZABLE, null, 9), Duration.ofSeconds(2), Duration.ofMinutes(1), true);
-    Question<Boolean> question = new Question<>(new Probe(), UserLabel.parse("id=1"), new Mark(3L, 1), RequestBudget.UNLIMITED);
+    ReadTarget target =
+        new ReadTarget(
+            ServedShard.NUMBER,
+            new Piece(1, 2),
+            new Freshness(Consistency.LINEARIZABLE, null, 9),
+            Duration.ofSeconds(2),
+            Duration.ofMinutes(1),
+            true);
+    Question<Boolean> question =
+        new Question<>(
+            new Probe(), UserLabel.parse("id=1"), new Mark(3L, 1), RequestBudget.UNLIMITED);
     byte[] request = ShardReadClient.request(target, question, BudgetScope.unlimited());
     assertThat(exchange("probe", request, new Probe()).moment())
         .isEqualTo(new ShardMoment(1, new Mark(3L, 1), Long.MAX_VALUE, ShardMoment.Phase.OPEN));
@@ -76,8 +92,10 @@ final class ReleasedReadMessagesTest {
     frames.heartbeat();
     frames.fail(new ReplicaMiss(ReplicaMiss.Kind.BUSY, "no memory"));
     byte[] released = assertWritten("read/miss.bin", bytes.toByteArray());
-    assertThatThrownBy(() -> read(released, new Probe())).hasMessage("no memory")
-        .isInstanceOfSatisfying(ReplicaMiss.class, e -> assertThat(e.kind()).isEqualTo(ReplicaMiss.Kind.BUSY));
+    assertThatThrownBy(() -> read(released, new Probe()))
+        .hasMessage("no memory")
+        .isInstanceOfSatisfying(
+            ReplicaMiss.class, e -> assertThat(e.kind()).isEqualTo(ReplicaMiss.Kind.BUSY));
   }
 
   @Test
@@ -86,13 +104,22 @@ final class ReleasedReadMessagesTest {
     new FrameOutput(bytes).fail(new ApiError(ApiError.Type.EXECUTION, "too many series"));
     byte[] released = assertWritten("read/error.bin", bytes.toByteArray());
     assertThatThrownBy(() -> read(released, new Probe()))
-        .isInstanceOfSatisfying(ApiError.Unchecked.class, e -> assertThat(ApiError.of(e)).hasMessage("too many series").returns(ApiError.Type.EXECUTION, ApiError::type));
+        .isInstanceOfSatisfying(
+            ApiError.Unchecked.class,
+            e ->
+                assertThat(ApiError.of(e))
+                    .hasMessage("too many series")
+                    .returns(ApiError.Type.EXECUTION, ApiError::type));
   }
 
   /** A release fails on a name that it does not know, so a new one needs a cluster version. */
   @Test
   void constantsTravelByName() throws IOException {
-    String names = names(Consistency.values()) + names(ShardMoment.Phase.values()) + names(ReplicaMiss.Kind.values()) + names(ApiError.Type.values());
+    String names =
+        names(Consistency.values())
+            + names(ShardMoment.Phase.values())
+            + names(ReplicaMiss.Kind.values())
+            + names(ApiError.Type.values());
     assertWritten("read/constants.txt", names.getBytes(UTF_8));
   }
 
@@ -104,7 +131,8 @@ final class ReleasedReadMessagesTest {
     return exchange(name, ServedShard.request(operation), operation).result();
   }
 
-  private <T> ShardAnswer<T> exchange(String name, byte[] request, ShardOperation<T> operation) throws IOException {
+  private <T> ShardAnswer<T> exchange(String name, byte[] request, ShardOperation<T> operation)
+      throws IOException {
     byte[] frames = served.frames(assertWritten("read/" + name + "-request.bin", request));
     return read(assertWritten("read/" + name + "-reply.bin", withoutHeartbeats(frames)), operation);
   }
@@ -122,7 +150,9 @@ final class ReleasedReadMessagesTest {
     return kept.toByteArray();
   }
 
-  private static <T> ShardAnswer<T> read(byte[] frames, ShardOperation<T> operation) throws IOException {
-    return ShardReadClient.read(ServedShard.input(frames), operation, new Charges(RequestBudget.UNLIMITED), () -> {});
+  private static <T> ShardAnswer<T> read(byte[] frames, ShardOperation<T> operation)
+      throws IOException {
+    return ShardReadClient.read(
+        ServedShard.input(frames), operation, new Charges(RequestBudget.UNLIMITED), () -> {});
   }
 }

@@ -20,21 +20,40 @@ final class ReleasedRuleMessagesTest {
 
   @Test
   void slots() throws IOException {
-    assertSlot("rules/slot-with-gap.json", new Carryover(2, 11, new Carryover.Gap(12, 13), true, Map.of("c:d", 14L)));
+    assertSlot(
+        "rules/slot-with-gap.json",
+        new Carryover(2, 11, new Carryover.Gap(12, 13), true, Map.of("c:d", 14L)));
     assertSlot("rules/slot.json", new Carryover(1, 0, null, false, Map.of()));
   }
 
   private static void assertSlot(String file, Carryover carryover) throws IOException {
     RuleStatus rule = new RuleStatus("it failed", 6, 7, 8, 9, 10, "too old");
-    assertJson(file, new GroupStatus(1, 2, "node2", 3, 4, 5, List.of("a:b"), List.of(rule), carryover), GroupStatus::json, GroupStatus::of);
+    assertJson(
+        file,
+        new GroupStatus(1, 2, "node2", 3, 4, 5, List.of("a:b"), List.of(rule), carryover),
+        GroupStatus::json,
+        GroupStatus::of);
   }
 
   @Test
   void alertsInEveryState() throws Exception {
-    List<Alert> alerts = Stream.of(Alert.State.PENDING, Alert.State.FIRING, Alert.State.INACTIVE)
-        .map(state -> new Alert("Hot{}", new TreeMap<>(Map.of("host", "a")), new TreeMap<>(Map.of("text", "7 °C")), state, 7, 1, 2, 3, 4, 5))
-        .toList();
-    byte[] released = assertWritten("rules/alerts.json", StoredAlerts.of(alerts, true).first().getBytes(UTF_8));
+    List<Alert> alerts =
+        Stream.of(Alert.State.PENDING, Alert.State.FIRING, Alert.State.INACTIVE)
+            .map(state ->
+                new Alert(
+                    "Hot{}",
+                    new TreeMap<>(Map.of("host", "a")),
+                    new TreeMap<>(Map.of("text", "7 °C")),
+                    state,
+                    7,
+                    1,
+                    2,
+                    3,
+                    4,
+                    5))
+            .toList();
+    byte[] released =
+        assertWritten("rules/alerts.json", StoredAlerts.of(alerts, true).first().getBytes(UTF_8));
     assertThat(new StoredAlerts(new String(released, UTF_8), "").parse()).isEqualTo(alerts);
   }
 }

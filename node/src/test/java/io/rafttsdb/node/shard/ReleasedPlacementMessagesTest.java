@@ -34,47 +34,81 @@ final class ReleasedPlacementMessagesTest {
   @Test
   void aReportWithReplicasInEveryState() throws IOException {
     Size size = new Size(11, 12, 13, 14, 15, 16, 17);
-    List<ReplicaReport> replicas = List.of(
-        new ReplicaReport(1, State.RUNNING, "f1", "", new Group(true, true, false, 7, BOTH, false), size),
-        new ReplicaReport(2, State.STARTING, "f2", "", new Group(false, true, true, 8, ONE, false), size),
-        new ReplicaReport(3, State.FORKED, "f3", "", new Group(false, false, false, 9, ONE, true), size),
-        new ReplicaReport(4, State.FORKING, "", "", Group.NONE, Size.NONE),
-        new ReplicaReport(5, State.COPYING, "", "", Group.NONE, Size.NONE),
-        new ReplicaReport(6, State.LOST, "", "it is gone", Group.NONE, Size.NONE));
-    assertJson("placement/report.json", new NodeReport("node1-a1", REVISION, 1L << 40, 1L << 32, replicas, "rack1"), NodeReport::toJson, NodeReport::of);
+    List<ReplicaReport> replicas =
+        List.of(
+            new ReplicaReport(
+                1, State.RUNNING, "f1", "", new Group(true, true, false, 7, BOTH, false), size),
+            new ReplicaReport(
+                2, State.STARTING, "f2", "", new Group(false, true, true, 8, ONE, false), size),
+            new ReplicaReport(
+                3, State.FORKED, "f3", "", new Group(false, false, false, 9, ONE, true), size),
+            new ReplicaReport(4, State.FORKING, "", "", Group.NONE, Size.NONE),
+            new ReplicaReport(5, State.COPYING, "", "", Group.NONE, Size.NONE),
+            new ReplicaReport(6, State.LOST, "", "it is gone", Group.NONE, Size.NONE));
+    assertJson(
+        "placement/report.json",
+        new NodeReport("node1-a1", REVISION, 1L << 40, 1L << 32, replicas, "rack1"),
+        NodeReport::toJson,
+        NodeReport::of);
   }
 
   @Test
   void aTableAtRest() throws IOException {
     ScaleGoal reached = new ScaleGoal(0, 0, Duration.ofMinutes(5), "");
-    assertTable("placement/table.json",
-        new Placement(CLUSTER, REVISION, 0, 2, List.of(WHOLE), null, reached, List.of(), Map.of(), new MovePolicy(false, null, 1000)));
+    assertTable(
+        "placement/table.json",
+        new Placement(
+            CLUSTER,
+            REVISION,
+            0,
+            2,
+            List.of(WHOLE),
+            null,
+            reached,
+            List.of(),
+            Map.of(),
+            new MovePolicy(false, null, 1000)));
   }
 
   @Test
   void aTableWithASplitADrainAndARebuild() throws IOException {
     ShardRebuild rebuild = new ShardRebuild(5, 6, "node1-a1", BOTH, true);
-    List<ShardRow> rows = List.of(
-        new ShardRow(4, new Piece(0, 2), ONE, BOTH, "f4"),
-        new ShardRow(5, new Piece(1, 2), ONE, BOTH, "f5", rebuild));
-    assertTable("placement/table-busy.json",
-        new Placement(CLUSTER, REVISION, 3, 7, rows, new ShardSplit(WHOLE, List.of(4, 5), true),
-            new ScaleGoal(24, 5, Duration.ofMinutes(2), "cancelled", 12), List.of("node2-b2"), Map.of("node1-a1", "rack1"),
+    List<ShardRow> rows =
+        List.of(
+            new ShardRow(4, new Piece(0, 2), ONE, BOTH, "f4"),
+            new ShardRow(5, new Piece(1, 2), ONE, BOTH, "f5", rebuild));
+    assertTable(
+        "placement/table-busy.json",
+        new Placement(
+            CLUSTER,
+            REVISION,
+            3,
+            7,
+            rows,
+            new ShardSplit(WHOLE, List.of(4, 5), true),
+            new ScaleGoal(24, 5, Duration.ofMinutes(2), "cancelled", 12),
+            List.of("node2-b2"),
+            Map.of("node1-a1", "rack1"),
             new MovePolicy(true, Duration.ofMinutes(7), 2000)));
   }
 
   private static void assertTable(String file, Placement table) throws IOException {
-    assertMessage(file, table, each -> PlacementFormat.write(each).getBytes(UTF_8),
+    assertMessage(
+        file,
+        table,
+        each -> PlacementFormat.write(each).getBytes(UTF_8),
         json -> PlacementFormat.read(new KeyValue("placement", new String(json, UTF_8), REVISION)));
   }
 
   /** CommandCodecTest has all kinds of entries; ReleasedExchangesTest sends this one to a node. */
   @Test
   void aTransaction() throws IOException {
-    LogCommand commit = new LogCommand.Commit(new Transaction(
-        List.of(new Transaction.Condition("key", KeyValue.ABSENT)),
-        List.of(new Transaction.Change("key", "value")),
-        new SampleBatch.Builder().series(Labels.of("__name__", "m")).sample(1, 0).build()));
+    LogCommand commit =
+        new LogCommand.Commit(
+            new Transaction(
+                List.of(new Transaction.Condition("key", KeyValue.ABSENT)),
+                List.of(new Transaction.Change("key", "value")),
+                new SampleBatch.Builder().series(Labels.of("__name__", "m")).sample(1, 0).build()));
     assertWritten("placement/transaction.bin", CommandCodec.encode(commit));
   }
 }
