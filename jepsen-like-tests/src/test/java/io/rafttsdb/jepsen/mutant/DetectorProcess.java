@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 final class DetectorProcess {
 
   /** Longer than any of them takes on a machine that does a lot else. */
-  private static final Duration LIMIT = Duration.ofMinutes(4);
+  private static final Duration LIMIT = Duration.ofMinutes(8);
 
   /** What became of the tests. */
   enum Outcome {
