@@ -293,7 +293,7 @@ class MembershipTest {
         .untilAsserted(() -> makeListener(second));
     change(votersWith(second), List.of());
     ShardReplica leader = cluster.leader();
-    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getByName(TestCluster.HOST))) {
+    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.ofLiteral(TestCluster.HOST))) {
       String address = TestCluster.HOST + ":" + mute.getLocalPort();
       List<Member> stalled = List.of(new Member("stalled", "abc", address, address));
       assertThatThrownBy(() -> change(leader.membership().present().voters(), stalled))
@@ -311,7 +311,7 @@ class MembershipTest {
     cluster.stop(dead);
     int alive = addListener();
     Membership before = cluster.leader().membership().present();
-    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getByName(TestCluster.HOST))) {
+    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.ofLiteral(TestCluster.HOST))) {
       String address = TestCluster.HOST + ":" + mute.getLocalPort();
       List<Member> listeners = new ArrayList<>(before.listeners());
       listeners.add(new Member("stalled", "abc", address, address));

@@ -19,6 +19,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -119,10 +120,10 @@ final class TestCluster implements AutoCloseable {
 
   /** Before a member starts: the others reach it through the relay, which the caller closes. */
   Relay putRelayBefore(int i) throws IOException {
-    InetSocketAddress target = new InetSocketAddress(HOST, FreePorts.next());
+    InetSocketAddress target = new InetSocketAddress(InetAddress.ofLiteral(HOST), FreePorts.next());
     listenAddresses.put(i, HOST + ":" + target.getPort());
     int port = Integer.parseInt(members.get(i).raftAddress().substring(HOST.length() + 1));
-    return new Relay(new InetSocketAddress(HOST, port), target);
+    return new Relay(new InetSocketAddress(InetAddress.ofLiteral(HOST), port), target);
   }
 
   TestCluster startAll() throws IOException, DirectoryRefused {

@@ -1,6 +1,7 @@
 package io.rafttsdb.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
@@ -30,12 +31,12 @@ final class ConsoleReportTest {
   static final class FailsInItsSetUp {
     @BeforeAll
     static void start() {
-      throw new IllegalStateException("does not start");
+      fail("does not start");
     }
 
     @Test
     void check() {
-      throw new AssertionError("not reached");
+      fail("not reached");
     }
   }
 

@@ -69,6 +69,7 @@ final class ReleasedQueryMessagesTest {
     shard.publish(1);
     OtherNode other = new OtherNode(query, shard);
     QueryResult pushed = engine.range(engine.parse(query), 30_000, 90_000, 30_000, other);
+    @SuppressWarnings("UnnecessaryMethodReference") // it hides that the source can aggregate
     QueryResult local = engine.range(engine.parse(query), 30_000, 90_000, 30_000, other::select);
     assertThat(other.hasAggregated).isTrue();
     assertThat(pushed.value()).usingRecursiveComparison().isEqualTo(local.value());
