@@ -141,8 +141,10 @@ public final class MetricNames {
       if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
         return Collections.disjoint(binary.matching().include(), labels);
       }
-      if (SeriesMapping.of(expr) instanceof SeriesMapping(Expr operand, boolean keepsNames)) {
-        return !keepsNames || isSafe(operand);
+      // No record pattern: with one, javac 25.0.2 compiles this method to invalid bytecode.
+      SeriesMapping mapping = SeriesMapping.of(expr);
+      if (mapping != null) {
+        return !mapping.keepsNames() || isSafe(mapping.operand());
       }
       return switch (expr) {
         case VectorSelector selector -> selector.metricName() != null && isUniform.test(selector);
