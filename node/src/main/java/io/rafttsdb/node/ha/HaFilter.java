@@ -61,7 +61,7 @@ public final class HaFilter {
   }
 
   /** The histogram is null for a float sample. */
-  private record Sample(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {}
+  public record Sample(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {}
 
   /** What one sender sent of a series, in order. */
   private record Sent(HaSender sender, List<Sample> samples) {}
@@ -181,28 +181,33 @@ public final class HaFilter {
     return isStale ? null : sent;
   }
 
-  /** Adds to the current row the recently dropped samples of the sender that is taking over. */
-  public void addRecentDuplicates(
+  /**
+   * Adds to the current row, and returns, the recently dropped samples of a sender that is taking
+   * over.
+   */
+  public List<Sample> addRecentDuplicates(
       ShardReader storage, long ref, HaSender sender, long beforeMs, SampleBatch.Builder batch) {
     long afterMs = Math.min(storage.newestMsOf(ref), beforeMs - storage.guessedIntervalMsOf(ref));
     Sent sent = of(storage).after(ref, afterMs);
-    if (sent != null && sent.sender().equals(sender)) {
-      for (Sample each : sent.samples()) {
-        if (each.timestampMs() < beforeMs) {
-          add(each, batch);
-        }
-      }
+    if (sent == null || !sent.sender().equals(sender)) {
+      return List.of();
     }
+    List<Sample> recent =
+        sent.samples().stream().filter(each -> each.timestampMs() < beforeMs).toList();
+    recent.forEach(each -> add(each, batch));
+    return recent;
   }
 
-  /** Adds a row with another sender's samples of a target that the owner lost. */
-  public void addStandIn(
+  /** Adds a row with another sender's samples of a target that the owner lost, and returns them. */
+  public List<Sample> addStandIn(
       ShardReader storage, long ref, HaSender owner, long timestampMs, SampleBatch.Builder batch) {
     Sent sent = standIn(storage, ref, owner, timestampMs);
-    if (sent != null) {
-      batch.series(ref).sender(new Sender(sent.sender(), true));
-      sent.samples().forEach(each -> add(each, batch));
+    if (sent == null) {
+      return List.of();
     }
+    batch.series(ref).sender(new Sender(sent.sender(), true));
+    sent.samples().forEach(each -> add(each, batch));
+    return sent.samples();
   }
 
   private static void add(Sample sample, SampleBatch.Builder batch) {

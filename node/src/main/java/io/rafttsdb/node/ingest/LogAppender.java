@@ -146,7 +146,7 @@ final class LogAppender {
             attempt.refusals.byReplica().count();
             attempt.series.countRefused();
             refusals.addAll(attempt.refusals);
-            written = written.plus(Written.of(judged, batch));
+            written = written.plus(Written.of(judged, batch, attempt.refusals.recalled()));
             if (next == null) {
               return WriteReply.stored(refusals, written.plus(refusals.leftOut()));
             }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ha.HaActivity.Duplicates;
+import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
@@ -53,6 +54,8 @@ public final class Refusals {
   private long judgedDuplicates;
   private final Duplicates byReplica = new Duplicates();
 
+  private Written recalled = Written.NOTHING;
+
   public void add(String series, long timestampMs, String reason) {
     addOne(reason + ": series=" + series + " timestamp=" + timestampMs);
   }
@@ -95,6 +98,19 @@ public final class Refusals {
 
   void addDuplicateHistogram() {
     duplicateHistograms++;
+  }
+
+  void addRecalled(List<HaFilter.Sample> samples) {
+    long floats = samples.stream().filter(each -> each.histogram() == null).count();
+    recalled = recalled.plus(new Written(floats, samples.size() - floats, 0));
+  }
+
+  /**
+   * Earlier duplicates that a takeover put into one slice's batch. They were counted when they
+   * came.
+   */
+  Written recalled() {
+    return recalled;
   }
 
   /** Samples that another replica has sent: they count as written. */
@@ -185,7 +201,9 @@ public final class Refusals {
           refused.reason().words());
     }
     addMore(judged.refusedCount() - listed);
-    judgedDuplicates += judged.duplicates();
+    // Apply only counts its duplicates. Recalled samples are the oldest, and so the likeliest ones.
+    judgedDuplicates +=
+        Math.max(0, judged.duplicates() - recalled.samples() - recalled.histograms());
   }
 
   void addAll(Refusals slice) {

@@ -555,12 +555,14 @@ final class RequestDecoder {
       case TAKE_OVER -> {
         isTakingOver = true;
         if (reserveInRow(2 * SAMPLE_BYTES, context)) {
-          haFilter.addRecentDuplicates(context.storage, known, haSender, timestampMs, batch);
+          context.refusals.addRecalled(
+              haFilter.addRecentDuplicates(context.storage, known, haSender, timestampMs, batch));
         }
         yield false;
       }
       case USE_STAND_IN -> {
-        haFilter.addStandIn(context.storage, known, haSender, timestampMs, batch);
+        context.refusals.addRecalled(
+            haFilter.addStandIn(context.storage, known, haSender, timestampMs, batch));
         isBegun = false; // later samples start a new row
         yield true;
       }

@@ -126,14 +126,14 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     static final String HISTOGRAMS = "X-Prometheus-Remote-Write-Histograms-Written";
     static final String EXEMPLARS = "X-Prometheus-Remote-Write-Exemplars-Written";
 
-    static Written of(AppendResult.Applied judged, SampleBatch batch) {
+    static Written of(AppendResult.Applied judged, SampleBatch batch, Written recalled) {
       int histograms = batch.sentHistogramCount();
       int floats = batch.sentCount() - histograms;
       int refusedFloats = judged.refusedCount() - judged.refusedHistograms();
       AppendResult.Attached attached = judged.attached();
       return new Written(
-          floats - refusedFloats,
-          histograms - judged.refusedHistograms(),
+          Math.max(0, floats - recalled.samples - refusedFloats),
+          Math.max(0, histograms - recalled.histograms - judged.refusedHistograms()),
           attached.exemplarsStored() + attached.exemplarsRepeated());
     }
 

@@ -8,8 +8,10 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.node.HeadImages;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaFilter;
+import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
@@ -28,6 +30,7 @@ import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.Blocks;
 import io.rafttsdb.testing.SeededTest;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -77,7 +80,18 @@ final class HaPairTest {
 
   private void write(String cluster, String replica, String name, long timestampMs, long bits)
       throws Exception {
-    write(add(new RawRequest(), cluster, replica, name, timestampMs, bits));
+    Refusals refusals = new Refusals();
+    SampleBatch batch =
+        filtered(add(new RawRequest(), cluster, replica, name, timestampMs, bits), refusals);
+    Written written = refusals.leftOut();
+    if (!batch.isEmpty()) {
+      AppendResult.Applied judged = (AppendResult.Applied) append(batch);
+      refusals.addAll(judged, batch, storage);
+      written = written.plus(Written.of(judged, batch, refusals.recalled()));
+    }
+    // Whatever a takeover adds to the batch, the answer is about the one sample that was sent.
+    assertThat(written.samples()).isBetween(refusals.isEmpty() ? 1L : 0L, 1L);
+    assertThat(refusals.duplicates()).isLessThanOrEqualTo(1);
   }
 
   private static RawRequest add(
@@ -105,8 +119,11 @@ final class HaPairTest {
   }
 
   private SampleBatch filtered(RawRequest request) throws Exception {
+    return filtered(request, new Refusals());
+  }
+
+  private SampleBatch filtered(RawRequest request, Refusals refusals) throws Exception {
     RequestBody body = RequestBody.plain(request.bytes());
-    Refusals refusals = new Refusals();
     RequestBody.Slice part =
         decoder.decode(
             body,
@@ -122,12 +139,13 @@ final class HaPairTest {
     return part.batch();
   }
 
-  private void append(SampleBatch batch) throws Exception {
+  private AppendResult append(SampleBatch batch) throws Exception {
     byte[] entry = CommandCodec.encode(new LogCommand.Append(List.of(batch)));
     LogCommand.Append decoded = (LogCommand.Append) CommandCodec.decode(entry);
     assertThat(decoded.batches()).containsExactly(batch);
-    storage.append(decoded.batches().getFirst());
+    AppendResult result = storage.append(decoded.batches().getFirst());
     storage.publish(++index);
+    return result;
   }
 
   private record Stored(long timestampMs, double value) {}
@@ -480,6 +498,7 @@ final class HaPairTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 5, 15, 30, 45, 60, 120, 300, 900, 3600})
+  @Slow
   void oneSamplePerScrapeAtAnyIntervalAndOffset(long seconds) throws Exception {
     begin(IngestSettings.DEFAULT);
     long intervalMs = seconds * 1000;
@@ -494,6 +513,7 @@ final class HaPairTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 15, 60, 300, 3600})
+  @Slow
   void oneSamplePerScrapeAfterTheIntervalChanges(long secondsBefore) throws Exception {
     begin(IngestSettings.DEFAULT);
     SplittableRandom random = new SplittableRandom(secondsBefore);
@@ -548,6 +568,7 @@ final class HaPairTest {
    * may be stored all the same, and their samples are sent again.
    */
   @Test
+  @Slow
   void retriesAfterOutagesDoubleNoScrape() throws Exception {
     begin(IngestSettings.DEFAULT);
     for (int seed = 0; seed < 300; seed++) {
