@@ -103,7 +103,8 @@
         <executions>
           <execution>
             <id>lib</id>
-            <phase>package</phase>
+            <!-- Before the jar, which the launcher takes as the sign of a finished build. -->
+            <phase>prepare-package</phase>
             <goals>
               <goal>copy-dependencies</goal>
             </goals>
