@@ -7,7 +7,7 @@ import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.testing.FreePorts;
-import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code raft-tsdb certificates} and {@code user}, and what other commands need of them. */
-@Integration
+@Slow
 final class SecurityCommandsTest {
 
   @TempDir Path directory;

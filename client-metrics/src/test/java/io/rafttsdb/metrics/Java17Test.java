@@ -8,6 +8,7 @@ import com.codahale.metrics.MetricRegistry;
 import com.fasterxml.jackson.core.JsonFactory;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import io.rafttsdb.testkit.RaftTsdbExtension;
 import io.rafttsdb.wire.ProtoReader;
 import java.io.File;
@@ -111,6 +112,7 @@ class Java17Test {
   }
 
   @Test
+  @Slow
   void anApplicationRunsOnJava17(@TempDir Path directory) throws Exception {
     Path java = java17().orElseGet(() -> abort("no JDK 17 in " + JAVAS));
     Path source = Files.writeString(directory.resolve("Application.java"), APPLICATION);

@@ -3,7 +3,7 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Types the commands of README.md into a shell, and compares what they print. Only ports and
  * process ids are replaced: those of the README's leader by those of the real one, and so on.
  */
-@Integration
+@Slow
 class ReadmeExamplesTest {
 
   private static final Duration START_MAX = Duration.ofMinutes(3); // it may have to build first

@@ -22,7 +22,7 @@ class WholeClusterKillTest {
   private static final int ROUNDS = Scope.size(1, 1, 2);
   private static final int WRITERS = 4;
   private static final int SERIES_PER_WRITER = 25;
-  private static final int WRITES_PER_ROUND = 300;
+  private static final int WRITES_PER_ROUND = Scope.size(100, 300, 300);
   private static final int START_REFUSED = 3;
 
   @RegisterExtension final Workshop workshop = new Workshop();

@@ -11,7 +11,7 @@ import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
-import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import io.rafttsdb.wire.ProtoWriter;
 import io.rafttsdb.wire.Snappy;
 import java.net.URLEncoder;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What a user gets who is restricted to {@code tenant="x"}, on each route. All names and values of
  * his series have the word "ours", those of tenant y "theirs", those of no tenant "nobodys".
  */
-@Integration
+@Slow
 final class UserLabelTest {
 
   private static final String ALL = encoded("{__name__=~\".+\"}");

@@ -11,7 +11,7 @@ import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;
-import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * a real node is started on them. Every segment holds a few entries; the entry of index FIRST_WRITE
  * + i holds sample i.
  */
-@Integration
+@Slow
 class LogDamageTest {
   /** Chosen so that the last segment is about half full. */
   private static final int WRITES = 51;

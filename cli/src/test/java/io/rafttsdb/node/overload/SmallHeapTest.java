@@ -8,6 +8,7 @@ import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Scope;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -64,6 +65,7 @@ final class SmallHeapTest {
   }
 
   @Test
+  @Slow
   void tenTimesWhatFitsIsAnsweredOrRefused() throws Exception {
     String byDefault = Scope.ALL.isIncluded() ? "" : QUICK_ROWS;
     Pattern wanted = Pattern.compile(System.getProperty("rafttsdb.heap.rows", byDefault));

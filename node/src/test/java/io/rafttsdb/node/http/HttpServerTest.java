@@ -11,6 +11,7 @@ import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.HttpServer.LongRequestLimiter;
+import io.rafttsdb.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -449,6 +450,7 @@ class HttpServerTest {
   }
 
   @Test
+  @Slow
   void aSlowClientHoldsBackTheWriter() throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
       client.send(get("/stream?lines=5000000"));

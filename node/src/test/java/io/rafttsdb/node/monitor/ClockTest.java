@@ -6,14 +6,14 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.admission.ClockGauge;
-import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes in this process, with clocks that the test sets. */
-@Integration
+@Slow
 final class ClockTest {
 
   private static final Duration HOUR = Duration.ofHours(1);

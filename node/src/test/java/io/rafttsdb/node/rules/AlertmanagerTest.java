@@ -9,6 +9,7 @@ import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
@@ -88,6 +89,7 @@ final class AlertmanagerTest {
   }
 
   @Test
+  @Slow
   void aStormOfThreeGroupsArrivesWhole() {
     Set<String> pods = ConcurrentHashMap.newKeySet();
     try (Alertmanager queue =
