@@ -377,6 +377,8 @@
                   <directory>${project.build.directory}/lib</directory>
                   <includes>
                     <include>*.jar</include>
+                    <!-- Some updates of JDK 25 run the classes in a cache even if their jar has changed (JDK-8377932). -->
+                    <include>*.aot</include>
                   </includes>
                 </fileset>
               </filesets>
@@ -634,7 +636,8 @@
         </plugins>
       </build>
     </profile>
-    <!-- mvn -Pcoverage verify: a report for each module in target/site/jacoco. -->
+    <!-- mvn -Pcoverage verify: a report for each module in target/site/jacoco.
+         Not with -Dtest.scope=all: Lincheck rewrites classes, as JaCoCo does. -->
     <profile>
       <id>coverage</id>
       <build>
