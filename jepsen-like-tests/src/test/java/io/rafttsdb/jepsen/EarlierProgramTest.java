@@ -32,6 +32,7 @@ class EarlierProgramTest {
         """
         mkdir bin
         echo '#!/bin/sh' >bin/mvn
+        echo 'printf no-newline' >>bin/mvn
         echo '#!/bin/sh' >full/raft-tsdb
         echo 'exec "$@"' >>full/raft-tsdb
         chmod -R u+x bin full
