@@ -44,6 +44,11 @@ public record Member(String name, String incarnation, String raftAddress, String
     return name + "-" + incarnation;
   }
 
+  /** The name in an {@link #id}. */
+  public static String nameOf(String id) {
+    return id.replaceFirst("-[^-]*$", "");
+  }
+
   /** The form in which a snapshot's manifest lists a member. */
   String description() {
     return describe(id(), raftAddress, httpAddress);

@@ -173,6 +173,11 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     return others(RaftPeerRole.FOLLOWER);
   }
 
+  /** A listener may have fetched the last copy of a block from a voter that is gone now. */
+  List<Member> blockSources() {
+    return others(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER);
+  }
+
   private List<Member> others(RaftPeerRole... roles) {
     return Stream.of(roles)
         .flatMap(role -> division.getRaftConf().getCurrentPeers(role).stream())

@@ -6,6 +6,7 @@ import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +44,14 @@ public final class ReplicaCopy {
     if (!members.settled() || members.index() > appliedIndex) {
       throw new Unavailable("a membership change is in progress", Outcome.NOT_STORED);
     }
-    leader.prepared().storage.snapshots().request(members.index());
+    SnapshotTaker snapshots = leader.prepared().storage.snapshots();
+    // A leader that lacks a block takes no snapshot. An older one does for a node that has not
+    // voted since.
+    if (!leader.files().missingBlocks().isEmpty()
+        && !snapshots.mayHaveHad(member -> member.startsWith(receiverId + " "))) {
+      return new Offer(false, leader.status().snapshotIndex(), true);
+    }
+    snapshots.request(members.index());
     leader.prepared().wake.run();
     return new Offer(false, members.index(), leader.status().snapshotIndex() >= members.index());
   }

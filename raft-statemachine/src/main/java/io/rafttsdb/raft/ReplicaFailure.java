@@ -32,7 +32,7 @@ public abstract sealed class ReplicaFailure extends Exception {
   public static final class NotLeader extends ReplicaFailure {
     private final @Nullable Member leader;
 
-    NotLeader(@Nullable Member leader) {
+    public NotLeader(@Nullable Member leader) {
       super(leader == null ? "no leader is known" : "the leader is " + leader.name(), null);
       this.leader = leader;
     }

@@ -156,7 +156,7 @@ public final class ShardReplica implements AutoCloseable {
         prepared.task("blocks", BLOCKS_PAUSE, this::blocksRestPause, storage.blocks()::keep);
     this.leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRestPause, this::leaderRound);
     this.tasks = tasks();
-    prepared.peers = raft::otherMembers;
+    prepared.peers = raft::blockSources;
     prepared.installer.attach(raft.division().getRaftLog());
     long lastIndex = raft.lastLogIndex();
     storage.blocks().replayTo(lastIndex);

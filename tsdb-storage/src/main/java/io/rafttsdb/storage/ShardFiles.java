@@ -93,6 +93,11 @@ public final class ShardFiles {
     return blocks.missing();
   }
 
+  /** Grows while a block or a snapshot is being downloaded or verified. */
+  public long fetchedBytes() {
+    return directory.puller.files.pulledBytes.sum() + directory.puller.verifiedBytes.sum();
+  }
+
   /** Looks for an intact local copy of a block; see {@link BlockWork#search}. */
   public void searchBlock(Ulid ulid) throws IOException {
     blocks.search(ulid);

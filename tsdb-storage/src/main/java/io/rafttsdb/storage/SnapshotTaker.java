@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -60,6 +61,7 @@ public final class SnapshotTaker {
   private volatile CompletableFuture<Void> writing = CompletableFuture.completedFuture(null);
 
   private volatile List<String> members;
+  private final Set<String> allMembers = ConcurrentHashMap.newKeySet(); // since the start
   private volatile long reportedPurge;
 
   private final LongAdder taken = new LongAdder();
@@ -118,6 +120,15 @@ public final class SnapshotTaker {
   /** Apply thread: the members as of the entry that is being applied. */
   public void setMembers(List<String> current) {
     members = List.copyOf(current);
+    allMembers.addAll(current);
+  }
+
+  /**
+   * Any thread: whether a node may have been a member since the newest snapshot, if there is one.
+   */
+  public boolean mayHaveHad(Predicate<String> member) {
+    return snapshots.newest().map(newest -> newest.members().stream().anyMatch(member)).orElse(true)
+        || allMembers.stream().anyMatch(member);
   }
 
   /** Apply thread: an entry of this size was applied. */

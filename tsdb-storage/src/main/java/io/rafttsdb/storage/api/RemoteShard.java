@@ -27,6 +27,11 @@ public interface RemoteShard {
 
   List<BlockFile> blockFiles(Ulid ulid) throws IOException, InterruptedException;
 
+  /** Whether the node says that it can neither read nor rebuild a block of its manifest. */
+  default boolean hasLost(Ulid ulid) throws IOException, InterruptedException {
+    return false;
+  }
+
   /** A file of a block from an offset on, like {@link #openSnapshotFile}. */
   InputStream openBlockFile(Ulid ulid, String name, long offset)
       throws IOException, InterruptedException;

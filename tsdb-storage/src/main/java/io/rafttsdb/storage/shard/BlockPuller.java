@@ -52,6 +52,7 @@ public final class BlockPuller {
   private final Set<Ulid> pulling = ConcurrentHashMap.newKeySet();
 
   public final LongAdder pulled = new LongAdder();
+  public final LongAdder verifiedBytes = new LongAdder();
   public final LongAdder wrongBytes = new LongAdder(); // blocks that failed verification
 
   /** {@code incoming} must be on the store's file system. {@code beforeRead} paces verification. */
@@ -60,7 +61,7 @@ public final class BlockPuller {
     this.incoming = incoming;
     this.store = store;
     this.files = files;
-    this.beforeRead = beforeRead;
+    this.beforeRead = beforeRead.andThen(verifiedBytes::add);
     this.disk = disk;
   }
 

@@ -117,24 +117,49 @@ public final class SnapshotPull {
     // Files before blocks: should the pin expire, only they are available nowhere else.
     Path pulled = pullFiles(leader, manifest);
     List<SnapshotBlock> missing = missing(manifest);
+    List<SnapshotBlock> fetched = new ArrayList<>();
     for (SnapshotBlock block : missing) {
-      blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
+      if (fetch(block, leader, peers)) {
+        fetched.add(block);
+      }
     }
+    List<SnapshotBlock> available =
+        manifest.blocks().stream()
+            .filter(block -> fetched.contains(block) || !missing.contains(block))
+            .toList();
     skippedBytes.add(
         manifest.blocks().stream()
             .filter(block -> !missing.contains(block))
             .mapToLong(SnapshotBlock::sizeBytes)
             .sum());
-    LoadedSnapshot loaded = publish(manifest, pulled, missing);
+    LoadedSnapshot loaded = publish(manifest.withBlocks(available), pulled, fetched);
     deleteFilesBut(Optional.empty());
     read.clear();
     LOG.info(
         "received snapshot {} from {}: {} of {} blocks were downloaded",
         manifest.name(),
         leader.name(),
-        missing.size(),
+        fetched.size(),
         manifest.blocks().size());
     return loaded;
+  }
+
+  /**
+   * False if a new replica starts without the block, because the leader has lost it too. Any other
+   * replica must wait, since the state that it would give up may have the block's samples.
+   */
+  private boolean fetch(SnapshotBlock block, RemoteShard leader, List<RemoteShard> peers)
+      throws IOException, InterruptedException {
+    try {
+      blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
+      return true;
+    } catch (IOException e) {
+      if (state.published().publishedIndex() >= 0 || !leader.hasLost(block.ulid())) {
+        throw e;
+      }
+      LOG.warn("starting without block {}, which {} has lost", block.ulid(), leader.name());
+      return false;
+    }
   }
 
   /** The first round. Blocks that fail now are left to the second. */
