@@ -628,6 +628,8 @@ test("a scaled-out cluster shows its grid and moves, and counts an inherited blo
   await page.route(/cluster\/blocks/, (route) => route.fulfill({ json: { blocks: [block] } }));
   await open("/#cluster");
   await see("shards 3, 4: 2 of 3 copies, because node5 is down.");
+  await see("shard 0: 4 of 5 copies, because node5 is down.");
+  await page.getByRole("cell", { name: "shard 0 on node6: listener" }).waitFor();
   await see("2 GiB of 8 GiB, about 2 m left");
   await page.getByRole("cell", { name: "shard 1 on node4: copying, 25%" }).waitFor();
   await see("1 block with 800 samples, 4 KiB in total.");

@@ -31,7 +31,11 @@ export function healthy(nodeCount, shardCount) {
       blockBytes: held.length * 2 ** 33,
     };
   });
-  return { replicas: "3", leader: "node1", nodes, shards, scaleOut: null, moves: [] };
+  const voters = nodes.filter(({ role }) => role === "voter").length;
+  const state = (i) => (i === 0 ? "leader" : i < voters ? "follower" : "listener");
+  const replicas = nodes.map((_, i) => ({ node: name(i), state: state(i), leaving: false, problem: "" }));
+  const home = { ...shards[0], shard: 0, series: 0, blockBytes: 0, copies: voters, wantedCopies: voters, replicas };
+  return { replicas: "3", leader: "node1", nodes, home, shards, scaleOut: null, moves: [] };
 }
 
 /** node5 is down, and shard 1 moves from the draining node2 to node4. */
@@ -45,6 +49,8 @@ export function troubled(nodeCount, shardCount) {
     shard.replicas.find(({ node }) => node === "node5").state = "down";
     Object.assign(shard, { leader: leader.node, copies: 2, whyMissing: "node5 is down" });
   }
+  placement.home.replicas[4].state = "down";
+  Object.assign(placement.home, { copies: 4, whyMissing: "node5 is down" });
   nodes[1].draining = true;
   nodes[3].shards.push(1);
   shards[0].replicas[1].leaving = true;

@@ -1,13 +1,13 @@
 /** Where the shards of a scaled-out cluster are: problems, moves, and a grid of nodes and shards. */
 import { button, h, put } from "../lib/dom";
 import { bytes, count, many, roughly } from "../lib/format";
-import { type Move, type PlacedNode, type Placement, type Replica, type Shard, shardList } from "./state";
+import { type Move, type PlacedNode, type Placement, type Replica, type Shard, shardList, withHome } from "./state";
 
 /** With more shards than this, the cells are too narrow for words. */
 const WORDED_SHARDS_MAX = 12;
 
 /** A sign for each kind of cell, so that color is never the only difference. */
-const SIGNS = { leader: "●", follower: "○", arriving: "↓", leaving: "↑", unavailable: "×" };
+const SIGNS = { leader: "●", follower: "○", listener: "◌", arriving: "↓", leaving: "↑", unavailable: "×" };
 type Kind = keyof typeof SIGNS;
 
 export class PlacementView {
@@ -39,7 +39,8 @@ export class PlacementView {
   }
 }
 
-function notes({ nodes, shards, replicas, scaleOut }: Placement): (HTMLElement | null)[] {
+function notes(placement: Placement): (HTMLElement | null)[] {
+  const { nodes, shards, replicas, scaleOut } = placement;
   const sum = (field: "series" | "blockBytes") => shards.reduce((total, shard) => total + shard[field], 0);
   const copies = replicas === "all" ? "a copy on every node" : `${replicas} copies each`;
   const sizes = shards.every((shard) => shard.copies > 0)
@@ -56,7 +57,7 @@ function notes({ nodes, shards, replicas, scaleOut }: Placement): (HTMLElement |
           )}: ${text}.`,
         )
       : null;
-  const short = shards.filter((shard) => shard.copies < shard.wantedCopies && !shard.paused);
+  const short = withHome(placement).filter((shard) => shard.copies < shard.wantedCopies && !shard.paused);
   const why = (shard: Shard) => `${shard.copies} of ${shard.wantedCopies} copies, because ${shard.whyMissing}`;
   return [
     h("p", {}, `${many(shards.length, "shard")} on ${many(nodes.length, "node")}, with ${copies}.${sizes}`),
@@ -108,16 +109,18 @@ function moveRows(moves: Move[]): HTMLElement {
 }
 
 function kindOf({ state, leaving }: Replica): Kind {
-  if (state === "down" || state === "lost") return "unavailable";
+  if (state === "down" || state === "lost" || state === "unhealthy") return "unavailable";
   if (leaving || state === "removed") return "leaving";
-  return state === "leader" || state === "follower" ? state : "arriving";
+  return state === "leader" || state === "follower" || state === "listener" ? state : "arriving";
 }
 
-function grid({ nodes, shards, moves }: Placement, select: (node: string) => void): HTMLElement {
-  const isWorded = shards.length <= WORDED_SHARDS_MAX;
+function grid(placement: Placement, select: (node: string) => void): HTMLElement {
+  const { nodes, home, moves } = placement;
+  const shards = withHome(placement);
+  const isWorded = placement.shards.length <= WORDED_SHARDS_MAX;
   const word = (text: string) => isWorded && h("span", { class: "extra" }, text);
   const cell = (node: PlacedNode, { shard, replicas }: Shard) => {
-    const replica = node.shards.includes(shard) && replicas.find((each) => each.node === node.name);
+    const replica = (shard === 0 || node.shards.includes(shard)) && replicas.find((each) => each.node === node.name);
     if (!replica) return h("td");
     const kind = kindOf(replica);
     const move = moves.find((each) => each.shard === shard && each.to === node.name && each.step === "copying");
@@ -132,7 +135,10 @@ function grid({ nodes, shards, moves }: Placement, select: (node: string) => voi
       {
         scope: "col",
         class: paused ? "warn" : !leader || copies < wantedCopies ? "bad" : "",
-        title: `shard ${shard}, piece ${piece}/${of}\n${copies} of ${wantedCopies} copies\n${count(series)} series, ${bytes(blockBytes)} of blocks`,
+        title:
+          shard === home?.shard
+            ? `shard 0: members, settings and rules\n${copies} of ${wantedCopies} voters`
+            : `shard ${shard}, piece ${piece}/${of}\n${copies} of ${wantedCopies} copies\n${count(series)} series, ${bytes(blockBytes)} of blocks`,
       },
       h("span", {}, word("shard "), shard),
     );
@@ -146,7 +152,7 @@ function grid({ nodes, shards, moves }: Placement, select: (node: string) => voi
         button(node.name, () => select(node.name), { class: "link" }),
         node.zone && ` ${node.zone}`,
         !node.up && h("span", { class: "bad" }, " down"),
-        node.draining && h("span", { class: "warn" }, " draining"),
+        node.draining && h("span", { class: "warn" }, node.shards.length > 0 ? " draining" : " drained"),
       ),
       ...shards.map((shard) => cell(node, shard)),
       isWorded &&

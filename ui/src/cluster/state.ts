@@ -42,7 +42,19 @@ export interface PlacedNode extends Omit<Member, "lag"> {
 
 export interface Replica {
   node: string;
-  state: "leader" | "follower" | "waiting" | "copying" | "joining" | "splitting" | "starting" | "removed" | "lost" | "down";
+  state:
+    | "leader"
+    | "follower"
+    | "listener"
+    | "unhealthy"
+    | "waiting"
+    | "copying"
+    | "joining"
+    | "splitting"
+    | "starting"
+    | "removed"
+    | "lost"
+    | "down";
   leaving: boolean;
   problem: string;
 }
@@ -77,10 +89,14 @@ export interface Placement {
   /** Of shard 0. */
   leader: string | null;
   nodes: PlacedNode[];
+  /** Shard 0, once it has no series. */
+  home: Shard | null;
   shards: Shard[];
   scaleOut: { shards: number; step: string } | null;
   moves: Move[];
 }
+
+export const withHome = ({ home, shards }: Placement): Shard[] => (home ? [home, ...shards] : shards);
 
 export interface Cluster {
   /** Of the node that serves this page. */
@@ -159,7 +175,7 @@ export function summary(state: Cluster): Summary {
   if (!status.ready) return warn(`${status.node} is not ready: ${status.reason}`);
   if (placement?.scaleOut) return warn(`Scaling out to ${many(placement.scaleOut.shards, "shard")}`);
   if (change) return warn(change);
-  const short = placement?.shards.filter(({ copies, wantedCopies }) => copies < wantedCopies) ?? [];
+  const short = placement ? withHome(placement).filter(({ copies, wantedCopies }) => copies < wantedCopies) : [];
   if (short.length > 0) return warn(`Too few copies of ${shardList(short.map(({ shard }) => shard))}`);
   if (placement?.moves.length)
     return { text: `All ${members.length} nodes answer, ${many(placement.moves.length, "move")} in progress`, mood: "good" };
