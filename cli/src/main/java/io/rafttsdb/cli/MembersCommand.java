@@ -5,12 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.MembersReport.Line;
-import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.HistorySettings;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.URI;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,166 +73,8 @@ final class MembersCommand implements Callable<Integer> {
     }
   }
 
-  private static String number(long value, String unit) {
+  static String number(long value, String unit) {
     return value == MembersReport.UNKNOWN ? "?" : value + unit;
-  }
-
-  @Command(
-      name = "status",
-      description = {
-        "Shows the status that each node reports, one line per node.",
-        "The exit code is 0 if all nodes are ready, otherwise 5."
-      },
-      footer = "  raft-tsdb status --url http://b1:9090")
-  static final class Status implements Callable<Integer> {
-
-    private static final String UNKNOWN = "?";
-    private static final List<String> HEAD =
-        List.of(
-            "NODE",
-            "ROLE",
-            "TERM",
-            "COMMIT",
-            "APPLIED",
-            "BEHIND",
-            "SERIES",
-            "BLOCKS",
-            "DISK",
-            "CLOCK",
-            "BYTES/SAMPLE",
-            "VERSION",
-            "HEALTH");
-
-    @Spec private CommandSpec command;
-
-    @Mixin private ClusterOptions cluster;
-
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-      PrintWriter out = cluster.out();
-      MembersReport report = cluster.members();
-      Map<String, String> own = cluster.request("GET", ClusterOptions.STATUS).json().texts();
-      TextTable table = new TextTable(HEAD);
-      boolean allServe = true;
-      for (Line line : report.members()) {
-        List<String> row = row(line, own);
-        allServe &= row.getLast().equals("ready");
-        table.add(row);
-      }
-      table.print(out);
-      if (!report.change().isEmpty()) {
-        out.println(report.change());
-      }
-      if (own.containsKey("scaledOut")) {
-        printShards(out);
-      }
-      if (report.members().size() == 1) {
-        out.flush();
-        command
-            .commandLine()
-            .getErr()
-            .println(
-                "This cluster has a single member, so its data is not replicated. To add members, see "
-                    + RaftTsdb.calledAs()
-                    + " add-node --help");
-      }
-      return allServe ? ExitCode.OK : ExitCode.NOT_DONE;
-    }
-
-    private void printShards(PrintWriter out) throws InterruptedException {
-      out.println();
-      out.println(
-          "ROLE to BEHIND describe shard 0; SERIES and BLOCKS count each node's own shards. See also "
-              + RaftTsdb.calledAs()
-              + " placement.");
-      try {
-        new PlacementOutput(PlacementCommand.details(cluster)).printSummary(out);
-      } catch (IOException e) {
-        out.println("Failed to get the state of the shards: " + e.getMessage());
-      }
-    }
-
-    private List<String> row(Line line, Map<String, String> own) throws InterruptedException {
-      Map<String, String> status;
-      String health;
-      try {
-        status = status(line.member(), own);
-        health = status.getOrDefault("ready", "").equals("true") ? ready(status) : reason(status);
-      } catch (IOException e) {
-        status = Map.of();
-        health = "does not answer";
-      }
-      return List.of(
-          line.member().name(),
-          status.getOrDefault("role", line.role()),
-          status.getOrDefault("term", UNKNOWN),
-          status.getOrDefault("commitIndex", UNKNOWN),
-          status.getOrDefault("appliedIndex", UNKNOWN),
-          number(line.lag(), ""),
-          status.getOrDefault("series", UNKNOWN),
-          status.getOrDefault("blocks", UNKNOWN),
-          displayed(status.getOrDefault("disk", UNKNOWN)),
-          clock(status),
-          bytesPerSample(status),
-          status.getOrDefault("version", UNKNOWN),
-          health);
-    }
-
-    /**
-     * Goes through the node of {@code --url}: a member's address, such as a pod's, may be
-     * unreachable from here.
-     */
-    private Map<String, String> status(Member member, Map<String, String> own)
-        throws IOException, InterruptedException {
-      if (member.incarnation().equals(own.get("incarnation"))) {
-        return own;
-      }
-      try {
-        String forwarded = ClusterOptions.memberPath(member.name()) + "/status";
-        return cluster
-            .request("GET", forwarded)
-            .with("incarnation", member.incarnation())
-            .json()
-            .texts();
-      } catch (IOException e) { // the node is too old to forward, or can't reach the member
-        URI direct = cluster.member(member.httpAddress());
-        return cluster.request("GET", ClusterOptions.STATUS).to(direct).json().texts();
-      }
-    }
-
-    private static String ready(Map<String, String> status) {
-      String warning = status.getOrDefault("warning", "");
-      if (!warning.isEmpty()) {
-        return "ready; " + warning;
-      }
-      String filledBy = status.getOrDefault("headFilledBy", "");
-      return filledBy.isEmpty() ? "ready" : "ready; the Head is large: " + filledBy;
-    }
-
-    private static String reason(Map<String, String> status) {
-      String reason = status.getOrDefault("reason", "");
-      return reason.isEmpty() ? "not ready" : reason;
-    }
-
-    /** The API's values for disk and clock are released, so only the table rewords them. */
-    private static String displayed(String state) {
-      return switch (state) {
-        case "room", "fit" -> "ok";
-        case "unfit" -> "skewed";
-        default -> state;
-      };
-    }
-
-    private static String bytesPerSample(Map<String, String> status) {
-      String bytes = status.getOrDefault("bytesPerSample", UNKNOWN);
-      return bytes.equals("null") ? "-" : bytes;
-    }
-
-    private static String clock(Map<String, String> status) {
-      String offset = status.getOrDefault("clockOffsetMs", "null");
-      String clock = displayed(status.getOrDefault("clock", UNKNOWN));
-      return offset.equals("null") ? clock : clock + " " + offset + " ms";
-    }
   }
 
   @Command(
@@ -308,7 +148,7 @@ final class MembersCommand implements Callable<Integer> {
         names = "--force",
         description =
             "Remove it even if no majority of the remaining members is running; writes then stop."
-                + " Also if its replicas have nowhere to go.")
+                + " Also if its replicas have nowhere to go, or it may have the last copy of a block.")
     private boolean force;
 
     @Mixin private ClusterOptions cluster;
@@ -378,12 +218,20 @@ final class MembersCommand implements Callable<Integer> {
                 + " port + 1000).")
     private @Nullable String raft;
 
+    @Option(names = "--force", description = "Give up blocks that only the lost member may have.")
+    private boolean force;
+
     @Mixin private ClusterOptions cluster;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
       String path = ClusterOptions.memberPath(name) + "/replace";
-      return cluster.request("POST", path).with("http", http).with("raft", raft).change();
+      return cluster
+          .request("POST", path)
+          .with("http", http)
+          .with("raft", raft)
+          .with("force", force ? "true" : null)
+          .change();
     }
   }
 

@@ -24,7 +24,11 @@ final class PlacementCommand implements Callable<Integer> {
   @Mixin private ClusterOptions cluster;
 
   static JsonObject details(ClusterOptions cluster) throws IOException, InterruptedException {
-    return cluster.request("GET", PlacementEndpoint.PATH).with("details", true).json();
+    return cluster
+        .request("GET", PlacementEndpoint.PATH)
+        .with("details", true)
+        .with("fresh", true)
+        .json();
   }
 
   @Override

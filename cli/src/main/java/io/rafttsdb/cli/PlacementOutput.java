@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Prints the placement with its details. The summary comes last, where a long output ends. */
 final class PlacementOutput {
@@ -17,20 +18,67 @@ final class PlacementOutput {
   private final List<JsonObject> shards;
   private final List<JsonObject> moves;
 
+  /** With shard 0, even if it has no series. */
+  private final List<JsonObject> allShards = new ArrayList<>();
+
   PlacementOutput(JsonObject placement) throws IOException {
     this.placement = placement;
     this.nodes = placement.list("nodes", each -> each);
     this.shards = placement.list("shards", each -> each);
     this.moves = placement.list("moves", each -> each);
+    if (placement.has("home")) {
+      allShards.add(placement.object("home"));
+    }
+    allShards.addAll(shards);
   }
 
   boolean isHealthy() throws IOException {
-    for (JsonObject shard : shards) {
+    for (JsonObject shard : allShards) {
       if (!shard.has("leader") || isShort(shard)) {
         return false;
       }
     }
     return placement.has("leader");
+  }
+
+  /** One sentence for each copy that runs but is unhealthy. */
+  List<String> unhealthyCopies() throws IOException {
+    List<String> found = new ArrayList<>();
+    for (JsonObject shard : allShards) {
+      for (JsonObject replica : shard.list("replicas", each -> each)) {
+        if (replica.text("state").equals("unhealthy")) {
+          found.add(
+              "In shard "
+                  + shard.number("shard")
+                  + ", "
+                  + replica.text("node")
+                  + " "
+                  + replica.text("problem")
+                  + ".");
+        }
+      }
+    }
+    return found;
+  }
+
+  /** Empty for a single node, and if a node of an older release has answered. */
+  Optional<String> whoMayStop() throws IOException {
+    if (nodes.size() == 1 || !nodes.getFirst().has("mayStop")) {
+      return Optional.empty();
+    }
+    List<String> spare = new ArrayList<>();
+    String why = "none runs";
+    for (JsonObject node : nodes) {
+      if (!node.bool("mayStop")) {
+        why = Terminal.escaped(node.text("whyNeeded"));
+      } else if (node.bool("up")) {
+        spare.add(node.text("name"));
+      }
+    }
+    return Optional.of(
+        spare.isEmpty()
+            ? "No node may be stopped now: " + why + "."
+            : "Any one of these may be stopped now: " + String.join(", ", spare) + ".");
   }
 
   private static boolean isShort(JsonObject shard) throws IOException {
@@ -45,8 +93,8 @@ final class PlacementOutput {
         List.of("NODE", "ZONE", "STATE", "SERIES", "HEAD", "BLOCKS", "SPARE DISK", "SHARDS"));
     table(
         out,
-        shards,
-        PlacementOutput::shard,
+        allShards,
+        this::shard,
         List.of("SHARD", "PIECE", "LEADER", "COPIES", "SERIES", "BLOCKS", "REPLICAS"));
     if (!moves.isEmpty()) {
       table(
@@ -73,10 +121,11 @@ final class PlacementOutput {
   }
 
   private static List<String> node(JsonObject node) throws IOException {
+    String drain = node.texts("shards").isEmpty() ? ", drained" : ", draining";
     return List.of(
         node.text("name"),
         orDash(node.text("zone")),
-        (node.bool("up") ? "up" : "down") + (node.bool("draining") ? ", draining" : ""),
+        (node.bool("up") ? "up" : "down") + (node.bool("draining") ? drain : ""),
         node.texts().getOrDefault("series", "?"),
         bytes(node, "headBytes"),
         bytes(node, "blockBytes"),
@@ -84,11 +133,11 @@ final class PlacementOutput {
         orDash(String.join(", ", node.texts("shards"))));
   }
 
-  private static List<String> shard(JsonObject shard) throws IOException {
+  private List<String> shard(JsonObject shard) throws IOException {
     boolean isKnown = shard.number("copies") > 0;
     return List.of(
         Long.toString(shard.number("shard")),
-        shard.number("piece") + "/" + shard.number("of"),
+        !shards.contains(shard) ? "-" : shard.number("piece") + "/" + shard.number("of"),
         shard.has("leader") ? shard.text("leader") : "none",
         copies(shard),
         isKnown ? Long.toString(shard.number("series")) : "?",
@@ -149,7 +198,7 @@ final class PlacementOutput {
           "no leader, so rules, moves and changes of members or settings have stopped",
           List.of("0"));
     }
-    for (JsonObject shard : shards) {
+    for (JsonObject shard : allShards) {
       for (String problem : problems(shard)) {
         shardsByProblem
             .computeIfAbsent(problem, _ -> new ArrayList<>())
@@ -165,11 +214,11 @@ final class PlacementOutput {
                 + "."));
   }
 
-  private static List<String> problems(JsonObject shard) throws IOException {
+  private List<String> problems(JsonObject shard) throws IOException {
     List<String> problems = new ArrayList<>();
     if (shard.bool("paused")) {
       problems.add("writes are paused for a split. Senders get 503 and retry");
-    } else if (!shard.has("leader")) {
+    } else if (!shard.has("leader") && shards.contains(shard)) {
       problems.add("no leader, so writes and queries fail");
     }
     if (isShort(shard) && !shard.bool("paused")) {

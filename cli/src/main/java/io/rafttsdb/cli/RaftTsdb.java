@@ -37,7 +37,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       DemoCommand.class,
       InitCommand.class,
       ServerCommand.class,
-      MembersCommand.Status.class,
+      StatusCommand.class,
       QueryCommand.class,
       WriteCommand.class,
       ImportCommand.class,

@@ -254,7 +254,7 @@ public final class Node implements AutoCloseable {
         new MembersEndpoints(bootstrap, store, peers, monitor, new LeaderProxy(transport));
     this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
     this.placementMetrics = new PlacementMetrics(table);
-    this.planner = new PlannerLoop(store, monitor, placementMetrics::observe);
+    this.planner = new PlannerLoop(store, peers, monitor, placementMetrics::observe);
     this.splits =
         new SplitCoordinator(
             table,

@@ -19,6 +19,12 @@ final class Mutants {
                   + "#replicasAgreeAndKeepWhatWasAcknowledged")
           .with("test.seed=0..23");
 
+  private static final Detector MEMBERS_SIMULATION =
+      Detector.of(
+              "io.rafttsdb.node.placement.MembersSimulationTest"
+                  + "#noEntryOrBlockLosesItsMajorityAndAllShardsEndWhole")
+          .with("test.seed=0..59");
+
   private Mutants() {}
 
   static final List<Mutant> ALL =
@@ -334,12 +340,29 @@ final class Mutants {
               "a voter leaves a shard before a majority of the others has its blocks",
               new SourceEdit(
                   NODE,
+                  "io.rafttsdb.node.placement.VoterRules",
+                  "return scarce.isEmpty()",
+                  "return true"),
+              MEMBERS_SIMULATION),
+          new Mutant(
+              "early-vote",
+              "a listener votes before it has the blocks",
+              new SourceEdit(
+                  NODE,
                   "io.rafttsdb.node.placement.GroupView",
-                  "replica.size().missingBlocks() == 0",
-                  "replica.size().missingBlocks() >= 0"),
-              Detector.of(
-                  "io.rafttsdb.node.placement.GroupViewTest"
-                      + "#votersLeaveOnlyIfAMajorityOfTheRestHasEveryBlock")),
+                  "return left > 0",
+                  "return left < 0"),
+              MEMBERS_SIMULATION),
+          new Mutant(
+              "swapped-voters",
+              "one change removes a lost voter and promotes its successor",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.placement.GroupGoal",
+                  "if (objection.isEmpty()) {",
+                  "if (objection.isEmpty()) { if (!replaced.isEmpty() && !ready(group).isEmpty()) {"
+                      + " return new Change(voters, listeners); }"),
+              MEMBERS_SIMULATION),
           new Mutant(
               "renamed-field",
               "a field of a message between nodes gets a new name in its writer and its reader",

@@ -394,10 +394,10 @@ public final class HeadGauge {
 
     public static final HeadRoom UNKNOWN = new HeadRoom(0, Long.MAX_VALUE, Level.ROOM);
 
-    private static final double LARGE_FRACTION = 0.7;
+    public static final double LARGE_FRACTION = 0.7;
 
     /** The memory above this must last until the Head is cut and the block is built. */
-    private static final double CLOSED_FRACTION = 0.85;
+    public static final double CLOSED_FRACTION = 0.85;
 
     private static final double REOPEN_FRACTION = 0.75;
 

@@ -15,6 +15,7 @@ import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -122,7 +123,8 @@ public final class LostBlocks {
       awaitReadable(shard);
       List<Ulid> missing = shard.files().missingBlocks();
       requireNotReleased(shard);
-      List<Report> reports = missing.isEmpty() ? List.of() : reports(peers, shard, null);
+      List<Report> reports =
+          missing.isEmpty() ? List.of() : reports(peers, shard, members(shard), null);
       for (Ulid ulid : missing) {
         if (holders(reports, ulid).isEmpty()) {
           List<String> silent = silent(reports).stream().map(Report::node).toList();
@@ -204,7 +206,7 @@ public final class LostBlocks {
     if (!part.isBuilt()) {
       throw new ApiError(ApiError.Type.EXECUTION, "block " + ulid + " has not been built yet");
     }
-    List<Report> reports = reports(peers, shard, ulid);
+    List<Report> reports = reports(peers, shard, members(shard), ulid);
     List<String> holders = holders(reports, ulid);
     if (!holders.isEmpty()) {
       throw new ApiError(
@@ -226,7 +228,7 @@ public final class LostBlocks {
               + ulid
               + ", but could not be asked ("
               + report.failure()
-              + "). Start that node, or remove it if it is gone for good");
+              + "). Start that node, or remove it with --force if it is gone for good");
     }
   }
 
@@ -277,13 +279,21 @@ public final class LostBlocks {
   /** The members that have a block, among those that answer. */
   static List<String> holders(PeerClient peers, ShardReplica shard, Ulid ulid)
       throws InterruptedException {
-    return holders(reports(peers, shard, null), ulid);
+    return holders(reports(peers, shard, shard.membership().present().all(), null), ulid);
   }
 
-  private static List<Report> reports(PeerClient peers, ShardReplica shard, @Nullable Ulid searched)
+  /** A shard may still count on a node that the operator has given up and removed. */
+  private List<Member> members(ShardReplica shard) {
+    Membership group = shard.membership().present();
+    Membership cluster = table.members().filter(Membership::settled).orElse(group);
+    return group.all().stream().filter(member -> cluster.contains(member.id())).toList();
+  }
+
+  private static List<Report> reports(
+      PeerClient peers, ShardReplica shard, List<Member> members, @Nullable Ulid searched)
       throws InterruptedException {
     List<Report> reports = new ArrayList<>();
-    for (Member member : shard.membership().present().all()) {
+    for (Member member : members) {
       try {
         List<String> missing =
             member.id().equals(shard.self().id())

@@ -45,7 +45,7 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
         .get(
             BLOCKS_PATH,
             new HolderRelay(table, peers)
-                .around(BLOCKS_PATH, table.handler((replica, _) -> blocks(replica))))
+                .around(BLOCKS_PATH, table.handler(ConsistencyEndpoints::blocks)))
         .get(BUILT_PATH, table.handler(ConsistencyEndpoints::built))
         .get(CHECK_PATH, table.handler(ConsistencyEndpoints::check))
         .get(DIGEST_PATH, table.handler(ConsistencyEndpoints::digest))
@@ -59,7 +59,10 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
         .withHeader(VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN));
   }
 
-  private static HttpReply blocks(ShardReplica replica) {
+  private static HttpReply blocks(ShardReplica replica, HttpRequest request) {
+    if ("true".equals(request.parameter(StatusEndpoint.BRIEF_PARAMETER))) {
+      return HttpReply.json(HeldBlocks.of(replica).toJson());
+    }
     Manifest manifest = replica.storage().manifest();
     return HttpReply.json(
         new JsonObject()

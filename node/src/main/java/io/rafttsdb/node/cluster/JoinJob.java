@@ -4,10 +4,14 @@ import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
-import io.rafttsdb.node.cluster.MembershipChanges.RoleChange;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
+import io.rafttsdb.node.placement.GroupGoal;
+import io.rafttsdb.node.placement.GroupStep;
+import io.rafttsdb.node.placement.GroupView;
+import io.rafttsdb.node.placement.HomeVoters;
+import io.rafttsdb.node.placement.VoterRules;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -30,18 +34,12 @@ import org.jspecify.annotations.Nullable;
  *   invited    it has persisted the cluster id and an incarnation, and runs Raft as a listener
  *              that knows only itself: it never stands for election and never votes
  *   listener   it receives the log, or a snapshot and the log; it counts toward no majority
- *   caught up  it has applied what was committed when the step began
- *   voter      promoted in the same step that removes the incarnation it replaces
+ *   complete   it has the log and the blocks; now a voter that it replaces is removed
+ *   voter      it is promoted
  * </pre>
  *
- * <p>Catching up is judged by the applied index that the node reports, not by Ratis's match index:
- * a voter that has the log but has not applied it would be a bad leader. The last step is a single
- * entry, because removing the lost voter first would leave two of three, and adding the new one
- * first would make four with one known to be down.
- *
- * <p>Each step checks the current state first, so a job interrupted by a leader change resumes when
- * the same request is sent to the new leader. The majority never shrinks on the way: a lost voter
- * stays a voter until its replacement is one.
+ * <p>Each step follows from the current state, so a job interrupted by a crash or a leader change
+ * resumes when the same request is sent to the new leader.
  *
  * <p>With a stored placement table the job covers only shard 0, where the node may remain a
  * listener; {@link ReplicaMoves} waits for the other shards.
@@ -54,10 +52,7 @@ final class JoinJob {
     enum Kind {
       /** The node is an additional member. */
       ADD,
-      /**
-       * The node replaces a lost member, whose incarnation is removed when the new one becomes a
-       * voter.
-       */
+      /** The node replaces a lost member of its name. */
       REPLACE
     }
 
@@ -69,7 +64,8 @@ final class JoinJob {
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final Duration START_LIMIT = Duration.ofMinutes(1);
   private static final Duration STALL_LIMIT = Duration.ofMinutes(1);
-  private static final Duration SILENCE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration POLL_PAUSE = Duration.ofMillis(500);
+  private static final int FAILURES_MAX = 30;
 
   private final JoinGoal goal;
   private final Identity.Joined cluster;
@@ -79,6 +75,10 @@ final class JoinJob {
   private final PeerClient peers;
   private volatile String step = "contacting the node";
   private volatile @Nullable Member newcomer;
+  private volatile boolean isForced;
+
+  /** Names the blocks that were given up, for the result. */
+  private volatile String losses = "";
 
   /** When the present wait began or last saw progress. Owned by the job's thread. */
   private long progressNanos;
@@ -97,9 +97,20 @@ final class JoinJob {
     return goal;
   }
 
-  /** The progress, such as {@code adding node4: the node catches up, 1000 entries are left}. */
+  /** The progress, such as {@code adding node4: node4 is catching up in shard 0}. */
   String text() {
-    return goal.text() + ": " + step;
+    return goal.text() + ": " + step + losses;
+  }
+
+  String losses() {
+    return losses;
+  }
+
+  /** Once a request says so, blocks that only the replaced member may have are given up. */
+  void force(boolean forced) {
+    if (forced) {
+      isForced = true;
+    }
   }
 
   /** The new member; null until it has accepted the invitation. */
@@ -190,10 +201,7 @@ final class JoinJob {
         return new ChangeResult.Refused(refusal.get().reason());
       }
     }
-    if (now.isVoter(node)
-        && (isPlaced() ? now.settled() : ShardMembershipReconciler.areSettled(shards))) {
-      return new ChangeResult.Done(node.name() + " is a voter");
-    }
+
     requirePredecessorStopped(node);
     step = "the node is starting";
     awaitRunning(node);
@@ -204,29 +212,95 @@ final class JoinJob {
               + node.raftAddress()
               + "; retry with the correct Raft address (raft)");
     }
-    awaitNoSplit();
-    step = "the node receives the log";
-    give(node, RoleChange.Role.LISTENER);
-    for (ShardReplica shard : shards.localReplicas()) {
-      awaitListed(node, shard);
-      awaitCaughtUp(node, shard);
-    }
-    awaitNoSplit();
-    if (!present().placement().isOnAllNodes()
-        && !MembershipRules.getsVote(
-            replica.membership().present(), node, !present().placement().zones().isEmpty())) {
-      return new ChangeResult.Done(node.name() + " is a member now");
-    }
-    requirePredecessorStopped(node); // it may have come back meanwhile
-    step = "promoting the node to voter";
-    give(node, RoleChange.Role.VOTER);
+    reach(node, now.named(node.name()).stream().anyMatch(now::isVoter));
     awaitFollowed();
-    return new ChangeResult.Done(node.name() + " is a voter now");
+    String role = shards.members().isVoter(node) ? " is a voter" : " is a member";
+    return new ChangeResult.Done(node.name() + role + (now.isVoter(node) ? "" : " now") + losses);
+  }
+
+  /** Has no time limit while the node answers, since a download may take hours. */
+  private void reach(Member node, boolean inheritsVote)
+      throws NotLeader, Unavailable, Ended, InterruptedException {
+    progress();
+    int failures = 0;
+    while (true) {
+      try {
+        if (advance(node, inheritsVote)) {
+          return;
+        }
+      } catch (Unavailable e) {
+        if (++failures == FAILURES_MAX) {
+          throw e;
+        }
+        step = "retrying, since " + e.getMessage();
+        Pause.of(POLL_PAUSE);
+      }
+    }
+  }
+
+  /** Returns whether the node has its role and all data. */
+  private boolean advance(Member node, boolean inheritsVote)
+      throws NotLeader, Unavailable, Ended, InterruptedException {
+    awaitNoSplit();
+    requirePredecessorStopped(node); // it may have come back meanwhile
+    VoterChange change = new VoterChange(replica, peers);
+    Membership now = change.group();
+    GroupGoal wanted =
+        GroupGoal.joining(
+            now, node, HomeVoters.getsVote(present().placement(), now, node, inheritsVote));
+    boolean givesUp = isForced;
+    checkLastCopies(wanted.replaced(), givesUp);
+    GroupView view = change.look(present(), List.of(node));
+    if (!now.contains(node.id())) {
+      step = "the node receives the log and the blocks";
+    }
+    GroupStep taken = change.take(givesUp ? wanted.givingUpReplaced() : wanted, view, _ -> true);
+    if (view.state(node.id()) != GroupView.State.SILENT) {
+      progress();
+    }
+    Optional<String> left = view.whyIncomplete(node.id());
+    switch (taken) {
+      case GroupStep.Change _, GroupStep.HandOver _ -> {
+        return false;
+      }
+      case GroupStep.Rest _ when left.isEmpty() -> {
+        return true;
+      }
+      case GroupStep.Rest _ -> step = left.orElseThrow();
+      case GroupStep.Wait wait when wait.obstacle() == GroupStep.Obstacle.LAST_COPY ->
+          throw new Ended(new ChangeResult.Refused(wait.reason()));
+      case GroupStep.Wait wait -> step = wait.reason();
+    }
+    pause(
+        STALL_LIMIT,
+        " has not answered for "
+            + STALL_LIMIT.toSeconds()
+            + " s; start it, and repeat the request");
+    Pause.of(POLL_PAUSE);
+    return false;
+  }
+
+  /** The shards of a placement table give a node up once it has left shard 0. */
+  private void checkLastCopies(List<String> replaced, boolean givesUp)
+      throws Ended, InterruptedException {
+    if (replaced.isEmpty() || !(givesUp || isPlaced())) {
+      return;
+    }
+    StringBuilder found = new StringBuilder();
+    for (String lost : replaced) {
+      Optional<String> blocks = GroupPoll.by(replica, present(), peers).blocksOnlyOn(lost);
+      if (blocks.isPresent() && !givesUp) {
+        requireLeading();
+        throw new Ended(new ChangeResult.Refused(VoterRules.lastCopyAdvice(lost, blocks.get())));
+      }
+      blocks.map(MembershipChanges::givenUp).ifPresent(found::append);
+    }
+    losses = found.toString();
   }
 
   /**
-   * Swapping two voters in one step is safe in Ratis only if the old one no longer votes. With a
-   * fixed number of copies, a listener of shard 0 votes in other shards.
+   * A member that runs is no lost one, and its name may have been typed by mistake. With a fixed
+   * number of copies, a listener of shard 0 votes in other shards.
    */
   private void requirePredecessorStopped(Member node) throws Ended, InterruptedException {
     Membership now = replica.membership().present();
@@ -235,7 +309,10 @@ final class JoinJob {
           && voter.equals(now.named(node.name()).getFirst()) // not an earlier replacement
           && !voter.id().equals(node.id())
           && !voter.httpAddress().equals(node.httpAddress())
-          && stateOf(voter, replica).filter(NodeState::runs).isPresent()) {
+          && peers
+              .state(cluster.clusterId(), voter, replica.shard())
+              .filter(NodeState::runs)
+              .isPresent()) {
         throw new Ended(
             new ChangeResult.Refused(
                 voter.name()
@@ -262,10 +339,6 @@ final class JoinJob {
     return present().hasStoredPlacement();
   }
 
-  private boolean covers(ShardReplica shard) {
-    return shard.equals(replica) || !isPlaced();
-  }
-
   private void awaitNoSplit() throws Ended, InterruptedException {
     while (true) {
       Optional<String> split = ReplicaMoves.splitIn(present());
@@ -280,62 +353,8 @@ final class JoinJob {
 
   private void awaitRunning(Member node) throws Ended, InterruptedException {
     progress();
-    while (stateOf(node, replica).filter(NodeState::runs).isEmpty()) {
+    while (!peers.hasStarted(cluster.clusterId(), node, replica.shard())) {
       pause(START_LIMIT, " has not started its replica within " + START_LIMIT.toSeconds() + " s");
-    }
-  }
-
-  /** Waits for the change as long as the node answers on both its ports. */
-  private void give(Member node, RoleChange.Role role)
-      throws NotLeader, Unavailable, InterruptedException {
-    progress();
-    new RoleChange(node, role).make(replica, () -> keepsAnswering(node));
-  }
-
-  private boolean keepsAnswering(Member node) throws InterruptedException {
-    if (stateOf(node, replica).isPresent() && peers.isListening(goal.node().raft())) {
-      progress();
-    }
-    return !isStalled(SILENCE_LIMIT);
-  }
-
-  /**
-   * Waits until the node is a listener, which it becomes after it has received the existing state.
-   * No index shows the progress of that transfer.
-   */
-  private void awaitListed(Member node, ShardReplica shard) throws Ended, InterruptedException {
-    progress();
-    while (covers(shard) && !shard.membership().present().contains(node.id())) {
-      step = "the node receives the log of shard " + shard.shard();
-      requireLeading();
-      if (shard.leader() != null && stateOf(node, replica).isPresent()) {
-        progress();
-      }
-      pause(
-          SILENCE_LIMIT,
-          " has not received shard "
-              + shard.shard()
-              + ": the node does not answer, or the shard has no leader");
-    }
-  }
-
-  private void awaitCaughtUp(Member node, ShardReplica shard) throws Ended, InterruptedException {
-    long committed = shard.status().commitIndex();
-    long applied = -1;
-    progress();
-    while (covers(shard) && applied < committed) {
-      requireLeading();
-      long before = applied;
-      applied = stateOf(node, shard).map(NodeState::appliedIndex).orElse(applied);
-      step =
-          "the node is catching up"
-              + (shards.shardCount() == 1 ? ", " : " in shard " + shard.shard() + ", ")
-              + Math.max(0, committed - applied)
-              + " entries are left";
-      if (applied > before) {
-        progress();
-      }
-      pause(STALL_LIMIT, " has stalled at entry " + applied + " of " + committed);
     }
   }
 
@@ -357,10 +376,6 @@ final class JoinJob {
     }
   }
 
-  private Optional<NodeState> stateOf(Member node, ShardReplica shard) throws InterruptedException {
-    return peers.state(cluster.clusterId(), node, shard.shard());
-  }
-
   private void requireLeading() throws Ended {
     if (!replica.isLeader()) {
       throw new Ended(new ChangeResult.LeaderElsewhere());
@@ -371,13 +386,9 @@ final class JoinJob {
     progressNanos = System.nanoTime();
   }
 
-  private boolean isStalled(Duration limit) {
-    return System.nanoTime() - progressNanos > limit.toNanos();
-  }
-
   /** Pauses before the next poll, or ends the job if there was no progress for too long. */
   private void pause(Duration limit, String stalled) throws Ended, InterruptedException {
-    if (isStalled(limit)) {
+    if (System.nanoTime() - progressNanos > limit.toNanos()) {
       throw new Ended(new ChangeResult.NotNow(goal.node().name() + stalled));
     }
     Pause.of(PAUSE);

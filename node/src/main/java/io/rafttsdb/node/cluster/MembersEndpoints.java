@@ -239,7 +239,7 @@ public final class MembersEndpoints implements AutoCloseable {
     String name = required(request, "name");
     String http = required(request, "http");
     JoinGoal goal = goal(JoinGoal.Kind.ADD, name, http, request.parameter("raft"));
-    return changes.join(goal, leader.identity, leader.shards, wait);
+    return changes.join(goal, isForced(request), leader.identity, leader.shards, wait);
   }
 
   private ChangeResult replace(HttpRequest request, LocalNode leader, Duration wait)
@@ -256,13 +256,12 @@ public final class MembersEndpoints implements AutoCloseable {
       raft = raft == null ? lost.getFirst().raftAddress() : raft;
     }
     JoinGoal goal = goal(JoinGoal.Kind.REPLACE, name, http, raft);
-    return changes.join(goal, leader.identity, leader.shards, wait);
+    return changes.join(goal, isForced(request), leader.identity, leader.shards, wait);
   }
 
   private ChangeResult remove(HttpRequest request, LocalNode leader, Duration wait)
       throws InterruptedException {
-    boolean forced = "true".equals(request.parameter("force"));
-    return changes.remove(request.segment("name"), forced, leader.shards);
+    return changes.remove(request.segment("name"), isForced(request), leader.shards);
   }
 
   private ChangeResult drain(HttpRequest request, LocalNode leader, Duration wait)
@@ -274,6 +273,10 @@ public final class MembersEndpoints implements AutoCloseable {
   private ChangeResult moveLeader(HttpRequest request, LocalNode leader, Duration wait)
       throws InterruptedException {
     return changes.moveLeader(request.parameter("to"), leader.replica, wait);
+  }
+
+  private static boolean isForced(HttpRequest request) {
+    return "true".equals(request.parameter("force"));
   }
 
   private static JoinGoal goal(JoinGoal.Kind kind, String name, String http, @Nullable String raft)

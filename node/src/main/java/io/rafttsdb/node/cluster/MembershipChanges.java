@@ -1,31 +1,26 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
-import io.rafttsdb.node.placement.HomeVoters;
-import io.rafttsdb.node.placement.Survey;
-import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.placement.GroupGoal;
+import io.rafttsdb.node.placement.GroupStep;
+import io.rafttsdb.node.placement.GroupView;
+import io.rafttsdb.node.placement.VoterRules;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
-import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,11 +61,9 @@ final class MembershipChanges implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(MembershipChanges.class);
 
-  /** A voter that has been silent this long does not count as alive. */
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
-
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
   private static final Duration FOLLOW_PAUSE = Duration.ofMillis(100);
+  private static final Duration POLL_PAUSE = Duration.ofMillis(500);
   private static final String REPLACED_NO_MORE =
       " is no longer being replaced; the lost voter is still a member";
 
@@ -96,19 +89,23 @@ final class MembershipChanges implements AutoCloseable {
   }
 
   /** Starts making a node a voter, or waits for the job that is already doing so. */
-  ChangeResult join(JoinGoal goal, Identity.Joined cluster, ShardMap shards, Duration wait)
+  ChangeResult join(
+      JoinGoal goal, boolean forced, Identity.Joined cluster, ShardMap shards, Duration wait)
       throws InterruptedException {
     long deadline = System.nanoTime() + wait.toNanos();
     Running mine;
     synchronized (this) {
       Running present = running;
       if (present == null || present.result.isDone()) {
-        present = start(new JoinJob(goal, cluster, shards, table, peers));
+        JoinJob job = new JoinJob(goal, cluster, shards, table, peers);
+        job.force(forced);
+        present = start(job);
         running = present;
       } else if (!present.job.goal().equals(goal)) {
         return new ChangeResult.Refused(
             "another membership change is in progress: " + present.job.text());
       }
+      present.job.force(forced);
       mine = present;
     }
     try {
@@ -117,7 +114,7 @@ final class MembershipChanges implements AutoCloseable {
       return result instanceof ChangeResult.Done
               && node != null
               && table.current().hasStoredPlacement()
-          ? moves.fill(node, result.text(), deadline)
+          ? moves.fill(node, result.text(), mine.job.losses(), deadline)
           : result;
     } catch (TimeoutException e) {
       return new ChangeResult.Underway(mine.job.text());
@@ -185,37 +182,19 @@ final class MembershipChanges implements AutoCloseable {
     }
     Member leaving = named.getLast();
     if (named.size() > 1) {
-      return dropNamesake(leaving, replica, name + REPLACED_NO_MORE);
+      return dropNamesake(leaving, forced, shards, name + REPLACED_NO_MORE);
     }
     long deadline = deadline();
-    Optional<Refusal> refusal = majorityRefusal(replica, now, leaving, forced);
-    if (refusal.isEmpty() && isPlaced) {
-      refusal = moves.drainRefusal(shards, leaving, forced);
-    }
-    if (refusal.isPresent()) {
-      return new ChangeResult.Refused(refusal.get().reason());
-    }
-    if (leaving.id().equals(replica.self().id())) {
-      LeadershipTransfer choice = new LeadershipTransfer(replica, peers);
-      return choice.handOver(choice.others(null), CHANGE_LIMIT).isPresent()
-          ? new ChangeResult.LeaderElsewhere()
-          : new ChangeResult.NotNow(
-              name + " is the leader, and no other voter is ready to take over");
-    }
     if (isPlaced) {
       ChangeResult vacated = vacate(leaving, forced, shards, deadline);
       if (!(vacated instanceof ChangeResult.Done)) {
         return vacated;
       }
     }
-    refusal = drop(leaving, forced, replica, deadline());
-    if (refusal.isPresent()) { // a deposed leader hears from nobody
-      return replica.isLeader()
-          ? new ChangeResult.Refused(refusal.get().reason())
-          : new ChangeResult.LeaderElsewhere();
-    }
-    log.info("removed {}", leaving);
-    return awaitShards(name, forced, shards, deadline, name + " is no longer a member");
+    ChangeResult dropped = drop(leaving, forced, shards, _ -> Optional.empty());
+    return dropped instanceof ChangeResult.Done(String losses)
+        ? awaitShards(name, forced, shards, deadline, name + " is no longer a member" + losses)
+        : dropped;
   }
 
   /**
@@ -223,29 +202,27 @@ final class MembershipChanges implements AutoCloseable {
    * repeat, since the next request would remove that member. The other shards follow by themselves,
    * and none needs the listener's vote.
    */
-  private static ChangeResult dropNamesake(Member listener, ShardReplica replica, String done)
+  private ChangeResult dropNamesake(Member listener, boolean forced, ShardMap shards, String done)
       throws InterruptedException {
-    long deadline = deadline();
+    String failure;
     try {
-      Optional<Refusal> refusal =
-          new RoleChange(listener, RoleChange.Role.NONE)
-              .makeUnless(
-                  from -> promotedRefusal(from, listener),
-                  replica,
-                  () -> System.nanoTime() - deadline < 0);
-      if (refusal.isPresent()) {
-        return new ChangeResult.Refused(refusal.get().reason());
+      ChangeResult result = drop(listener, forced, shards, from -> promotedRefusal(from, listener));
+      if (result instanceof ChangeResult.Done(String losses)) {
+        return new ChangeResult.Done(done + losses);
       }
+      if (result instanceof ChangeResult.Refused) {
+        return result;
+      }
+      failure = result.text();
     } catch (NotLeader | Unavailable e) {
-      return new ChangeResult.Refused(
-          "removing the new "
-              + listener.name()
-              + " may have failed: "
-              + e.getMessage()
-              + "; repeat the request only if the list of members still has that name twice");
+      failure = String.valueOf(e.getMessage());
     }
-    log.info("removed {}", listener);
-    return new ChangeResult.Done(done);
+    return new ChangeResult.Refused(
+        "removing the new "
+            + listener.name()
+            + " may have failed: "
+            + failure
+            + "; repeat the request only if the list of members still has that name twice");
   }
 
   private static Optional<Refusal> promotedRefusal(Membership now, Member newcomer) {
@@ -268,69 +245,48 @@ final class MembershipChanges implements AutoCloseable {
         : moves.empty(named.getFirst(), shards, deadline);
   }
 
-  private Optional<Refusal> majorityRefusal(
-      ShardReplica replica, Membership now, Member leaving, boolean forced)
-      throws InterruptedException {
-    return now.isVoter(leaving)
-        ? MembershipRules.removeRefusal(now, leaving, runningVoters(replica, now), forced)
-        : Optional.empty();
-  }
-
   /** Done when the member has only shard 0 left, and a listener has taken over its vote there. */
   private ChangeResult vacate(Member leaving, boolean forced, ShardMap shards, long deadline)
-      throws NotLeader, Unavailable, InterruptedException {
-    ChangeResult drained = moves.drain("removing ", leaving, forced, deadline);
-    if (!(drained instanceof ChangeResult.Done)) {
-      return drained;
-    }
+      throws InterruptedException {
     ShardReplica replica = shards.home();
-    if (!replica.isLeader()) {
+    VoterChange preview = new VoterChange(replica, peers);
+    GroupView view = preview.look(shards, List.of());
+    GroupStep step = GroupGoal.removing(preview.group(), leaving, forced).next(view);
+    Optional<String> refusal = refusalIn(step, view);
+    if (refusal.isEmpty() && !forced && view.state(leaving.id()) == GroupView.State.SILENT) {
+      refusal =
+          GroupPoll.by(replica, shards, peers)
+              .blocksOnlyOn(leaving.id())
+              .map(blocks -> VoterRules.lastCopyAdvice(leaving.id(), blocks));
+    }
+    if (refusal.isEmpty()) {
+      refusal = moves.drainRefusal(shards, leaving, forced).map(Refusal::reason);
+    }
+    if (!replica.isLeader()) { // a deposed leader hears from nobody
       return new ChangeResult.LeaderElsewhere();
     }
-    // Other voters may have failed or left meanwhile.
-    Optional<Refusal> refusal =
-        majorityRefusal(replica, replica.membership().present(), leaving, forced);
     if (refusal.isPresent()) {
-      return new ChangeResult.Refused(refusal.get().reason());
+      return new ChangeResult.Refused(refusal.get());
     }
-    Optional<Member> successor = successor(leaving, shards);
-    if (successor.isPresent()) {
-      long limit = deadline();
-      new RoleChange(successor.get(), RoleChange.Role.VOTER)
-          .make(replica, () -> System.nanoTime() - limit < 0);
-      log.info("{} votes in shard 0 in place of {}", successor.get().name(), leaving.name());
+    if (leaving.id().equals(replica.self().id())) {
+      ChangeResult moved = moveLeader(null, replica, CHANGE_LIMIT);
+      return moved instanceof ChangeResult.Done ? new ChangeResult.LeaderElsewhere() : moved;
     }
-    return drained;
+    return moves.drain("removing ", leaving, forced, deadline);
   }
 
-  /**
-   * The listener that is furthest in the log, preferably of the same zone, if shard 0 would be
-   * short of voters.
-   */
-  private static Optional<Member> successor(Member leaving, ShardMap shards) {
-    Membership now = shards.members();
-    if (!now.isVoter(leaving) || now.voters().size() > HomeVoters.WANTED) {
+  private static Optional<String> refusalIn(GroupStep step, GroupView view) {
+    if (!(step instanceof GroupStep.Wait wait)) {
       return Optional.empty();
     }
-    Placement placement = shards.placement();
-    List<String> eligible = new Survey(placement, now, Map.of(), Map.of()).eligible();
-    Set<String> answering = answering(shards.home());
-    if (!answering.contains(leaving.id())
-        && !MembershipRules.canElectDuringPromotion(now, answering)) {
-      return Optional.empty(); // HomeVoters promotes one after the removal
-    }
-    Map<String, Long> commits = new HashMap<>();
-    shards
-        .home()
-        .membership()
-        .contacts()
-        .forEach((id, contact) -> commits.put(id, contact.commitIndex()));
-    return now.listeners().stream()
-        .filter(each -> eligible.contains(each.id()) && answering.contains(each.id()))
-        .max(
-            Comparator.comparing((Member each) ->
-                    placement.zoneOf(each.id()).equals(placement.zoneOf(leaving.id())))
-                .thenComparingLong(each -> commits.getOrDefault(each.id(), -1L)));
+    return switch (wait.obstacle()) {
+      case IN_PROGRESS -> Optional.empty();
+      case NO_MAJORITY ->
+          Optional.of(
+              wait.reason()
+                  + (view.voters().size() > 1 ? ", or override this check with --force" : ""));
+      case LAST_COPY -> Optional.of(wait.reason());
+    };
   }
 
   /** Cancels a job and removes its node if that is already a listener. */
@@ -348,7 +304,9 @@ final class MembershipChanges implements AutoCloseable {
     if (now.named(name).stream()
         .anyMatch(each -> newcomer == null || !each.id().equals(newcomer.id()))) {
       log.info("{} was cancelled", goal.text());
-      return newcomer == null ? new ChangeResult.Done(done) : dropNamesake(newcomer, replica, done);
+      return newcomer == null
+          ? new ChangeResult.Done(done)
+          : dropNamesake(newcomer, forced, shards, done);
     }
     long deadline = deadline();
     if (newcomer != null) {
@@ -356,13 +314,20 @@ final class MembershipChanges implements AutoCloseable {
       if (promoted.isPresent()) {
         return new ChangeResult.Refused(promoted.get().reason());
       }
+      if (goal.kind() == JoinGoal.Kind.REPLACE) {
+        return new ChangeResult.Refused(
+            "the lost "
+                + name
+                + " has already been removed. Finish with replace-node, or repeat the request to remove the new one too");
+      }
       if (!shards.placement().isOnAllNodes()
           && shards.members().named(newcomer.name()).equals(List.of(newcomer))) {
         return removeMember(newcomer.name(), forced, shards); // it may have replicas already
       }
-      Optional<Refusal> refusal = drop(newcomer, forced, replica, deadline);
-      if (refusal.isPresent()) {
-        return new ChangeResult.Refused(refusal.get().reason());
+      ChangeResult dropped =
+          drop(newcomer, forced, shards, from -> promotedRefusal(from, newcomer));
+      if (!(dropped instanceof ChangeResult.Done)) {
+        return dropped;
       }
     }
     log.info("{} was cancelled", goal.text());
@@ -393,46 +358,66 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  /** Checks the majority at each attempt, since another voter may be leaving at the same time. */
-  private Optional<Refusal> drop(
-      Member leaving, boolean forced, ShardReplica replica, long deadline)
+  /**
+   * Takes a member out of shard 0. Once it is done, the text names any blocks that were given up.
+   *
+   * @param check a further condition on the members, for each attempt
+   */
+  private ChangeResult drop(
+      Member leaving,
+      boolean forced,
+      ShardMap shards,
+      Function<Membership, Optional<Refusal>> check)
       throws NotLeader, Unavailable, InterruptedException {
-    return new RoleChange(leaving, RoleChange.Role.NONE)
-        .makeUnless(
-            from -> majorityRefusal(replica, from, leaving, forced),
-            replica,
-            () -> System.nanoTime() - deadline < 0);
-  }
-
-  /** Asks them, since a voter that has just stopped has not been silent for long. */
-  private Set<String> runningVoters(ShardReplica leader, Membership now)
-      throws InterruptedException {
-    String self = leader.self().id();
-    Set<String> heard = answering(leader);
-    List<Member> others =
-        now.voters().stream()
-            .filter(voter -> heard.contains(voter.id()) && !voter.id().equals(self))
-            .toList();
-    Set<String> ids = new HashSet<>(Set.of(self));
-    peers
-        .states(leader.clusterId(), others)
-        .forEach((voter, state) -> {
-          if (state.runs()) {
-            ids.add(voter.id());
-          }
-        });
-    return ids;
-  }
-
-  private static Set<String> answering(ShardReplica leader) {
-    Map<String, RaftGroupAdmin.Contact> contacts = leader.membership().contacts();
-    Set<String> answering = new HashSet<>(Set.of(leader.self().id()));
-    contacts.forEach((id, contact) -> {
-      if (contact.silentMs() < SILENCE_MAX.toMillis()) {
-        answering.add(id);
+    long deadline = deadline();
+    String losses =
+        forced
+            ? GroupPoll.by(shards.home(), shards, peers)
+                .blocksOnlyOn(leaving.id())
+                .map(MembershipChanges::givenUp)
+                .orElse("")
+            : "";
+    while (true) {
+      VoterChange change = new VoterChange(shards.home(), peers);
+      Optional<Refusal> unwanted = check.apply(change.group());
+      if (unwanted.isPresent()) {
+        return new ChangeResult.Refused(unwanted.get().reason());
       }
-    });
-    return answering;
+      GroupView view = change.look(shards, List.of());
+      GroupStep step;
+      try {
+        step = change.take(GroupGoal.removing(change.group(), leaving, forced), view, _ -> false);
+      } catch (Unavailable e) {
+        if (!shards.home().isLeader() || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        step = new GroupStep.Wait(String.valueOf(e.getMessage())); // another change came first
+      }
+      if (step instanceof GroupStep.Change || step instanceof GroupStep.Rest) {
+        log.info("removed {}{}", leaving, losses);
+        return new ChangeResult.Done(losses);
+      }
+      Optional<String> refusal = refusalIn(step, view);
+      if (refusal.isPresent()) {
+        return new ChangeResult.Refused(refusal.get());
+      }
+      if (!shards.home().isLeader()) {
+        return new ChangeResult.LeaderElsewhere();
+      }
+      if (System.nanoTime() - deadline > 0) {
+        return step instanceof GroupStep.Wait wait
+            ? new ChangeResult.Underway("removing " + leaving.name() + ": " + wait.reason())
+            : new ChangeResult.NotNow(
+                leaving.name() + " is the leader, and no other voter is ready to take over");
+      }
+      Pause.of(POLL_PAUSE);
+    }
+  }
+
+  static String givenUp(String blocks) {
+    return "; --force gives up "
+        + blocks
+        + ", which no other running node has (see raft-tsdb drop-block)";
   }
 
   /** Transfers leadership to the named voter, or to the best one if {@code name} is null. */
@@ -477,92 +462,6 @@ final class MembershipChanges implements AutoCloseable {
     Running present = running;
     if (present != null) {
       present.thread.interrupt();
-    }
-  }
-
-  /** Gives a member a role in which it has no namesake, or removes it. */
-  record RoleChange(Member member, Role role) {
-
-    private static final Duration PAUSE = Duration.ofMillis(100);
-    private static final int TRIES_MAX = 30;
-
-    /** Earlier failures are not logged: every new leader causes some. */
-    private static final Duration QUIET_TIME = Duration.ofSeconds(5);
-
-    enum Role {
-      /** Removes the lost voter of the same name in the same step. */
-      VOTER,
-      /** A lost voter of the same name stays. */
-      LISTENER,
-      NONE
-    }
-
-    @FunctionalInterface
-    interface Check {
-      Optional<Refusal> refusal(Membership from) throws InterruptedException;
-    }
-
-    void make(ShardReplica replica, RaftGroupAdmin.WaitPolicy policy)
-        throws NotLeader, Unavailable, InterruptedException {
-      var _ = makeUnless(_ -> Optional.empty(), replica, policy);
-    }
-
-    /**
-     * Retries while another change is completing, as happens briefly on every new leader. Each
-     * attempt starts from the present members, since the others may change.
-     */
-    Optional<Refusal> makeUnless(
-        Check check, ShardReplica replica, RaftGroupAdmin.WaitPolicy policy)
-        throws NotLeader, Unavailable, InterruptedException {
-      long startNanos = System.nanoTime();
-      for (int tries = 1; ; tries++) {
-        Membership from = replica.membership().present();
-        if (from.settled() && isReached(from)) {
-          return Optional.empty();
-        }
-        Optional<Refusal> refusal = check.refusal(from);
-        if (refusal.isPresent()) {
-          return refusal;
-        }
-        List<Member> voters =
-            role == Role.LISTENER ? from.voters() : changed(from.voters(), Role.VOTER);
-        List<Member> listeners = changed(from.listeners(), Role.LISTENER);
-        try {
-          replica.membership().change(from, voters, listeners, policy);
-          return Optional.empty();
-        } catch (Unavailable e) {
-          if (tries == TRIES_MAX || !replica.isLeader() || !policy.keepWaiting()) {
-            throw e;
-          }
-          if (System.nanoTime() - startNanos > QUIET_TIME.toNanos()) {
-            log.warn(
-                "changing the role of {} at {} in shard {} failed, retrying: {}",
-                member.name(),
-                member.raftAddress(),
-                replica.shard(),
-                e.getMessage());
-          }
-        }
-        Pause.of(PAUSE);
-      }
-    }
-
-    private boolean isReached(Membership now) {
-      return switch (role) {
-        case VOTER -> now.isVoter(member);
-        case LISTENER -> now.contains(member.id());
-        case NONE -> !now.contains(member.id());
-      };
-    }
-
-    private List<Member> changed(List<Member> members, Role theirs) {
-      List<Member> changed = new ArrayList<>(members);
-      changed.removeIf(each ->
-          role == Role.NONE ? each.id().equals(member.id()) : each.name().equals(member.name()));
-      if (role == theirs) {
-        changed.add(member);
-      }
-      return changed;
     }
   }
 }

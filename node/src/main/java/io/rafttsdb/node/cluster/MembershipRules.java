@@ -4,30 +4,19 @@ import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.ShardCounts;
-import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Refusal;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
-/** The safety checks for adding and removing members. */
+/** Checks the name and addresses of a node that is to join. */
 final class MembershipRules {
 
   /** The limit of members once shards have a fixed number of copies. */
   static final int PLACED_MEMBERS_MAX = ShardCounts.NODES_MAX;
 
   private MembershipRules() {}
-
-  /**
-   * Whether a node that joins becomes a voter of shard 0, if shards have a fixed number of copies.
-   * With zones, {@link HomeVoters} decides that after it has joined.
-   */
-  static boolean getsVote(Membership now, Member node, boolean hasZones) {
-    return (!hasZones && now.voters().size() < HomeVoters.WANTED)
-        || now.named(node.name()).stream().anyMatch(now::isVoter);
-  }
 
   /**
    * Why the node can't be added; empty if it can. Listeners count unless shards are on all nodes.
@@ -87,47 +76,5 @@ final class MembershipRules {
           "no other node can reach " + own + "; use a specific host name or IP address");
     }
     return Optional.empty();
-  }
-
-  /**
-   * Whether the voters that answer are a majority even with one more voter. Until it has heard of
-   * its promotion a listener counts but does not vote, so otherwise an election could fail for
-   * good.
-   */
-  static boolean canElectDuringPromotion(Membership now, Set<String> answering) {
-    long alive = now.voters().stream().filter(voter -> answering.contains(voter.id())).count();
-    return alive > (now.voters().size() + 1) / 2;
-  }
-
-  /**
-   * Why a voter can't be removed; empty if it can. {@code answering} has the ids of the members
-   * that answer the leader, including its own.
-   */
-  static Optional<Refusal> removeRefusal(
-      Membership now, Member leaving, Set<String> answering, boolean forced) {
-    List<Member> left =
-        now.voters().stream().filter(voter -> !voter.id().equals(leaving.id())).toList();
-    if (left.isEmpty()) {
-      return Refusal.because(leaving.name() + " is the last voter: stop it instead");
-    }
-    long alive = left.stream().filter(voter -> answering.contains(voter.id())).count();
-    if (alive > left.size() / 2 || forced) {
-      return Optional.empty();
-    }
-    return Refusal.because(
-        "without "
-            + leaving.name()
-            + " the cluster has "
-            + left.size()
-            + " voters, of which "
-            + alive
-            + " answer"
-            + (alive == 1 ? "s" : "")
-            + ": without a majority, writes would fail. Start or replace "
-            + left.stream()
-                .filter(voter -> !answering.contains(voter.id()))
-                .map(Member::name)
-                .toList()
-            + " first, or override this check with --force");
   }
 }

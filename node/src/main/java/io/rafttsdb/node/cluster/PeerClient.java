@@ -344,6 +344,32 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     return reports;
   }
 
+  /** Fails unless the member has started its replica of the shard. */
+  HeldBlocks blocks(UUID cluster, Member member, int shard)
+      throws IOException, InterruptedException {
+    String target = HeldBlocks.TARGET + "&" + ShardTable.SHARD_PARAMETER + "=" + shard;
+    HttpResponse<byte[]> response =
+        transport.send(
+            transport
+                .request(PeerAddress.of(cluster, member), target)
+                .timeout(ANSWER_LIMIT)
+                .build(),
+            BodyHandlers.limiting(BodyHandlers.ofByteArray(), HeldBlocks.ANSWER_BYTES_MAX));
+    return JsonObject.parse(checked(response).body(), HeldBlocks::read);
+  }
+
+  /**
+   * True also for a replica that has no role, because it was restarted during its first download.
+   */
+  boolean hasStarted(UUID cluster, Member member, int shard) throws InterruptedException {
+    try {
+      var _ = blocks(cluster, member, shard);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   byte[] status(PeerAddress node) throws IOException, InterruptedException {
     return get(node, STATUS_PATH);
   }

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.placement.GroupGoal;
+import io.rafttsdb.node.placement.HealthHistory;
 import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.Planner;
 import io.rafttsdb.node.placement.Survey;
@@ -13,9 +15,8 @@ import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
-import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the {@link Planner} and {@link HomeVoters} while this node leads shard 0. Without a stored
- * table it asks nobody.
+ * table it only counts the copies.
  */
 public final class PlannerLoop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PlannerLoop.class);
@@ -40,15 +41,16 @@ public final class PlannerLoop implements AutoCloseable {
   private static final Duration ALERT_TIME = Duration.ofSeconds(10);
 
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
-  private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
 
   private final ClusterStore store;
+  private final PeerClient peers;
   private final PeerMonitor monitor;
   private final Consumer<Survey> observer;
   private final Rounds thread = new Rounds("planner", this::round);
 
   // owned by the thread
-  private final Map<String, Long> silentSinceNanos = new HashMap<>();
+  private final HealthHistory health = new HealthHistory();
+  private final WaitLog waits = new WaitLog();
   private final Set<String> dead = new HashSet<>();
   private @Nullable Inputs seen;
   private long activeNanos;
@@ -57,8 +59,10 @@ public final class PlannerLoop implements AutoCloseable {
   /** What can be watched without a request. */
   private record Inputs(long revision, long membersIndex, Set<String> answering) {}
 
-  public PlannerLoop(ClusterStore store, PeerMonitor monitor, Consumer<Survey> observer) {
+  public PlannerLoop(
+      ClusterStore store, PeerClient peers, PeerMonitor monitor, Consumer<Survey> observer) {
     this.store = store;
+    this.peers = peers;
     this.monitor = monitor;
     this.observer = observer;
   }
@@ -73,7 +77,11 @@ public final class PlannerLoop implements AutoCloseable {
       ShardMap shards = store.table().current();
       if (!shards.hasStoredPlacement() || !shards.home().isReadyLeader()) {
         seen = null;
-        silentSinceNanos.clear();
+        health.clear();
+        if (shards.clusterVersion() >= ClusterVersions.SCALE_OUT && shards.home().isReadyLeader()) {
+          observer.accept(
+              Survey.of(shards.placement(), shards.members(), monitor.reports(shards, _ -> true)));
+        }
         return shards.isEmpty() || shards.hasStoredPlacement() ? PERIOD : REST_PERIOD;
       }
       if (isDue(shards)) {
@@ -102,14 +110,15 @@ public final class PlannerLoop implements AutoCloseable {
 
   private void plan() throws StoreUnavailable, InterruptedException {
     ShardMap shards = store.table().confirmed(BARRIER_LIMIT);
-    Membership members = shards.members();
+    VoterChange change = new VoterChange(shards.home(), peers);
+    Membership members = change.group();
     if (members.index() > shards.home().status().commitIndex()) {
       return;
     }
     Placement table = shards.placement();
     Map<String, NodeReport> reports = monitor.reports(shards, _ -> true);
     surveyedNanos = System.nanoTime();
-    Survey survey = new Survey(table, members, reports, silence(members, reports.keySet()));
+    Survey survey = health.survey(table, members, reports, surveyedNanos);
     observer.accept(survey);
     noteDeaths(survey);
     Placement next = Planner.next(survey);
@@ -121,43 +130,39 @@ public final class PlannerLoop implements AutoCloseable {
         }
       }
     }
-    changeVoters(shards.home(), members, HomeVoters.next(survey, shards.self().id()));
+    changeVoters(change, shards, HomeVoters.next(survey, shards.self().id()));
   }
 
-  /** One joint change, so that a demoted voter is a member throughout. */
-  private static void changeVoters(ShardReplica home, Membership from, List<Member> voters)
+  private void changeVoters(VoterChange change, ShardMap shards, List<Member> voters)
       throws InterruptedException {
-    if (Set.copyOf(voters).equals(Set.copyOf(from.voters()))) {
+    if (Set.copyOf(voters).equals(Set.copyOf(change.group().voters()))) {
       return;
     }
-    List<Member> listeners = from.all().stream().filter(each -> !voters.contains(each)).toList();
-    long deadline = System.nanoTime() + CHANGE_LIMIT.toNanos();
     try {
-      home.membership().change(from, voters, listeners, () -> System.nanoTime() - deadline < 0);
-      log.info("the voters of shard 0 are now {}", voters.stream().map(Member::name).toList());
+      waits.note(
+          Placement.HOME_SHARD, change.take(GroupGoal.voting(change.group(), voters), shards));
     } catch (ReplicaFailure e) {
       log.info("changing the voters of shard 0 failed; retrying: {}", e.getMessage());
     }
   }
 
   private void noteDeaths(Survey survey) {
-    dead.removeIf(id -> !survey.isDead(id));
-    for (Member member : survey.members().all()) {
-      if (!survey.table().isOnAllNodes() && survey.isDead(member.id()) && dead.add(member.id())) {
-        log.warn(
-            "{} has been silent for longer than replace_after; copying its shards to other nodes",
-            member.name());
-      }
-    }
-  }
-
-  private Map<String, Duration> silence(Membership members, Set<String> answered) {
-    members.all().forEach(member -> silentSinceNanos.putIfAbsent(member.id(), surveyedNanos));
-    silentSinceNanos.keySet().removeIf(id -> answered.contains(id) || !members.contains(id));
-    Map<String, Duration> silence = new HashMap<>();
-    silentSinceNanos.forEach(
-        (id, since) -> silence.put(id, Duration.ofNanos(surveyedNanos - since)));
-    return silence;
+    dead.retainAll(survey.faults().keySet());
+    survey
+        .faults()
+        .forEach((node, faults) -> {
+          List<Integer> shards =
+              faults.keySet().stream()
+                  .filter(shard -> survey.isDead(node, shard))
+                  .sorted()
+                  .toList();
+          if (!survey.table().isOnAllNodes() && !shards.isEmpty() && dead.add(node)) {
+            log.warn(
+                "{} has been unhealthy in shards {} for longer than replace_after; copying its shards to other nodes",
+                Member.nameOf(node),
+                shards);
+          }
+        });
   }
 
   @Override

@@ -1,6 +1,10 @@
 package io.rafttsdb.node.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
+import io.rafttsdb.node.placement.CopyHealth;
+import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.MoveForecast;
 import io.rafttsdb.node.placement.Planner;
 import io.rafttsdb.node.placement.Survey;
@@ -33,17 +37,17 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   @FunctionalInterface
   private interface Obstacle {
     /** What is left to wait for; empty if nothing. */
-    Optional<String> in(ShardMap shards) throws Cancelled, StoreUnavailable, InterruptedException;
+    Optional<String> in(ShardMap shards) throws Hopeless, StoreUnavailable, InterruptedException;
   }
 
   /**
-   * The opposite change was requested. Clients must stop repeating this one, or each would undo the
-   * other.
+   * Waiting is of no use. If the opposite change was requested, clients must stop repeating this
+   * one, or each would undo the other.
    */
-  private static final class Cancelled extends Exception {
+  private static final class Hopeless extends Exception {
     private static final long serialVersionUID = 1L;
 
-    Cancelled(String message) {
+    Hopeless(String message) {
       super(message);
     }
   }
@@ -78,28 +82,70 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   /**
    * Waits until a member votes in all shards that it is to get. Cancels its drain, if there is one.
    */
-  ChangeResult fill(Member node, String done, long deadline) throws InterruptedException {
+  ChangeResult fill(Member node, String done, String losses, long deadline)
+      throws InterruptedException {
     ChangeResult unmarked = setDraining(node, false, deadline);
     if (!(unmarked instanceof ChangeResult.Done)) {
       return unmarked;
     }
     return waitFor(
-        node.name() + " has joined",
+        node.name() + " has joined" + losses,
         done,
         deadline,
         shards -> {
           Placement table = shards.placement();
           if (table.draining().contains(node.id()) || !shards.members().contains(node.id())) {
-            throw new Cancelled(
+            throw new Hopeless(
                 "adding " + node.name() + " was cancelled by remove-node or drain-node");
           }
-          return unfilled(survey(shards), node).or(() -> heldByFormer(node.name(), shards));
+          Survey survey = survey(shards);
+          Optional<String> left =
+              unfilled(survey, node).or(() -> heldByFormer(node.name(), shards));
+          return left.isPresent() ? left : untaken(survey, node);
         });
+  }
+
+  /** The first shard that lacks a copy which the node could provide, although nothing moves. */
+  private static Optional<String> untaken(Survey survey, Member node) throws Hopeless {
+    for (ShardRow row : survey.table().rows()) {
+      if (survey.table().isOnAllNodes()
+          || row.wanted().contains(node.id())
+          || row.wanted().size() >= survey.table().replicas()
+          || !survey.hasLeader(row)) {
+        continue;
+      }
+      if (survey.table().split() != null || survey.replica(node.id(), row.shard()).isPresent()) {
+        return Optional.of("it is waiting to receive shard " + row.shard());
+      }
+      throw new Hopeless(
+          node.name()
+              + " has joined, but shard "
+              + row.shard()
+              + " has only "
+              + row.wanted().size()
+              + " of "
+              + survey.table().replicas()
+              + " copies, since no node has room for it (disk, Head, or "
+              + Planner.SHARDS_PER_NODE_MAX
+              + " shards). Give "
+              + node.name()
+              + " more disk or heap, or add another node");
+    }
+    return Optional.empty();
   }
 
   private static Optional<String> unfilled(Survey survey, Member node) {
     if (!survey.reports().containsKey(node.id())) {
       return Optional.of("it does not answer");
+    }
+    for (ShardRow row : survey.table().rowsWithHome(survey.members())) {
+      if (survey.isFaulty(node.id(), row.shard())) {
+        return Optional.of(
+            "in shard "
+                + row.shard()
+                + " it "
+                + requireNonNull(CopyHealth.of(row, survey.reports()).get(node.id())).phrase());
+      }
     }
     Placement next = Planner.next(survey);
     for (ShardRow row : next.rows()) {
@@ -200,13 +246,16 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
         shards -> {
           if (!shards.placement().draining().contains(leaving.id())
               && shards.members().contains(leaving.id())) {
-            throw new Cancelled(
+            throw new Hopeless(
                 verb + leaving.name() + " was cancelled by add-node or drain-node --cancel");
           }
           if (forced && splitIn(shards).isPresent() && strandsSplit(survey(shards), leaving)) {
             return Optional.empty();
           }
           List<Integer> held = shardsOf(leaving.id()::equals, shards);
+          if (held.isEmpty() && !forced && HomeVoters.isGivingUpVote(survey(shards), leaving)) {
+            return splitIn(shards).or(() -> Optional.of("giving up its vote in shard 0"));
+          }
           return held.isEmpty()
                   || splitIn(shards).isPresent()
                   || (forced && isHopeless(survey(shards), leaving))
@@ -282,7 +331,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   private static boolean isFormer(String id, String name, ShardMap shards) {
-    return id.substring(0, id.lastIndexOf('-')).equals(name) && !shards.members().contains(id);
+    return Member.nameOf(id).equals(name) && !shards.members().contains(id);
   }
 
   private static List<Integer> shardsOf(Predicate<String> holder, ShardMap shards) {
@@ -295,27 +344,28 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   private Survey survey(ShardMap shards) throws InterruptedException {
-    return new Survey(
-        shards.placement(), shards.members(), monitor.reports(shards, _ -> true), Map.of());
+    return Survey.of(shards.placement(), shards.members(), monitor.reports(shards, _ -> true));
   }
 
   private ChangeResult waitFor(String doing, String done, long deadline, Obstacle obstacle)
       throws InterruptedException {
-    try {
-      while (true) {
+    while (true) {
+      ChangeResult unfinished;
+      try {
         Optional<String> left = obstacle.in(store.table().confirmed(BARRIER_LIMIT));
         if (left.isEmpty()) {
           return new ChangeResult.Done(done);
         }
-        if (System.nanoTime() - deadline > 0) {
-          return new ChangeResult.Underway(doing + ": " + left.get());
-        }
-        Pause.of(PAUSE);
+        unfinished = new ChangeResult.Underway(doing + ": " + left.get());
+      } catch (Hopeless e) {
+        return new ChangeResult.Refused(String.valueOf(e.getMessage()));
+      } catch (StoreUnavailable e) { // as while this node gives up its vote
+        unfinished = new ChangeResult.NotNow(doing + ": " + e.getMessage());
       }
-    } catch (Cancelled e) {
-      return new ChangeResult.Refused(String.valueOf(e.getMessage()));
-    } catch (StoreUnavailable e) {
-      return new ChangeResult.NotNow(doing + ": " + e.getMessage());
+      if (System.nanoTime() - deadline > 0) {
+        return unfinished;
+      }
+      Pause.of(PAUSE);
     }
   }
 }

@@ -109,6 +109,14 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       }
 
       @Override
+      public boolean hasLost(Ulid ulid) throws IOException, InterruptedException {
+        return new PeerClient(transport)
+            .blocks(cluster, peer, shard)
+            .missing()
+            .contains(ulid.toString());
+      }
+
+      @Override
       public InputStream openBlockFile(Ulid ulid, String name, long offset) throws IOException {
         String path = blockPath(SnapshotEndpoints.BLOCK_FILE_PATH, ulid);
         return range(peer, path + "?name=" + encoded(name) + "&" + ofShard(), offset);

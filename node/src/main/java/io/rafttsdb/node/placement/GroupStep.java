@@ -2,19 +2,29 @@ package io.rafttsdb.node.placement;
 
 import java.util.List;
 
-/** What a shard's leader does next to make its Raft group match its row; see {@link GroupView}. */
+/** What a shard's leader does next to bring its Raft group to a {@link GroupGoal}. */
 public sealed interface GroupStep {
-  /** The group matches the row. */
+  /** The goal is reached. */
   record Rest() implements GroupStep {}
 
-  record Wait(String reason) implements GroupStep {}
+  record Wait(Obstacle obstacle, String reason) implements GroupStep {
+    public Wait(String reason) {
+      this(Obstacle.IN_PROGRESS, reason);
+    }
+  }
 
-  /** One joint change to these members. */
+  enum Obstacle {
+    /** It should pass by itself, like a download. */
+    IN_PROGRESS,
+    /** Too few voters run. */
+    NO_MAJORITY,
+    /** A block may exist only on a node from which it can't be fetched. */
+    LAST_COPY
+  }
+
+  /** One change to these members. */
   record Change(List<String> voters, List<String> listeners) implements GroupStep {}
 
   /** The leader itself is leaving, and one of these voters must take over first. */
   record HandOver(List<String> successors) implements GroupStep {}
-
-  /** Stores these holders in the row, which lets all other nodes delete their replicas. */
-  record Shrink(List<String> holders) implements GroupStep {}
 }

@@ -2,168 +2,130 @@ package io.rafttsdb.node.placement;
 
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
-import io.rafttsdb.node.shard.ShardRow;
-import java.util.Comparator;
+import io.rafttsdb.raft.Member;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
- * What a shard's leader knows, from which its next step follows as a pure function. Nodes are named
- * by their member ids.
+ * A shard's Raft group as its leader sees it before a change. Nodes are named by their member ids.
  *
- * <p>A change adds or removes one voter, so that old and new majorities overlap. Joint consensus
- * does not make more safe, since a new leader of Ratis leaves it before it is committed.
- *
- * @param row read linearizably while this node led
- * @param rowRevision of a table since which the row is unchanged. Older reports are ignored, as
- *     their nodes may be about to delete what they report
- * @param voters with {@code listeners}, the group's committed configuration
- * @param commitIndex from before the reports were requested
+ * @param blocks the ULIDs of the manifest's built blocks
+ * @param copies of the members and newcomers that answered
+ * @param following the other shards, if this is shard 0 and they take over its members
  */
 public record GroupView(
-    ShardRow row,
-    long rowRevision,
+    int shard,
     String leader,
     List<String> voters,
     List<String> listeners,
-    long commitIndex,
-    Map<String, NodeReport> reports) {
+    List<String> blocks,
+    Map<String, Copy> copies,
+    List<GroupView> following) {
 
-  public GroupStep next() {
-    List<String> useful = only(listeners, node -> isWanted(node) && !isLost(node));
-    if (useful.size() < listeners.size()) {
-      return new GroupStep.Change(voters, useful);
+  /** From the worst to the best. */
+  public enum State {
+    /** The node has no usable files of the shard. */
+    LOST,
+    SILENT,
+    /** The replica takes entries from a leader, but has no role yet. */
+    STARTED,
+    BEHIND,
+    /** It has applied what was committed when the leader began to look. */
+    CAUGHT_UP
+  }
+
+  /** One node's replica, with the blocks that it can read or rebuild. */
+  public record Copy(State state, Set<String> blocks) {
+    public static Copy of(State state) {
+      return new Copy(state, Set.of());
     }
-    List<String> lost = only(voters, node -> !node.equals(leader) && isLost(node));
-    List<String> rest = lost.isEmpty() ? voters : without(voters, lost.getFirst());
-    if (!lost.isEmpty() && hasCompleteMajority(rest)) {
-      return new GroupStep.Change(rest, listeners);
+  }
+
+  public State state(String node) {
+    return copy(node).state;
+  }
+
+  private Copy copy(String node) {
+    return copies.getOrDefault(node, Copy.of(State.SILENT));
+  }
+
+  boolean contains(String node) {
+    return voters.contains(node) || listeners.contains(node);
+  }
+
+  boolean runs(String node) {
+    return state(node) == State.BEHIND || isCaughtUp(node);
+  }
+
+  boolean isCaughtUp(String node) {
+    return state(node) == State.CAUGHT_UP;
+  }
+
+  boolean has(String node, String block) {
+    return copy(node).blocks.contains(block);
+  }
+
+  /** A replica that is behind may have a block that its manifest does not list yet. */
+  boolean mayHave(String node, String block) {
+    return has(node, block) || (!isCaughtUp(node) && state(node) != State.LOST);
+  }
+
+  private boolean isElsewhere(String node, String block) {
+    return copies.keySet().stream().anyMatch(other -> !other.equals(node) && has(other, block));
+  }
+
+  /** The blocks that this node may have, and that no other is known to have. */
+  public List<String> blocksOnlyOn(String node) {
+    return blocks.stream()
+        .filter(block -> mayHave(node, block) && !isElsewhere(node, block))
+        .toList();
+  }
+
+  /** What keeps a node from having the log, and all blocks that can be had, in all these shards. */
+  public Optional<String> whyIncomplete(String node) {
+    String name = Member.nameOf(node);
+    if (state(node) == State.SILENT) {
+      return Optional.of(name + " does not answer in shard " + shard);
     }
-    List<String> holders = only(row.holders(), node -> isWanted(node) || voters.contains(node));
-    List<String> ready = only(listeners, this::isComplete);
-    if (holders.size() < row.holders().size() && ready.isEmpty()) {
-      return new GroupStep.Shrink(holders);
+    if (!contains(node) || !isCaughtUp(node)) {
+      return Optional.of(name + " is catching up in shard " + shard);
     }
-
-    List<String> pending =
-        only(row.wanted(), node -> !voters.contains(node) && !ready.contains(node));
-    if (pending.isEmpty() && !row.wanted().containsAll(voters)) {
-      return swap(ready);
-    }
-    if (!ready.isEmpty()) {
-      return promote(ready);
-    }
-    List<String> arrived =
-        only(pending, node -> !listeners.contains(node) && running(node).isPresent());
-    if (!arrived.isEmpty()) {
-      return new GroupStep.Change(voters, both(listeners, arrived));
-    }
-    if (!pending.isEmpty()) {
-      return new GroupStep.Wait(pending + " must receive the log and every block");
-    }
-    return lost.isEmpty() ? new GroupStep.Rest() : lacksMajority(rest);
+    long left =
+        blocks.stream().filter(block -> !has(node, block) && isElsewhere(node, block)).count();
+    return left > 0
+        ? Optional.of(
+            name
+                + " has yet to fetch "
+                + left
+                + " of the "
+                + blocks.size()
+                + " blocks of shard "
+                + shard)
+        : following.stream().flatMap(other -> other.whyIncomplete(node).stream()).findFirst();
   }
 
-  /** Running voters leave once all their successors vote. */
-  private GroupStep swap(List<String> ready) {
-    if (!hasCompleteMajority(row.wanted())) {
-      return lacksMajority(row.wanted());
-    }
-    if (!isWanted(leader)) {
-      List<String> successors = only(voters, node -> isWanted(node) && isComplete(node));
-      return successors.isEmpty() ? promote(ready) : new GroupStep.HandOver(successors);
-    }
-    if (!ready.isEmpty()) {
-      // Until it has heard of its promotion, a listener counts but does not vote. With a dead voter
-      // too, an election at that moment would find no majority, ever. That voter stays a holder.
-      return only(voters, node -> !isWanted(node) && !reports.containsKey(node)).stream()
-          .map(down -> without(voters, down))
-          .filter(rest -> hasCompleteMajority(rest) && voters.size() >= row.wanted().size())
-          .<GroupStep>map(rest -> new GroupStep.Change(rest, listeners))
-          .findFirst()
-          .orElseGet(() -> promote(ready));
-    }
-    // One that is down goes first, since the group may need the others for its majority.
-    return only(voters, node -> !isWanted(node)).stream()
-        .sorted(
-            Comparator.<String, Boolean>comparing(reports::containsKey)
-                .thenComparing(node -> running(node).isPresent())
-                .thenComparing(this::isComplete))
-        .map(leaving -> without(voters, leaving))
-        .filter(rest -> only(rest, this::canVote).size() > rest.size() / 2)
-        .<GroupStep>map(rest -> new GroupStep.Change(rest, listeners))
-        .findFirst()
-        .orElseGet(() ->
-            new GroupStep.Wait(
-                "a voter can leave only when a majority of the others is running, but "
-                    + only(voters, node -> !canVote(node))
-                    + " are down or do not answer"));
-  }
-
-  /** A report from before the row will do, since a voter does not delete its replica. */
-  private boolean canVote(String voter) {
-    return Optional.ofNullable(reports.get(voter))
-        .flatMap(report -> report.replica(row.shard()))
-        .filter(replica -> replica.state() == ReplicaReport.State.RUNNING)
-        .isPresent();
-  }
-
-  private GroupStep promote(List<String> ready) {
-    return new GroupStep.Change(
-        both(voters, ready.subList(0, 1)), without(listeners, ready.getFirst()));
-  }
-
-  private static List<String> without(List<String> nodes, String one) {
-    return only(nodes, node -> !node.equals(one));
-  }
-
-  private GroupStep lacksMajority(List<String> next) {
-    return new GroupStep.Wait(
-        "a voter can leave only when a majority of "
-            + next
-            + " has the log and every block, but "
-            + only(next, node -> !isComplete(node))
-            + " are down, behind or missing blocks");
-  }
-
-  /** A committed block must stay on a majority, just as a committed entry does. */
-  private boolean hasCompleteMajority(List<String> next) {
-    return only(next, this::isComplete).size() > next.size() / 2;
-  }
-
-  private boolean isComplete(String node) {
-    return running(node)
-        .filter(replica ->
-            replica.group().appliedIndex() >= commitIndex && replica.size().missingBlocks() == 0)
-        .isPresent();
-  }
-
-  private boolean isWanted(String node) {
-    return row.wanted().contains(node);
-  }
-
-  private boolean isLost(String node) {
-    return replica(node).filter(replica -> replica.state() == ReplicaReport.State.LOST).isPresent();
-  }
-
-  private Optional<ReplicaReport> running(String node) {
-    return replica(node).filter(replica -> replica.state() == ReplicaReport.State.RUNNING);
-  }
-
-  private Optional<ReplicaReport> replica(String node) {
-    return Optional.ofNullable(reports.get(node))
-        .filter(report -> report.revision() >= rowRevision)
-        .flatMap(report -> report.replica(row.shard()));
-  }
-
-  private static List<String> only(List<String> nodes, Predicate<String> test) {
-    return nodes.stream().filter(test).toList();
-  }
-
-  private static List<String> both(List<String> first, List<String> second) {
-    return Stream.concat(first.stream(), second.stream()).sorted().toList();
+  /**
+   * Adds which holders have lost their replicas, and which have one with which they can join.
+   *
+   * @param rowRevision of a table since which the shard's row is unchanged. Older reports are
+   *     ignored, as their nodes may be about to delete what they report
+   */
+  public GroupView with(Map<String, NodeReport> reports, long rowRevision) {
+    Map<String, Copy> all = new HashMap<>(copies);
+    reports.forEach((node, report) -> {
+      ReplicaReport replica = report.replica(shard).orElse(null);
+      if (replica == null || report.revision() < rowRevision) {
+        return;
+      }
+      if (replica.state() == ReplicaReport.State.LOST) {
+        all.putIfAbsent(node, Copy.of(State.LOST));
+      } else if (replica.state() == ReplicaReport.State.RUNNING && !contains(node)) {
+        all.put(node, Copy.of(State.STARTED));
+      }
+    });
+    return new GroupView(shard, leader, voters, listeners, blocks, all, following);
   }
 }

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the voters of shard 0 once shards have a fixed number of copies: a pure function of a
- * {@link Survey}. Voters keep their votes unless they are dead and a listener can take over, or
- * unless there are three zones and the loss of theirs would leave no majority.
+ * {@link Survey}. Voters keep their votes unless they are dead or drained and the others are
+ * enough, or unless there are three zones and the loss of theirs would leave no majority.
  */
 public final class HomeVoters {
   /** Listeners are promoted until shard 0 has this many voters. */
@@ -22,12 +22,16 @@ public final class HomeVoters {
   /** With fewer zones, one always has half of the votes. */
   private static final int ZONES_MIN = 3;
 
+  /** Dead and drained voters stay unless this many others can vote. */
+  private static final int VOTERS_MIN = 3;
+
   /** In order of preference. */
   private enum Claim {
     LEADER,
     VOTER,
-    SILENT_VOTER,
+    FAULTY_VOTER,
     LISTENER,
+    DRAINED_VOTER,
     DEAD_VOTER
   }
 
@@ -41,14 +45,22 @@ public final class HomeVoters {
     this.voters = survey.members().voters().stream().map(Member::id).toList();
   }
 
+  /**
+   * Whether a node that joins is to vote. With zones, that is decided here after it has joined.
+   *
+   * @param inheritsVote whether it replaces a voter
+   */
+  public static boolean getsVote(
+      Placement table, Membership now, Member node, boolean inheritsVote) {
+    return table.isOnAllNodes()
+        || now.named(node.name()).stream().anyMatch(now::isVoter)
+        || (now.voters().size() < WANTED && (inheritsVote || table.zones().isEmpty()));
+  }
+
   /** The voters after the next change, which are the present ones if there is nothing to do. */
   public static List<Member> next(Survey survey, String leader) {
     Membership members = survey.members();
-    List<String> replaced =
-        members.voters().stream()
-            .filter(voter -> members.named(voter.name()).size() > 1)
-            .map(Member::id)
-            .toList();
+    List<String> replaced = beingReplaced(members);
     // A replacement does not proceed while the old voter runs, and may never be resumed.
     boolean isReplacing = !survey.reports().keySet().containsAll(replaced);
     if (survey.table().isOnAllNodes()
@@ -63,7 +75,22 @@ public final class HomeVoters {
         : members.voters();
   }
 
-  /** Adds or removes one voter, for the reason given in {@link GroupView}. */
+  /** Whether a drained node has a vote that it is about to lose. */
+  public static boolean isGivingUpVote(Survey survey, Member node) {
+    if (survey.table().isOnAllNodes() || !survey.members().isVoter(node)) {
+      return false;
+    }
+    long others =
+        survey.eligible().stream().filter(id -> !survey.isFaulty(id, Placement.HOME_SHARD)).count();
+    return others >= VOTERS_MIN && beingReplaced(survey.members()).isEmpty();
+  }
+
+  private static List<String> beingReplaced(Membership members) {
+    return Ids.of(
+        members.voters().stream().filter(voter -> members.named(voter.name()).size() > 1).toList());
+  }
+
+  /** Adds or removes one voter, for the reason given in {@link VoterRules}. */
   private List<String> step() {
     List<String> target = target();
     List<String> coming = target.stream().filter(node -> !voters.contains(node)).toList();
@@ -79,8 +106,8 @@ public final class HomeVoters {
       return next;
     }
     next.remove(going.getFirst());
-    if (!coming.isEmpty()) {
-      return next.stream().filter(this::isReady).count() > next.size() / 2 ? next : voters;
+    if (!coming.isEmpty() || isRetired(going.getFirst())) {
+      return next;
     }
     // A smaller group can't spare a vote, and a listener that is late may make it unnecessary.
     return Stream.concat(
@@ -95,14 +122,18 @@ public final class HomeVoters {
         Stream.concat(voters.stream(), survey.eligible().stream().filter(this::isReady))
             .distinct()
             .toList();
-    int most = Math.min(candidates.size(), Math.max(WANTED, voters.size()));
+    List<String> fit = Ids.only(candidates, node -> !isRetired(node));
+    if (fit.size() < VOTERS_MIN) {
+      return choose(candidates, VOTERS_MIN, VOTERS_MIN);
+    }
+    int most = Math.min(fit.size(), Math.max(WANTED, voters.size()));
     for (int size = most; size >= ZONES_MIN; size--) {
-      List<String> spread = choose(candidates, size, (size - 1) / 2);
+      List<String> spread = choose(fit, size, (size - 1) / 2);
       if (spread.size() == size) {
         return spread;
       }
     }
-    return choose(candidates, most, most);
+    return choose(fit, most, most);
   }
 
   private List<String> choose(List<String> candidates, int size, int perZoneMax) {
@@ -118,24 +149,30 @@ public final class HomeVoters {
     return chosen;
   }
 
+  private boolean isRetired(String node) {
+    return survey.isDead(node) || survey.isDrained(node);
+  }
+
   private boolean isReady(String node) {
-    return survey
-            .replica(node, Placement.HOME_SHARD)
-            .filter(replica -> replica.group().isReady())
-            .isPresent()
+    return survey.reports().containsKey(node)
+        && !survey.isFaulty(node, Placement.HOME_SHARD)
         && requireNonNull(survey.reports().get(node)).revision() >= survey.table().revision();
   }
 
   private Claim claim(String node) {
-    if (node.equals(leader)) {
-      return Claim.LEADER;
-    }
+
     if (!voters.contains(node)) {
       return Claim.LISTENER;
     }
     if (survey.isDead(node)) {
       return Claim.DEAD_VOTER;
     }
-    return survey.reports().containsKey(node) ? Claim.VOTER : Claim.SILENT_VOTER;
+    if (survey.isDrained(node)) {
+      return Claim.DRAINED_VOTER;
+    }
+    if (node.equals(leader)) {
+      return Claim.LEADER;
+    }
+    return survey.isFaulty(node, Placement.HOME_SHARD) ? Claim.FAULTY_VOTER : Claim.VOTER;
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.placement;
 
+import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
@@ -7,11 +8,23 @@ import org.jspecify.annotations.Nullable;
 
 /** What one node has, and what the planner has given it so far. Not thread-safe. */
 final class NodeLoad {
-  /** Above this share of its limit a Head is cut early, and soon takes no new series. */
-  private static final double HEAD_FRACTION = 0.7;
+  /** How full a move may make the receiver's Head. */
+  enum Purpose {
+    /** Not so full that it is cut early. */
+    BALANCE(HeadRoom.LARGE_FRACTION),
+    /** Just short of closing it, so that a machine can hold what an equal one held. */
+    REPAIR(HeadRoom.CLOSED_FRACTION - 0.01);
+
+    private final double headFraction;
+
+    Purpose(double headFraction) {
+      this.headFraction = headFraction;
+    }
+  }
 
   private final String id;
   private final @Nullable NodeReport report;
+  private final boolean isHealthy;
   private int wanted;
   private int held;
   private long headBytes;
@@ -20,6 +33,7 @@ final class NodeLoad {
 
   NodeLoad(String id, Survey survey) {
     this.id = id;
+    this.isHealthy = survey.canReceive(id);
     this.report = survey.reports().get(id);
     if (report != null) {
       spareDiskBytes = report.spareDiskBytes();
@@ -59,11 +73,16 @@ final class NodeLoad {
     return isReceiving;
   }
 
-  boolean hasRoomFor(ReplicaReport.Size size) {
+  boolean hasLargeHead() {
+    return report != null && headBytes >= report.headLimitBytes() * HeadRoom.LARGE_FRACTION;
+  }
+
+  boolean canTake(ReplicaReport.Size size, Purpose purpose) {
     return report != null
+        && isHealthy
         && held < Planner.SHARDS_PER_NODE_MAX
         && diskBytes(size) < spareDiskBytes
-        && headBytes + size.headBytes() < report.headLimitBytes() * HEAD_FRACTION;
+        && headBytes + size.headBytes() < report.headLimitBytes() * purpose.headFraction;
   }
 
   /** The Head counts twice: for its snapshot, and for the reserve that the next one needs. */

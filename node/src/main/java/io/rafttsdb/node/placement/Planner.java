@@ -1,5 +1,6 @@
 package io.rafttsdb.node.placement;
 
+import io.rafttsdb.node.placement.NodeLoad.Purpose;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
@@ -35,11 +36,13 @@ public final class Planner {
   /** Each replica costs threads, memory and fsyncs of its own. */
   public static final int SHARDS_PER_NODE_MAX = 16;
 
-  /** A move is cancelled when its receiver has been silent this long; a restart takes less. */
+  /**
+   * A move is cancelled when its receiver has not followed shard 0 this long; a restart takes less.
+   */
   static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
   /** With fewer, the next failure stops the shard. */
-  private static final int SAFE_COPIES = 3;
+  public static final int SAFE_COPIES = 3;
 
   private static final Comparator<NodeLoad> EMPTIEST_FIRST =
       Comparator.comparingInt(NodeLoad::shards)
@@ -74,7 +77,7 @@ public final class Planner {
       openRows().forEach(this::followMembers);
     } else {
       openRows().stream().filter(survey::isMoving).forEach(this::cancelIfStuck);
-      restingRows().forEach(row -> vacate(row, this::isGone));
+      restingRows().forEach(row -> vacate(row, node -> isGone(node, row)));
       restingRows().forEach(row -> vacate(row, node -> !nodes.containsKey(node)));
       restingRows().forEach(this::correctCopies);
       if (table.split() == null && !table.goal().isInLastRound()) {
@@ -119,14 +122,20 @@ public final class Planner {
               members.all().stream().map(Member::id).toList()));
       return;
     }
-    List<String> voters = voters(row);
+    List<String> voters = survey.voters(row);
     List<String> wanted =
         nodes.keySet().stream()
             .filter(
                 node -> row.wanted().contains(node) || voters.contains(node) || isRidOf(node, row))
             .toList();
-    // Nobody leaves while a node that could succeed it is still deleting its earlier replica.
-    if (wanted.size() == nodes.size()) {
+    // Nobody leaves while a node that could succeed it is still deleting its earlier replica, or is
+    // about to get its vote in shard 0.
+    boolean isReplacing =
+        survey.members().listeners().stream()
+            .anyMatch(each ->
+                survey.members().named(each.name()).size() == 1
+                    && Ids.names(row.wanted()).contains(each.name()));
+    if (wanted.size() == nodes.size() && !isReplacing) {
       want(row, wanted);
     }
   }
@@ -138,7 +147,7 @@ public final class Planner {
 
   /** Takes a leaving voter back in place of a node that the move would wait for in vain. */
   private void cancelIfStuck(ShardRow row) {
-    List<String> voters = voters(row);
+    List<String> voters = survey.voters(row);
     List<String> leaving = voters.stream().filter(node -> !row.wanted().contains(node)).toList();
     for (String node : row.wanted()) {
       if (!voters.contains(node) && (!isUsable(node) || isOutOfDisk(node))) {
@@ -148,21 +157,25 @@ public final class Planner {
     }
     Optional<String> unusable = row.wanted().stream().filter(node -> !isUsable(node)).findFirst();
     Optional<String> spare =
-        leaving.stream()
-            .filter(node -> isUsable(node) && survey.votes(node, row.shard()))
-            .findFirst();
+        leaving.stream().filter(node -> isUsable(node) && isCopy(node, row)).findFirst();
     if (voters.containsAll(row.wanted()) && unusable.isPresent() && spare.isPresent()) {
       replace(row, unusable.get(), spare.get());
     }
   }
 
-  private boolean isGone(String node) {
-    return !survey.members().contains(node) || survey.isDead(node);
+  private boolean isGone(String node, ShardRow row) {
+    return !survey.members().contains(node)
+        || survey.isDead(node)
+        || survey.isDead(node, row.shard());
   }
 
   private boolean isUsable(String node) {
     return nodes.containsKey(node)
-        && survey.silence().getOrDefault(node, Duration.ZERO).compareTo(SILENCE_MAX) < 0;
+        && survey.stuckFor(node, Placement.HOME_SHARD).compareTo(SILENCE_MAX) < 0;
+  }
+
+  private boolean isCopy(String node, ShardRow row) {
+    return survey.votes(node, row.shard()) && !survey.isFaulty(node, row.shard());
   }
 
   private boolean isOutOfDisk(String node) {
@@ -181,13 +194,24 @@ public final class Planner {
       return;
     }
     boolean isGoneForGood =
-        !survey.members().contains(leaving) && receivers(row).findAny().isEmpty();
+        !survey.members().contains(leaving)
+            && !hasSuccessor(leaving, row)
+            && receivers(row, Purpose.REPAIR).findAny().isEmpty();
     if (row.wanted().size() > (isGoneForGood ? 1 : copies())) {
       replace(row, leaving, null);
     } else {
-      freeReceiver(row, leaving, isGone(leaving))
+      freeReceiver(row, leaving, Purpose.REPAIR, isGone(leaving, row))
           .ifPresent(receiver -> move(row, leaving, receiver));
     }
+  }
+
+  /** Whether a replacement has taken over the name of a former member, and is still starting. */
+  private boolean hasSuccessor(String former, ShardRow row) {
+    return survey.members().named(Member.nameOf(former)).stream()
+        .anyMatch(each ->
+            !row.wanted().contains(each.id())
+                && survey.isFaulty(each.id(), Placement.HOME_SHARD)
+                && isUsable(each.id()));
   }
 
   private int copies() {
@@ -196,36 +220,38 @@ public final class Planner {
 
   private void correctCopies(ShardRow row) {
     if (row.wanted().size() < copies()) {
-      freeReceiver(row, null, row.wanted().size() < SAFE_COPIES)
+      freeReceiver(row, null, Purpose.REPAIR, row.wanted().size() < SAFE_COPIES)
           .ifPresent(receiver -> move(row, null, receiver));
     } else if (row.wanted().size() > copies()) {
       String leaving =
           row.wanted().stream()
-              .filter(node -> !survey.votes(node, row.shard()))
+              .filter(node -> !isCopy(node, row))
               .findFirst()
               .orElseGet(() -> mostCrowded(row).id());
       replace(row, leaving, null);
     }
   }
 
-  /** Inherited blocks would be copied with the series of all siblings. */
+  /**
+   * Inherited blocks would be copied with the series of all siblings, which only a large Head
+   * justifies.
+   */
   private boolean mayBalance(ShardRow row) {
-    return size(row).inheritedBlocks() == 0
-        && row.wanted().stream()
-            .allMatch(node -> nodes.containsKey(node) && survey.votes(node, row.shard()));
+    return (size(row).inheritedBlocks() == 0 || givers(row).anyMatch(NodeLoad::hasLargeHead))
+        && row.wanted().stream().allMatch(node -> nodes.containsKey(node) && isCopy(node, row));
   }
 
   private void spread(ShardRow row) {
     String giver = mostCrowded(row).id();
     int before = survey.neighbors(giver, row.wanted());
-    freeReceiver(row, giver, false)
+    freeReceiver(row, giver, Purpose.BALANCE, false)
         .filter(receiver -> survey.neighbors(receiver.id(), without(row, giver)) < before)
         .ifPresent(receiver -> move(row, giver, receiver));
   }
 
   /** Waits for the emptiest node, since a copy to any other might have to move again. */
   private void balance(ShardRow row) {
-    List<NodeLoad> receivers = receivers(row).toList();
+    List<NodeLoad> receivers = receivers(row, Purpose.BALANCE).toList();
     for (NodeLoad giver : givers(row).sorted(bestGiverFirst(row)).toList()) {
       List<String> staying = without(row, giver.id());
       int before = survey.neighbors(giver.id(), staying);
@@ -278,25 +304,22 @@ public final class Planner {
     return row.wanted().stream().flatMap(node -> Stream.ofNullable(nodes.get(node)));
   }
 
-  private Stream<NodeLoad> receivers(ShardRow row) {
+  private Stream<NodeLoad> receivers(ShardRow row, Purpose purpose) {
     ReplicaReport.Size size = size(row);
-    return nodes.values().stream().filter(node -> isRidOf(node.id(), row) && node.hasRoomFor(size));
+    return nodes.values().stream()
+        .filter(node -> isRidOf(node.id(), row) && node.canTake(size, purpose));
   }
 
   /** Waits for a node in the best zone, unless a copy is missing: that may move again later. */
   private Optional<NodeLoad> freeReceiver(
-      ShardRow row, @Nullable String leaving, boolean isRepair) {
-    return receivers(row)
-        .filter(node -> !isRepair || !node.isReceiving())
+      ShardRow row, @Nullable String leaving, Purpose purpose, boolean isUrgent) {
+    return receivers(row, purpose)
+        .filter(node -> !isUrgent || !node.isReceiving())
         .min(
             byNeighbors(without(row, leaving))
                 .thenComparing(NodeLoad::isReceiving)
                 .thenComparing(EMPTIEST_FIRST))
         .filter(node -> !node.isReceiving());
-  }
-
-  private List<String> voters(ShardRow row) {
-    return survey.leader(row).map(leader -> leader.group().voters()).orElse(List.of());
   }
 
   private ReplicaReport.Size size(ShardRow row) {
@@ -343,7 +366,8 @@ public final class Planner {
       ReplicaReport.Size size = planner.size(row);
       Optional<NodeLoad> receiver =
           planner.nodes.values().stream()
-              .filter(node -> !row.wanted().contains(node.id()) && node.hasRoomFor(size))
+              .filter(
+                  node -> !row.wanted().contains(node.id()) && node.canTake(size, Purpose.REPAIR))
               .min(EMPTIEST_FIRST);
       if (receiver.isEmpty()) {
         return Refusal.because(
@@ -353,7 +377,7 @@ public final class Planner {
                 + leaving.name()
                 + " has nowhere to go: each shard needs "
                 + table.replicas()
-                + " copies, and every other node has one already, is down or draining,"
+                + " copies, and every other node has one already, is unhealthy or draining,"
                 + " or lacks room (disk, Head, or "
                 + SHARDS_PER_NODE_MAX
                 + " shards). Add a node first");

@@ -18,13 +18,20 @@ import java.util.stream.Collectors;
  *
  * @param members of shard 0
  * @param reports of the members that answered, requested after the table was read
- * @param silence for how long the other members have not answered, at most since the election
+ * @param faults by node and shard, for how long each {@linkplain CopyHealth faulty} copy has not
+ *     been catching up; at most since the election
  */
 public record Survey(
     Placement table,
     Membership members,
     Map<String, NodeReport> reports,
-    Map<String, Duration> silence) {
+    Map<String, Map<Integer, Duration>> faults) {
+
+  /** A survey without a history, in which no copy is dead. */
+  public static Survey of(Placement table, Membership members, Map<String, NodeReport> reports) {
+    return new HealthHistory().survey(table, members, reports, 0);
+  }
+
   /**
    * The members that may be given replicas. A replacement counts once it has taken over the name.
    */
@@ -38,15 +45,54 @@ public record Survey(
             .toList();
   }
 
-  /**
-   * Whether the node has been silent for {@code replace_after}. Nobody is while over a third of the
-   * members are silent: that is more likely a network failure, and repair would overload the rest.
-   */
-  public boolean isDead(String node) {
+  /** Whether a copy has been faulty, without catching up, for {@code replace_after}. */
+  public boolean isDead(String node, int shard) {
     Duration limit = table.policy().replaceAfter();
-    return limit != null
-        && silence.getOrDefault(node, Duration.ZERO).compareTo(limit) >= 0
-        && silence.size() * 3 <= members.all().size();
+    return limit != null && stuckFor(node, shard).compareTo(limit) >= 0 && !isOutage();
+  }
+
+  /** A node that does not follow shard 0 does not follow the table either. */
+  public boolean isDead(String node) {
+    return isDead(node, Placement.HOME_SHARD);
+  }
+
+  /**
+   * Whether over a third of the nodes with replicas are unhealthy. Nothing is replaced then: the
+   * cause is more likely a shared one, and repair would overload the rest.
+   */
+  public boolean isOutage() {
+    List<String> holders =
+        table.rows().stream()
+            .flatMap(row -> row.holders().stream())
+            .distinct()
+            .filter(members::contains)
+            .toList();
+    return holders.stream().filter(faults::containsKey).count() * 3 > holders.size();
+  }
+
+  public boolean isFaulty(String node, int shard) {
+    return faults.getOrDefault(node, Map.of()).containsKey(shard);
+  }
+
+  Duration stuckFor(String node, int shard) {
+    return faults.getOrDefault(node, Map.of()).getOrDefault(shard, Duration.ZERO);
+  }
+
+  /** Whether the node follows shard 0, and its other copies are healthy or catching up. */
+  boolean canReceive(String node) {
+    return !isFaulty(node, Placement.HOME_SHARD)
+        && faults.getOrDefault(node, Map.of()).values().stream().allMatch(Duration::isZero);
+  }
+
+  /** Whether the node is draining, and has only shard 0 left. */
+  boolean isDrained(String node) {
+    return table.draining().contains(node)
+        && table.rows().stream().noneMatch(row -> row.holders().contains(node));
+  }
+
+  /** As the shard's leader reports them; none without a leader. */
+  List<String> voters(ShardRow row) {
+    return leader(row).map(leader -> leader.group().voters()).orElse(List.of());
   }
 
   /** The zone that the node names now, or else the one that it named last. */
@@ -72,7 +118,7 @@ public record Survey(
     return count;
   }
 
-  Optional<ReplicaReport> replica(String node, int shard) {
+  public Optional<ReplicaReport> replica(String node, int shard) {
     return Optional.ofNullable(reports.get(node)).flatMap(report -> report.replica(shard));
   }
 

@@ -97,6 +97,7 @@ public final class ReplicaKeeper implements AutoCloseable {
 
   /** Call once a second, for retries and for what no entry announces, such as a snapshot. */
   public void check() {
+    reports.noteProgress();
     if (hasWork
         || table.current().hasStoredPlacement()
         || raft.shards().stream().anyMatch(each -> whyStop(each).isPresent())) {

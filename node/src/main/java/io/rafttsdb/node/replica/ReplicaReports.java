@@ -8,6 +8,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.shard.NodeReport;
+import io.rafttsdb.node.shard.ReplicaCondition;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.Group;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
@@ -23,10 +24,15 @@ import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.Ulid;
 import java.io.File;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows the work of the {@link ReplicaKeeper} to the other members and as metrics. Thread-safe. */
@@ -36,6 +42,9 @@ public final class ReplicaReports implements MetricSource {
   private final HeadGauge head;
   private final String zone;
   private volatile Round last = new Round(KeyValue.ABSENT, List.of());
+
+  /** For each of the last seconds, the applied index by shard. Guarded by this. */
+  private final Deque<Map<Integer, Long>> applied = new ArrayDeque<>();
 
   final LongAdder deleted = new LongAdder();
   final LongAdder restarted = new LongAdder();
@@ -81,11 +90,17 @@ public final class ReplicaReports implements MetricSource {
             .toJson());
   }
 
-  private static ReplicaReport report(Entry entry, ShardMap shards) {
+  private ReplicaReport report(Entry entry, ShardMap shards) {
     ShardReplica replica = shards.replica(entry.shard).orElse(null);
     if (replica != null && !replica.isDismissed()) {
       return new ReplicaReport(
-          entry.shard, State.RUNNING, entry.forkHash, entry.problem, group(replica), size(replica));
+              entry.shard,
+              State.RUNNING,
+              entry.forkHash,
+              entry.problem,
+              group(replica),
+              size(replica))
+          .with(condition(replica));
     }
     State state = entry.state == State.RUNNING ? State.STARTING : entry.state;
     Size size =
@@ -93,6 +108,32 @@ public final class ReplicaReports implements MetricSource {
             ? new Size(0, 0, arrivedBytes(entry.temporary.toFile()), 0, 0, 0)
             : Size.NONE;
     return new ReplicaReport(entry.shard, state, entry.forkHash, entry.problem, Group.NONE, size);
+  }
+
+  /** Call once a second. */
+  synchronized void noteProgress() {
+    applied.addLast(
+        table.localReplicas().stream()
+            .collect(
+                Collectors.toMap(ShardReplica::shard, each -> each.storage().publishedIndex())));
+    if (applied.size() > ReplicaCondition.LAG_MAX.toSeconds()) {
+      applied.removeFirst();
+    }
+  }
+
+  private synchronized long dueIndex(int shard) {
+    return applied.isEmpty() ? -1 : applied.getFirst().getOrDefault(shard, -1L);
+  }
+
+  private ReplicaCondition condition(ShardReplica replica) {
+    List<Ulid> missing = replica.files().missingBlocks();
+    return new ReplicaCondition(
+        dueIndex(replica.shard()),
+        replica.membership().leaderSilenceMs(),
+        missing.size(),
+        missing.stream().limit(ReplicaCondition.NAMED_MAX).map(Ulid::toString).toList(),
+        replica.files().fetchedBytes(),
+        disk.state().level() == DiskGauge.DiskState.Level.FULL);
   }
 
   private static Group group(ShardReplica replica) {

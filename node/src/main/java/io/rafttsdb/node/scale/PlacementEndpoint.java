@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shows the placement table as this node has applied it, so that it answers without a majority.
- * With {@code details=true} it also asks every member; all viewers share those answers.
+ * With {@code details=true} it also asks every member; all viewers share those answers, unless they
+ * ask for {@code fresh} ones.
  */
 public final class PlacementEndpoint {
 
@@ -53,15 +54,18 @@ public final class PlacementEndpoint {
       return HttpReply.unavailable(
           "the state of replicas is available once all nodes are upgraded and running; use raft-tsdb status until then");
     }
-    return HttpReply.json(report(shards).toJson());
+    Duration ageMax =
+        "true".equals(request.parameter("fresh"))
+            ? Duration.ZERO
+            : REUSE_PER_MEMBER.multipliedBy(shards.members().all().size());
+    return HttpReply.json(report(shards, ageMax).toJson());
   }
 
-  private PlacementReport report(ShardMap shards) throws InterruptedException {
-    long wantedNanos =
-        System.nanoTime() - REUSE_PER_MEMBER.toNanos() * shards.members().all().size();
+  private PlacementReport report(ShardMap shards, Duration ageMax) throws InterruptedException {
+    long wantedNanos = System.nanoTime() - ageMax.toNanos();
     asking.lockInterruptibly();
     try {
-      if (last == null || last.nanos() - wantedNanos < 0) {
+      if (last == null || ageMax.isZero() || last.nanos() - wantedNanos < 0) {
         last = PlacementReport.of(ClusterView.collect(shards, peers), last, System.nanoTime());
       }
       return last;

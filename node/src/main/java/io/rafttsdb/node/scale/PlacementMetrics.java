@@ -38,7 +38,7 @@ public final class PlacementMetrics implements MetricSource {
     PlacementReport report = last;
     boolean leads = table.home().filter(home -> home.isLeader()).isPresent();
     if (report != null && leads && System.nanoTime() - report.nanos() < AGE_MAX.toNanos()) {
-      collect(sink, report.shards(), report.moves(), report.progress());
+      collect(sink, report.shardsWithHome(), report.moves(), report.progress());
     } else {
       collect(sink, List.of(), List.of(), MoveProgress.NONE);
     }
@@ -48,7 +48,7 @@ public final class PlacementMetrics implements MetricSource {
       MetricSink sink, List<ShardHealth> shards, List<Move> moves, MoveProgress progress) {
     sink.gauge(
         PREFIX + "missing_copies",
-        "Copies that shards should have, but that do not run and vote.",
+        "Copies that shards should have, but that are not healthy voters.",
         shards.stream().mapToInt(ShardHealth::missingCopies).sum());
     sink.gauge(
         PREFIX + "leaderless_shards",

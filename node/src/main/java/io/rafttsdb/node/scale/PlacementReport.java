@@ -12,11 +12,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The table beside what the nodes reported at one moment, as docs/http-api.md describes it. */
 record PlacementReport(
     ClusterView view,
+    Optional<ShardHealth> home,
     List<ShardHealth> shards,
     List<Move> moves,
     MoveProgress progress,
@@ -27,7 +29,8 @@ record PlacementReport(
     List<Move> moves = shards.stream().flatMap(shard -> shard.moves().stream()).toList();
     MoveProgress before = previous == null ? MoveProgress.NONE : previous.progress;
     List<Move> watched = moves.isEmpty() ? unplannedDrains(view.placement()) : moves;
-    return new PlacementReport(view, shards, moves, before.after(watched, nanos), nanos);
+    return new PlacementReport(
+        view, ShardHealth.ofHome(view), shards, moves, before.after(watched, nanos), nanos);
   }
 
   /** While no other move explains the wait, these have no receiver, and count as stalled. */
@@ -37,6 +40,10 @@ record PlacementReport(
         .filter(row -> row.wanted().stream().anyMatch(table.draining()::contains))
         .map(row -> new Move(row.shard(), List.of(), null, Move.Step.WAITING, 0, 0, 0, ""))
         .toList();
+  }
+
+  List<ShardHealth> shardsWithHome() {
+    return Stream.concat(home.stream(), shards.stream()).toList();
   }
 
   /** What needs no reports. */
@@ -70,6 +77,7 @@ record PlacementReport(
         .with("replicas", table.isOnAllNodes() ? "all" : Integer.toString(table.replicas()))
         .with("leader", view.leader(Placement.HOME_SHARD).map(view::nameOf).orElse(null))
         .with("nodes", members, this::node)
+        .with("home", home.map(this::shard).orElse(null))
         .with("shards", shards, this::shard)
         .with("scaleOut", SplitPlanner.isActive(table) ? scaleOut() : null)
         .with("moves", moves, this::move);
@@ -84,6 +92,8 @@ record PlacementReport(
             .filter(row -> row.holders().contains(id))
             .map(ShardRow::shard)
             .toList();
+    Optional<String> needed =
+        shardsWithHome().stream().flatMap(shard -> shard.whyNeeded(id).stream()).findFirst();
     JsonObject json =
         new JsonObject()
             .with("name", member.name())
@@ -92,6 +102,8 @@ record PlacementReport(
             .with("zone", report == null ? table.zoneOf(id) : report.zone())
             .with("draining", table.draining().contains(id))
             .with("up", report != null)
+            .with("mayStop", needed.isEmpty())
+            .with("whyNeeded", needed.orElse(""))
             .with("shards", held);
     if (report == null) {
       return json;

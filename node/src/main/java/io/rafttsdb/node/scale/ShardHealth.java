@@ -1,14 +1,20 @@
 package io.rafttsdb.node.scale;
 
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.placement.CopyHealth;
+import io.rafttsdb.node.placement.Planner;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.raft.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +25,9 @@ final class ShardHealth {
   enum State {
     LEADER("leads"),
     FOLLOWER("follows"),
+    /** Of shard 0, in which not all members vote. */
+    LISTENER("listens"),
+    UNHEALTHY("is unhealthy"),
     WAITING("has not begun to copy"),
     COPYING("is still copying"),
     JOINING("is catching up"),
@@ -43,6 +52,7 @@ final class ShardHealth {
   private final ClusterView view;
   private final ShardRow row;
   private final @Nullable String leader;
+  private final Map<String, CopyHealth> health;
 
   /** The leader's report, or else that of the replica that is furthest. */
   private final Optional<ReplicaReport> best;
@@ -50,6 +60,7 @@ final class ShardHealth {
   ShardHealth(ClusterView view, ShardRow row) {
     this.view = view;
     this.row = row;
+    this.health = CopyHealth.of(row, view.reports());
     this.leader = view.leader(row.shard()).orElse(null);
     this.best =
         leader != null
@@ -61,6 +72,14 @@ final class ShardHealth {
 
   static List<ShardHealth> ofAll(ClusterView view) {
     return view.placement().rows().stream().map(row -> new ShardHealth(view, row)).toList();
+  }
+
+  /** Shard 0, if it has no series, and so no row. */
+  static Optional<ShardHealth> ofHome(ClusterView view) {
+    Placement table = view.placement();
+    return table.row(Placement.HOME_SHARD).isPresent()
+        ? Optional.empty()
+        : Optional.of(new ShardHealth(view, table.rowsWithHome(view.members()).getFirst()));
   }
 
   ShardRow row() {
@@ -101,8 +120,59 @@ final class ShardHealth {
       case COPYING -> replica.size().blockBytes() == 0 ? State.WAITING : State.COPYING;
       case STARTING -> State.STARTING;
       case LOST -> State.LOST;
-      case RUNNING -> node.equals(leader) ? State.LEADER : votes ? State.FOLLOWER : State.JOINING;
+      case RUNNING -> running(node, votes);
     };
+  }
+
+  private State running(String node, boolean votes) {
+    if (!votes && (row.shard() != Placement.HOME_SHARD || view.placement().isOnAllNodes())) {
+      return State.JOINING;
+    }
+    if (healthOf(node).isFaulty()) {
+      return State.UNHEALTHY;
+    }
+    return node.equals(leader) ? State.LEADER : votes ? State.FOLLOWER : State.LISTENER;
+  }
+
+  private CopyHealth healthOf(String node) {
+    return health.getOrDefault(node, CopyHealth.DOWN);
+  }
+
+  /** Why the shard can't spare a node now; empty if the other healthy voters are a majority. */
+  Optional<String> whyNeeded(String node) {
+    List<String> voters = voters();
+    if (!voters.contains(node)) {
+      return Optional.empty();
+    }
+    if (leader == null) {
+      return Optional.of("shard " + row.shard() + " has no leader");
+    }
+    long others =
+        voters.stream().filter(each -> !each.equals(node) && state(each).isCopy()).count();
+    return others > voters.size() / 2
+        ? Optional.empty()
+        : Optional.of(
+            "shard "
+                + row.shard()
+                + " needs "
+                + (voters.size() / 2 + 1)
+                + " of its "
+                + voters.size()
+                + " voters"
+                + voters.stream()
+                    .filter(each -> !state(each).isCopy())
+                    .map(each -> ", and " + describe(each))
+                    .collect(Collectors.joining()));
+  }
+
+  private String describe(String node) {
+    State state = state(node);
+    String problem = problem(node);
+    return view.nameOf(node)
+        + " "
+        + (state == State.UNHEALTHY
+            ? problem
+            : state.phrase + (problem.isEmpty() ? "" : " (" + problem + ")"));
   }
 
   boolean isLeaving(String node) {
@@ -110,16 +180,32 @@ final class ShardHealth {
   }
 
   String problem(String node) {
-    return view.replica(node, row.shard()).map(ReplicaReport::problem).orElse("");
+    return state(node) == State.UNHEALTHY
+        ? healthOf(node).phrase()
+        : view.replica(node, row.shard()).map(ReplicaReport::problem).orElse("");
   }
 
-  /** The voters that run. */
+  /** The healthy voters. */
   int copies() {
     return (int) row.holders().stream().filter(node -> state(node).isCopy()).count();
   }
 
   int wantedCopies() {
-    return view.placement().isOnAllNodes() ? row.wanted().size() : view.placement().replicas();
+    if (hasFixedCopies()) {
+      return view.placement().replicas();
+    }
+    // A replacement that was interrupted may have removed the lost voter, and not promoted the new.
+    long nodes =
+        view.members().all().stream()
+            .filter(each -> !view.placement().draining().contains(each.id()))
+            .map(Member::name)
+            .distinct()
+            .count();
+    return Math.max(row.wanted().size(), (int) Math.min(nodes, Planner.SAFE_COPIES));
+  }
+
+  private boolean hasFixedCopies() {
+    return !view.placement().isOnAllNodes() && row.shard() != Placement.HOME_SHARD;
   }
 
   int missingCopies() {
@@ -134,21 +220,19 @@ final class ShardHealth {
     List<String> reasons = new ArrayList<>();
     for (String node : row.holders()) {
       State state = state(node);
-      if (!state.isCopy() && state != State.REMOVED) {
-        String problem = problem(node);
-        reasons.add(
-            view.nameOf(node)
-                + " "
-                + state.phrase
-                + (problem.isEmpty() ? "" : " (" + problem + ")"));
+      if (!state.isCopy() && state != State.REMOVED && state != State.LISTENER) {
+        reasons.add(describe(node));
       }
     }
     boolean needsNode =
-        row.wanted().stream().filter(view.reports()::containsKey).count() < wantedCopies();
-    if (needsNode && leader != null && !view.placement().isOnAllNodes()) {
+        row.wanted().stream()
+                .filter(node -> state(node) != State.DOWN && state(node) != State.UNHEALTHY)
+                .count()
+            < wantedCopies();
+    if (needsNode && leader != null && hasFixedCopies()) {
       reasons.add(outlook());
     }
-    return String.join("; ", reasons);
+    return reasons.isEmpty() ? "a member has yet to get its vote" : String.join("; ", reasons);
   }
 
   private String outlook() {
@@ -164,12 +248,11 @@ final class ShardHealth {
     if (replaceAfter == null) {
       return "nothing is replaced, since replace_after is never";
     }
-    int members = view.members().all().size();
-    return 3 * (members - view.reports().size()) > members
-        ? "nothing is replaced while over a third of the nodes are down"
+    return Survey.of(table, view.members(), view.reports()).isOutage()
+        ? "nothing is replaced while over a third of the nodes with replicas are unhealthy"
         : "it is replaced after "
             + PrometheusDuration.format(replaceAfter)
-            + " down, if another node has room";
+            + " without progress, if another node has room";
   }
 
   /** One for each receiver, or one without a receiver if voters only leave. */

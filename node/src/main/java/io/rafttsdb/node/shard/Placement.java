@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,6 +99,13 @@ public record Placement(
   /** Empty unless the shard owns series. */
   public Optional<ShardRow> row(int shard) {
     return rows.stream().filter(row -> row.shard() == shard).findFirst();
+  }
+
+  /** All rows, after one that describes shard 0 by its members even if it has no series. */
+  public List<ShardRow> rowsWithHome(Membership members) {
+    ShardRow home = initial(clusterId, 1, members).rows.getFirst();
+    return Stream.concat(Stream.of(home), rows.stream().filter(row -> row.shard() != HOME_SHARD))
+        .toList();
   }
 
   /** Whether a member may have files of a shard, including a split's parent and its forks. */

@@ -14,7 +14,26 @@ import java.util.Locale;
  * @param size while the replica is being copied, {@code blockBytes} is what has arrived
  */
 public record ReplicaReport(
-    int shard, State state, String forkHash, String problem, Group group, Size size) {
+    int shard,
+    State state,
+    String forkHash,
+    String problem,
+    Group group,
+    Size size,
+    ReplicaCondition condition) {
+
+  /** As release 0.2.0 reports it. */
+  public ReplicaReport(
+      int shard, State state, String forkHash, String problem, Group group, Size size) {
+    this(
+        shard,
+        state,
+        forkHash,
+        problem,
+        group,
+        size,
+        new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), 0, false));
+  }
 
   public enum State {
     /** A child of the split in progress that this node has yet to make. */
@@ -106,29 +125,38 @@ public record ReplicaReport(
         .with("largestBlockBytes", size.largestBlockBytes)
         .with("inheritedBlocks", size.inheritedBlocks)
         .with("missingBlocks", size.missingBlocks)
-        .with("ownBlockBytes", size.ownBlockBytes);
+        .with("ownBlockBytes", size.ownBlockBytes)
+        .with("condition", condition.toJson());
   }
 
   public static ReplicaReport of(JsonObject json) throws IOException {
-    return new ReplicaReport(
-        (int) json.number("shard"),
-        State.valueOf(json.text("state").toUpperCase(Locale.ROOT)),
-        json.text("forkHash"),
-        json.text("problem"),
-        new Group(
-            json.bool("leader"),
-            json.bool("ready"),
-            json.bool("sealed"),
-            json.number("appliedIndex"),
-            json.texts("voters"),
-            json.bool("settled")),
-        new Size(
-            json.number("series"),
-            json.number("headBytes"),
-            json.number("blockBytes"),
-            json.number("largestBlockBytes"),
-            json.number("inheritedBlocks"),
-            json.number("missingBlocks"),
-            json.number("ownBlockBytes")));
+    ReplicaReport report =
+        new ReplicaReport(
+            (int) json.number("shard"),
+            State.valueOf(json.text("state").toUpperCase(Locale.ROOT)),
+            json.text("forkHash"),
+            json.text("problem"),
+            new Group(
+                json.bool("leader"),
+                json.bool("ready"),
+                json.bool("sealed"),
+                json.number("appliedIndex"),
+                json.texts("voters"),
+                json.bool("settled")),
+            new Size(
+                json.number("series"),
+                json.number("headBytes"),
+                json.number("blockBytes"),
+                json.number("largestBlockBytes"),
+                json.number("inheritedBlocks"),
+                json.number("missingBlocks"),
+                json.number("ownBlockBytes")));
+    return json.has("condition")
+        ? report.with(ReplicaCondition.of(json.object("condition")))
+        : report;
+  }
+
+  public ReplicaReport with(ReplicaCondition changed) {
+    return new ReplicaReport(shard, state, forkHash, problem, group, size, changed);
   }
 }

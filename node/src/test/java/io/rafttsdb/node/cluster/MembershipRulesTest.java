@@ -8,16 +8,13 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Refusal;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who may come and who may go. */
+/** Who may join. */
 final class MembershipRulesTest {
 
   private static Member member(int number, String host) {
@@ -78,37 +75,6 @@ final class MembershipRulesTest {
     assertThat(MembershipRules.addressRefusal(voters(3), same)).isEmpty();
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "1, 1, a1,        false, is the last voter",
-    "1, 1, a1,        true,  is the last voter",
-    "2, 2, a1 a2,     false, ''",
-    "2, 2, a1,        false, ''",
-    "2, 1, a1,        false, '1 voters, of which 0 answer'",
-    "3, 3, a1 a2 a3,  false, ''",
-    "3, 3, a1 a3,     false, '2 voters, of which 1 answers'",
-    "3, 3, a1 a2,     false, ''",
-    "3, 3, a1 a3,     true,  ''",
-    "4, 4, a1 a2 a4,  false, ''",
-    "4, 4, a1 a4,     false, '3 voters, of which 1 answers'",
-    "5, 5, a1 a2 a3,  false, ''",
-    "5, 3, a1 a2 a3,  false, '4 voters, of which 2 answer: without a majority'"
-  })
-  void removalsAreValidated(int count, int leaving, String alive, boolean forced, String refusal) {
-    Set<String> answering = new HashSet<>();
-    for (String incarnation : alive.split(" ", -1)) {
-      answering.add("node" + incarnation.substring(1) + "-" + incarnation);
-    }
-    Optional<Refusal> found =
-        MembershipRules.removeRefusal(
-            voters(count), member(leaving, "h" + leaving), answering, forced);
-    if (refusal.isEmpty()) {
-      assertThat(found).isEmpty();
-    } else {
-      assertThat(found.orElseThrow().reason()).contains(refusal);
-    }
-  }
-
   @Test
   void withAFixedNumberOfCopiesListenersCountAsMembers() {
     List<Member> all = voters(48).voters();
@@ -123,20 +89,5 @@ final class MembershipRulesTest {
                 .orElseThrow()
                 .reason())
         .contains("replace-node");
-  }
-
-  @Test
-  void aPromotionIsUnsafeIfAnElectionWouldNeedTheNewVoter() {
-    List<Member> five =
-        Stream.of("a", "b", "c", "d", "e")
-            .map(name -> new Member(name, "1", name + ":1", name + ":2"))
-            .toList();
-    Membership ofThree = new Membership(1, true, five.subList(0, 3), five.subList(3, 5));
-    Set<String> allButA = Set.of("b-1", "c-1", "d-1", "e-1");
-    assertThat(MembershipRules.canElectDuringPromotion(ofThree, allButA)).isFalse();
-    assertThat(
-            MembershipRules.canElectDuringPromotion(
-                new Membership(1, true, five, List.of()), allButA))
-        .isTrue();
   }
 }

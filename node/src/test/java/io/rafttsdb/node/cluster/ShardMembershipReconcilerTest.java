@@ -1,25 +1,21 @@
 package io.rafttsdb.node.cluster;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.cluster.LeaderBalancer.Move;
 import io.rafttsdb.node.cluster.LeaderBalancer.Seat;
-import io.rafttsdb.node.cluster.ShardMembershipReconciler.CatchUpTimeout;
-import io.rafttsdb.node.cluster.ShardMembershipReconciler.ReconcileStep;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -32,8 +28,6 @@ final class ShardMembershipReconcilerTest {
   private static final Member C = member("c", "1");
   private static final Member C_ANEW = member("c", "2");
   private static final Member D = member("d", "1");
-  private static final Predicate<Member> ALL = Set.of(A, B, C, C_ANEW, D)::contains;
-  private static final Predicate<Member> NONE = Set.<Member>of()::contains;
 
   private static Member member(String name, String incarnation) {
     return new Member(name, incarnation, name + ":10090", name + ":9090");
@@ -43,63 +37,17 @@ final class ShardMembershipReconcilerTest {
     return new Membership(7, true, voters, List.of(listeners));
   }
 
-  private static ReconcileStep step(List<Member> voters, Member... listeners) {
-    return new ReconcileStep(voters, List.of(listeners));
-  }
-
   @Test
-  void anAddedNodeListensFirstAndVotesWhenItHasCaughtUp() {
-    Membership before = members(List.of(A, B, C));
-    Membership listening = members(List.of(A, B, C), D);
-    Membership voting = members(List.of(A, B, C, D));
-    assertThat(ReconcileStep.next(listening, before, ALL, ALL)).contains(step(List.of(A, B, C), D));
-    assertThat(ReconcileStep.next(listening, listening, ALL, ALL)).isEmpty();
-    assertThat(ReconcileStep.next(voting, before, ALL, ALL)).contains(step(List.of(A, B, C), D));
-    assertThat(ReconcileStep.next(voting, listening, ALL, NONE)).isEmpty();
-    assertThat(ReconcileStep.next(voting, listening, ALL, ALL)).contains(step(List.of(A, B, C, D)));
-  }
-
-  @Test
-  void aLostVoterIsRemovedAsItsReplacementIsPromoted() {
-    Membership home = members(List.of(A, B, C_ANEW));
-    Membership before = members(List.of(A, B, C));
-    Membership listening = members(List.of(A, B, C), C_ANEW);
-    assertThat(ReconcileStep.next(home, before, ALL, ALL)).contains(step(List.of(A, B, C), C_ANEW));
-    assertThat(ReconcileStep.next(home, listening, ALL, NONE)).isEmpty();
-    assertThat(ReconcileStep.next(home, listening, ALL, ALL)).contains(step(List.of(A, B, C_ANEW)));
-  }
-
-  /** Its shard would give up its leader each time that it has waited for it in vain. */
-  @Test
-  void aNewNodeThatDoesNotAnswerIsNotWaitedFor() {
-    Membership before = members(List.of(A, B, C));
-    assertThat(ReconcileStep.next(members(List.of(A, B, C), D), before, NONE, ALL)).isEmpty();
-    assertThat(ReconcileStep.next(members(List.of(A, B, C_ANEW)), before, NONE, ALL)).isEmpty();
-    assertThat(
-            ReconcileStep.next(members(List.of(A, B, C_ANEW), D), before, Set.of(D)::contains, ALL))
-        .contains(step(List.of(A, B, C), D));
-  }
-
-  @Test
-  void aNewNodeCatchingUpBlocksNoOtherChange() {
-    Membership removed = members(List.of(A, B), D);
-    assertThat(ReconcileStep.next(removed, members(List.of(A, B, C)), ALL, ALL))
-        .contains(step(List.of(A, B)));
-    assertThat(ReconcileStep.next(removed, members(List.of(A, B)), ALL, ALL))
-        .contains(step(List.of(A, B), D));
-    assertThat(
-            ReconcileStep.next(members(List.of(A, B, C), D), members(List.of(A, B), C), ALL, ALL))
-        .contains(step(List.of(A, B, C)));
-  }
-
-  @Test
-  void catchUpMayTakeLongWhileTheNewNodeResponds() {
+  void catchUpMayTakeLongWhileTheNewNodeResponds() throws InterruptedException {
     long[] now = {0};
     AtomicBoolean answers = new AtomicBoolean(true);
     AtomicReference<Membership> home = new AtomicReference<>(members(List.of(A, B), C, D));
     CatchUpTimeout timeout =
         new CatchUpTimeout(
-            List.of(C, D), home::get, each -> each.equals(C) || answers.get(), () -> now[0]);
+            List.of(C, D),
+            each -> requireNonNull(home.get()).contains(each.id()),
+            each -> each.equals(C) || answers.get(),
+            () -> now[0]);
     for (int i = 0; i < 100; i++) {
       now[0] += CatchUpTimeout.SILENCE_LIMIT.toNanos() - 1;
       assertThat(timeout.keepWaiting()).isTrue();
@@ -144,103 +92,6 @@ final class ShardMembershipReconcilerTest {
             .map(each -> new MembersReport.Line(each, "voter", false, 1, 1, 0, 0))
             .toList();
     return new MembersReport(cluster.toString(), index, true, "", lines);
-  }
-
-  @Test
-  void aRemovedMemberLeavesTheShard() {
-    Membership home = members(List.of(A, B));
-    assertThat(ReconcileStep.next(home, members(List.of(A, B, C)), ALL, NONE))
-        .contains(step(List.of(A, B)));
-    assertThat(ReconcileStep.next(home, members(List.of(A, B), C), ALL, NONE))
-        .contains(step(List.of(A, B)));
-    assertThat(ReconcileStep.isSame(home, home)).isTrue();
-  }
-
-  @Test
-  void aShardThatIsTwoChangesBehindDropsAVoterThatIsDownFirst() {
-    assertThat(
-            ReconcileStep.next(
-                members(List.of(A, B)),
-                members(List.of(A, B, C, D)),
-                Set.of(A, B, C)::contains,
-                ALL))
-        .contains(step(List.of(A, B, C)));
-    assertThat(
-            ReconcileStep.next(
-                members(List.of(A, B, D)),
-                members(List.of(A, B, C), D),
-                Set.of(A, B, D)::contains,
-                ALL))
-        .contains(step(List.of(A, B), D));
-    assertThat(
-            ReconcileStep.next(
-                members(List.of(A, B, C_ANEW)),
-                members(List.of(A, B, C), C_ANEW),
-                Set.of(A, B, C_ANEW)::contains,
-                ALL))
-        .contains(step(List.of(A, B, C_ANEW)));
-  }
-
-  /** The shard has a leader, so the silent voter has only missed one request. */
-  @Test
-  void aSilentVoterStaysWhileTheMajorityDependsOnIt() {
-    assertThat(
-            ReconcileStep.next(
-                members(List.of(A, C_ANEW)),
-                members(List.of(A, B, C), C_ANEW),
-                Set.of(A, C_ANEW)::contains,
-                ALL))
-        .contains(step(List.of(A, B, C_ANEW)));
-  }
-
-  @Test
-  void neitherOfTwoSilentVotersLeavesWhileTheMajorityDependsOnOne() {
-    Membership home = members(List.of(A));
-    Membership now = members(List.of(A, B, C));
-    assertThat(ReconcileStep.next(home, now, A::equals, ALL)).isEmpty();
-    assertThat(ReconcileStep.next(home, now, Set.of(A, B)::contains, ALL))
-        .contains(step(List.of(A, B)));
-  }
-
-  /** From any members to any others, there is an end, and it is right. */
-  @Test
-  void membershipConvergesToThatOfTheFirstShard() {
-    Random random = new Random(1);
-    for (int i = 0; i < 2000; i++) {
-      Membership home = random(random);
-      Membership now = random(random);
-      int steps = 0;
-      Optional<ReconcileStep> next = ReconcileStep.next(home, now, ALL, ALL);
-      while (next.isPresent()) {
-        List<Member> before = now.voters();
-        List<Member> after = next.get().voters();
-        assertThat(
-                Stream.concat(before.stream(), after.stream())
-                    .filter(each -> before.contains(each) != after.contains(each))
-                    .map(Member::name)
-                    .distinct())
-            .as("a step adds, removes or replaces one voter")
-            .hasSizeLessThan(2);
-        now = members(after, next.get().listeners().toArray(Member[]::new));
-        steps++;
-        assertThat(steps).isLessThan(6);
-        next = ReconcileStep.next(home, now, ALL, ALL);
-      }
-      assertThat(ReconcileStep.isSame(home, now)).isTrue();
-    }
-  }
-
-  private static Membership random(Random random) {
-    List<Member> voters = new ArrayList<>(List.of(A));
-    List<Member> listeners = new ArrayList<>();
-    for (Member member : List.of(B, random.nextBoolean() ? C : C_ANEW, D)) {
-      switch (random.nextInt(3)) {
-        case 0 -> voters.add(member);
-        case 1 -> listeners.add(member);
-        default -> {}
-      }
-    }
-    return members(voters, listeners.toArray(Member[]::new));
   }
 
   private static List<Move> moves(List<String> leaders, String self, String... fit) {

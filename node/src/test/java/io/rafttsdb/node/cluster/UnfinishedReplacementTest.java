@@ -6,13 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.MembershipChanges.RoleChange;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,8 +37,14 @@ final class UnfinishedReplacementTest {
       await()
           .atMost(LIMIT)
           .ignoreExceptions()
-          .untilAsserted(() ->
-              new RoleChange(lost, RoleChange.Role.NONE).make(leaderOf(nodes, 1), () -> true));
+          .untilAsserted(() -> {
+            RaftGroupAdmin shard = leaderOf(nodes, 1).membership();
+            shard.change(
+                shard.present(),
+                List.of(nodes.shards(0).self(), nodes.shards(1).self()),
+                List.of(),
+                () -> true);
+          });
       String replace = MEMBERS_PATH + "/n2/replace?wait=1ms";
       await().atMost(LIMIT).until(() -> nodes.post(0, replace, new byte[0]).statusCode() == 202);
 
@@ -66,7 +73,12 @@ final class UnfinishedReplacementTest {
       // As if the old voter had come back while the new node was catching up.
       await().atMost(LIMIT).until(() -> spare.replica(0).isPresent());
       ShardReplica home = nodes.shards(0).home();
-      new RoleChange(spare.shards(0).self(), RoleChange.Role.LISTENER).make(home, () -> true);
+      home.membership()
+          .change(
+              home.membership().present(),
+              List.of(home.self()),
+              List.of(spare.shards(0).self()),
+              () -> true);
       assertThat(nodes.post(0, replace, new byte[0]).body())
           .contains("cancel the replacement with remove-node n0");
       assertThat(nodes.delete(0, MEMBERS_PATH + "/n0").statusCode()).isEqualTo(200);

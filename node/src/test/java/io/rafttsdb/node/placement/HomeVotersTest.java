@@ -35,8 +35,10 @@ final class HomeVotersTest {
     "AAbc, -1, AaBC",
     "AAAAAa, 1, AaAAAA",
     "AABBCac, 4, AABBcaC",
-    "AABBCa, 4, AABBCa",
-    "AAABC, 4, AAABC",
+    "AABBCa, 4, AABBcA",
+    "AAABC, 4, AAABc",
+    "AaaBC, 4, AAABc",
+    "AAAA, 3, AAAa",
     "ABC, 2, ABC"
   })
   void votesGoToLiveNodesAcrossZones(String before, int dead, String after) {
@@ -83,7 +85,7 @@ final class HomeVotersTest {
                 table,
                 new Membership(1, true, voters, listeners),
                 reports,
-                dead < 0 ? Map.of() : Map.of(id(dead), Duration.ofDays(1))),
+                dead < 0 ? Map.of() : Map.of(id(dead), Map.of(0, Duration.ofDays(1)))),
             id(0));
     SimulatedCluster.assertOneVoterChanges(voters, next);
     return IntStream.range(0, nodes.length())

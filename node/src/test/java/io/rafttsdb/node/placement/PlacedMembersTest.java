@@ -135,9 +135,12 @@ final class PlacedMembersTest {
     nodes.stop(4);
     remove(6, "n4?force=true");
     assertRowsHave(6, 3);
-    assertThat(nodes.shards(6).members().voters())
-        .extracting(Member::name)
-        .containsExactly("n0", "n1", "n2", "n3", "n6");
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(() ->
+            assertThat(nodes.shards(6).members().voters())
+                .extracting(Member::name)
+                .containsExactly("n0", "n1", "n2", "n3", "n6"));
     assertHasEverything(6);
   }
 

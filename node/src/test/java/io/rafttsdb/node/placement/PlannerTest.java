@@ -146,13 +146,27 @@ final class PlannerTest {
   }
 
   @Test
-  void nothingIsReplacedWhileOverAThirdOfTheNodesAreSilent() {
-    cluster.members.addAll(List.of(id(3), id(4)));
+  void nothingIsReplacedWhileOverAThirdOfTheNodesWithReplicasAreUnhealthy() {
+    SimulatedCluster five = new SimulatedCluster(1, 5, 5, 3, 3);
+    five.down.addAll(List.of(id(0), id(2)));
+    five.dead.addAll(five.down);
+    assertThat(five.plan()).isFalse();
+    five.down.remove(id(2));
+    five.settle();
+    assertThat(five.shardsOn(id(0))).isZero();
+
+    five.down.add(id(2));
+    five.settle();
+    assertThat(five.shardsOn(id(2))).as("the first dead node no longer counts").isZero();
+  }
+
+  @Test
+  void aRepairMayFillAHeadThatBalancingLeavesAlone() {
+    cluster.members.add(id(3));
+    cluster.headLimit.put(id(3), 10 * cluster.size.headBytes());
+    assertThat(counts()).endsWith(6L);
     kill(0);
-    cluster.down.add(id(4));
-    assertThat(counts()).containsExactly(12L, 12L, 12L, 0L, 0L);
-    cluster.down.remove(id(4));
-    assertThat(counts()).containsExactly(0L, 9L, 9L, 9L, 9L);
+    assertThat(counts()).endsWith(8L);
   }
 
   @Test
@@ -163,7 +177,8 @@ final class PlannerTest {
     assertThat(counts()).endsWith(0L, 12L, 12L);
     cluster.table = cluster.table.withPolicy(MovePolicy.DEFAULT);
     assertThat(counts()).containsExactly(3L, 3L, 3L, 3L, 12L, 12L);
-    assertThat(cluster.copiesMade).isEqualTo(27);
+    // 27 are needed. Which node keeps the last shard depends on the order in which moves end.
+    assertThat(cluster.copiesMade).isBetween(27, 28);
   }
 
   @Test

@@ -105,7 +105,7 @@ final class SimulatedCluster {
   }
 
   static Member member(String id) {
-    return new Member(id.substring(0, id.indexOf('-')), "a", "host:1", "host:2");
+    return new Member(Member.nameOf(id), id.substring(id.indexOf('-') + 1), "host:1", "host:2");
   }
 
   long shardsOn(String node) {
@@ -157,7 +157,9 @@ final class SimulatedCluster {
             .collect(
                 Collectors.toMap(
                     node -> node,
-                    node -> dead.contains(node) ? Duration.ofDays(1) : Planner.SILENCE_MAX)));
+                    node ->
+                        Map.of(
+                            0, dead.contains(node) ? Duration.ofDays(1) : Planner.SILENCE_MAX))));
   }
 
   private NodeReport report(String node) {
@@ -260,9 +262,32 @@ final class SimulatedCluster {
       group.leader = alive.get(random.nextInt(alive.size()));
       return true;
     }
-    switch (new GroupView(
-            row, group.rowRevision, group.leader, group.voters, group.listeners, 1, reports)
-        .next()) {
+    Map<String, GroupView.Copy> copies = new HashMap<>();
+    group.replicas.forEach((node, state) -> {
+      if (state == State.RUNNING
+          && group.has(node)
+          && members.contains(node)
+          && !down.contains(node)) {
+        copies.put(node, GroupView.Copy.of(GroupView.State.CAUGHT_UP));
+      }
+    });
+    GroupView view =
+        new GroupView(
+                row.shard(),
+                group.leader,
+                group.voters,
+                group.listeners,
+                List.of(),
+                copies,
+                List.of())
+            .with(reports, group.rowRevision);
+    GroupGoal goal = new GroupGoal(row.wanted(), List.of(), List.of(), List.of(), false);
+    List<String> holders = goal.neededHolders(row, view);
+    if (!holders.equals(row.holders())) {
+      store(table.withRow(row.withNodes(row.wanted(), holders)));
+      return true;
+    }
+    switch (goal.next(view)) {
       case GroupStep.Rest _, GroupStep.Wait _ -> {
         return false;
       }
@@ -270,8 +295,7 @@ final class SimulatedCluster {
         group.leader = successors.getFirst();
         handOvers++;
       }
-      case GroupStep.Shrink(List<String> holders) ->
-          store(table.withRow(row.withNodes(row.wanted(), holders)));
+
       case GroupStep.Change(List<String> voters, List<String> listeners) -> {
         assertThat(voters).contains(group.leader).allMatch(group::has);
         assertThat(voters)

@@ -96,6 +96,7 @@ final class ZonesTest {
     done(drain);
     long _ = nodes.shards(4).home().awaitReadable(LIMIT);
     assertThat(copies(id)).isZero();
+    assertThat(votesInShard0(node)).isFalse();
     writeAndRead(node);
     assertThat(nodes.delete(4, drain).statusCode()).isEqualTo(200);
     await().atMost(LIMIT).until(() -> copies(id) == 1);

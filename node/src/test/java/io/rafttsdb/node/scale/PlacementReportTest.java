@@ -41,7 +41,15 @@ final class PlacementReportTest {
     String id = ids(node).getFirst();
     ReplicaReport replica =
         new ReplicaReport(1, state, "", "", group, new ReplicaReport.Size(5, 0, bytes, 0, 0, 0));
-    reports.put(id, new NodeReport(id, 1, 0, 0, List.of(replica)));
+    ReplicaReport home =
+        new ReplicaReport(
+            0,
+            ReplicaReport.State.RUNNING,
+            "",
+            "",
+            new ReplicaReport.Group(node.equals("a"), true, false, 9, ids("abcd"), true),
+            ReplicaReport.Size.NONE);
+    reports.put(id, new NodeReport(id, 1, 0, 0, List.of(replica, home)));
   }
 
   /** Node a leads. */
@@ -149,6 +157,26 @@ final class PlacementReportTest {
         .containsEntry("copies", "0")
         .containsEntry("leader", "null")
         .containsEntry("paused", "false");
+  }
+
+  @Test
+  void aNodeMayStopOnlyIfAllItsShardsKeepAHealthyMajority() throws IOException {
+    run("abc", "abc", false);
+    assertThat(first(look("abc", "abc", 0), "nodes"))
+        .containsEntry("whyNeeded", "shard 0 needs 3 of its 4 voters, and d is down");
+    run("d", "abc", false);
+    assertThat(first(look("abc", "abc", 0), "nodes")).containsEntry("mayStop", "true");
+
+    report(
+        "c",
+        ReplicaReport.State.RUNNING,
+        new ReplicaReport.Group(false, false, false, 1, ids("abc"), true),
+        0);
+    assertThat(first(look("abc", "abc", 0), "shards")).containsEntry("copies", "2");
+    assertThat(first(look("abc", "abc", 0), "nodes"))
+        .containsEntry("mayStop", "false")
+        .containsEntry(
+            "whyNeeded", "shard 1 needs 2 of its 3 voters, and c does not keep up with the leader");
   }
 
   @Test
