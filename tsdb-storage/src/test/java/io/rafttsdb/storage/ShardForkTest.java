@@ -324,13 +324,14 @@ final class ShardForkTest {
   }
 
   @Test
-  void theRefsOfItsSiblingsCountTowardsTheMemoryOfAChild() throws IOException {
+  void theChildrenTogetherTakeHardlyMoreMemoryThanTheParent() throws IOException {
     BlockShard parent = open("parent");
     var _ = append(parent, scrape(8192, Piece.WHOLE));
+    long before = parent.tsdb().memoryBytes();
     assertThat(parent.seal(SEAL)).isEmpty();
-    Shard child = children(parent, SEAL).getFirst().tsdb();
 
-    assertThat(parent.tsdb().memoryBytes()).isEqualTo(parent.tsdb().stats().bytes());
-    assertThat(child.memoryBytes()).isGreaterThan(child.stats().bytes());
+    assertThat(children(parent, SEAL).stream().mapToLong(each -> each.tsdb().memoryBytes()).sum())
+        .isGreaterThan(before)
+        .isLessThanOrEqualTo(before + SEAL.pieceOf(1).refIndexBytesMax(8192));
   }
 }

@@ -59,6 +59,14 @@ public record Piece(int index, int count) implements Comparable<Piece> {
         .toList();
   }
 
+  /**
+   * The most that a split adds to the accounted memory of this many series of the piece. A child
+   * finds its series among those of all pieces by an index of two bits a ref.
+   */
+  public long refIndexBytesMax(long series) {
+    return series * count * 2 / Byte.SIZE;
+  }
+
   @Override
   public int compareTo(Piece other) {
     int byStart = Integer.compare(index * other.count, other.index * count);

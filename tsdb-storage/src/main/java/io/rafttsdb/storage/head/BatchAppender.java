@@ -8,7 +8,6 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HaVerdict;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.SampleLookup.Stored;
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -98,10 +97,11 @@ final class BatchAppender {
       long ref = batch.ref(row);
       if (ref != SampleBatch.NO_REF) {
         SeriesPage page = contents.table.page(ref);
-        if (page == null || !page.isLive(ref)) {
+        MemSeries series = page == null ? null : page.live(ref);
+        if (series == null) {
           return ref;
         }
-        named[row] = page.series(ref);
+        named[row] = series;
       }
     }
     return SampleBatch.NO_REF;

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import java.util.Objects;
 
 /**

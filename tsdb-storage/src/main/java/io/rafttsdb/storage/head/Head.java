@@ -8,13 +8,13 @@ import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.HaVerdict;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.head.DecisionDigest.Kind;
 import io.rafttsdb.storage.head.KeyValueTable.TableFull;
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -316,10 +316,11 @@ public final class Head implements Closeable {
   public long memoryBytes() {
     HeadState state = published;
     long freed = contents.chunks.freed().since(state.cutUpToMs(), state.rangeMs());
-    // A child has the pages of all its parent's refs, with empty slots for its siblings' series.
-    boolean isChild = state.manifest().piece().isPresent();
-    long unused = isChild ? contents.table.unusedBytes(state.stats().seriesCount()) : 0;
-    return state.stats().bytes() - freed + unused;
+    // The gaps that ended series leave among the refs count in no Head, so not in a child either.
+    Piece piece = state.manifest().piece().orElse(Piece.WHOLE);
+    long indexBytes =
+        Math.min(contents.table.indexBytes(), piece.refIndexBytesMax(state.stats().seriesCount()));
+    return state.stats().bytes() - freed + indexBytes;
   }
 
   /** Copies pointers and counts of the published state. Nothing may have been applied since. */

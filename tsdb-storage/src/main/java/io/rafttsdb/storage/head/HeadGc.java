@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.index.LabelIndex.IndexRemoval;
 import java.lang.invoke.MethodHandles;
@@ -80,7 +79,7 @@ final class HeadGc {
       old = old.previous();
     }
     if (old != null) {
-      unlinked.keep(series.ref, old);
+      unlinked.keep(series, old);
       holder.unlink(old);
     }
   }
@@ -102,7 +101,18 @@ final class HeadGc {
     /** Chunks that begin before this time were unlinked. */
     final long floorMs;
 
-    private final Map<Long, @Nullable HeadChunk[]> pages = new ConcurrentHashMap<>();
+    /** A further column of a page, with the same slots. */
+    private static final class Column {
+      final SeriesPage page;
+      final @Nullable HeadChunk[] chunks;
+
+      Column(SeriesPage page) {
+        this.page = page;
+        this.chunks = new HeadChunk[page.slotCount()];
+      }
+    }
+
+    private final Map<Long, Column> columns = new ConcurrentHashMap<>();
 
     /** The instance of the next GC, whose floor is not lower. */
     private volatile @Nullable UnlinkedChunks next;
@@ -135,21 +145,18 @@ final class HeadGc {
     }
 
     /** Stores the newest unlinked chunk of a series. Apply thread only. */
-    void keep(long ref, HeadChunk chunk) {
-      @Nullable HeadChunk[] page =
-          pages.computeIfAbsent(
-              ref >>> SeriesPage.BITS, any -> new @Nullable HeadChunk[SeriesPage.SERIES]);
-      CHUNK.setRelease(page, slotOf(ref), chunk);
+    void keep(MemSeries series, HeadChunk chunk) {
+      Column column =
+          columns.computeIfAbsent(series.ref >>> SeriesPage.BITS, _ -> new Column(series.page));
+      CHUNK.setRelease(column.chunks, series.slot, chunk);
     }
 
     /** Returns the stored chunk; null if the series had none or is not unlinked yet. */
     @Nullable HeadChunk get(long ref) {
-      @Nullable HeadChunk[] page = pages.get(ref >>> SeriesPage.BITS);
-      return page == null ? null : (HeadChunk) CHUNK.getAcquire(page, slotOf(ref));
-    }
-
-    private static int slotOf(long ref) {
-      return (int) ref & (SeriesPage.SERIES - 1);
+      Column column = columns.get(ref >>> SeriesPage.BITS);
+      return column == null
+          ? null
+          : (HeadChunk) CHUNK.getAcquire(column.chunks, column.page.slotOf(ref));
     }
   }
 }

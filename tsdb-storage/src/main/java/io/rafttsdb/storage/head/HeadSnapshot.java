@@ -16,7 +16,6 @@ import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.head.HeadGc.UnlinkedChunks;
 import io.rafttsdb.storage.head.HeadReader.UnreadSeries;
 import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;

@@ -220,8 +220,19 @@ public final class ImageReader {
       if (step < 0 || step >= nextRef - ref) {
         throw input.corrupt("a ref below " + nextRef, ref + " + " + Long.toUnsignedString(step));
       }
+      if (!SeriesPage.isSame(ref, ref + step)) {
+        leavePageOf(ref);
+      }
       ref += step;
       body.read(ref);
+    }
+    leavePageOf(ref);
+  }
+
+  /** Packs page by page, so that a child has no slots for its siblings even while it loads. */
+  private void leavePageOf(long ref) {
+    if (head.manifest.piece().isPresent()) {
+      head.table.pack(ref);
     }
   }
 

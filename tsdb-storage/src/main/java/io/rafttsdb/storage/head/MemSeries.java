@@ -9,7 +9,6 @@ import io.rafttsdb.storage.chunk.HistogramWriter;
 import io.rafttsdb.storage.chunk.OpenHistograms;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.chunk.XorWriter;
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.index.LabelBytes;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.model.Labels;
@@ -53,10 +52,11 @@ final class MemSeries {
 
   final long ref;
 
+  /** Its slot in the page, so that an append need not look it up. Changes only while loading. */
+  int slot;
+
   /** The canonical bytes of each label, shared by the series that have it. */
   private final byte[][] labels;
-
-  private final int ownBytes;
 
   /**
    * Writes the open chunk while {@link #histograms} is null, and is idle otherwise. Each chunk gets
@@ -86,9 +86,9 @@ final class MemSeries {
     this.page = page;
     this.ref = ref;
     this.labels = labels;
-    this.ownBytes = ownBytes(labels);
+    this.slot = page.slotOf(ref);
     writer = new XorWriter();
-    page.newestMs(ref, Long.MIN_VALUE);
+    page.setNewestMsAt(slot, Long.MIN_VALUE);
   }
 
   /**
@@ -99,7 +99,7 @@ final class MemSeries {
     histograms = open;
     newest.moveTo(open.writer().array());
     total = newest.samplesBefore() + open.writer().count();
-    page.newestMs(ref, open.writer().timestampMs());
+    page.setNewestMsAt(slot, open.writer().timestampMs());
   }
 
   /**
@@ -117,15 +117,7 @@ final class MemSeries {
     if (writer.count() > ChunkCut.SAMPLES_PREDICT) {
       chunkEndMs = ChunkCut.predictedEndMs(newest.minMs, predictMs, chunkEndMs);
     }
-    page.newestMs(ref, writer.timestampMs());
-  }
-
-  private static int ownBytes(byte[][] labels) {
-    int bytes = SERIES_BYTES;
-    for (byte[] label : labels) {
-      bytes += label.length + LabelIndex.LABEL_BYTES;
-    }
-    return bytes;
+    page.setNewestMsAt(slot, writer.timestampMs());
   }
 
   /** Those that are not cut off, replaced or not. Apply thread only. */
@@ -163,7 +155,11 @@ final class MemSeries {
 
   /** Accounted memory without chunks, as if no label were shared. Thread-safe. */
   int ownBytes() {
-    return ownBytes;
+    int bytes = SERIES_BYTES;
+    for (byte[] label : labels) {
+      bytes += label.length + LabelIndex.LABEL_BYTES;
+    }
+    return bytes;
   }
 
   /** Its label set, a new object each time. Thread-safe. */
@@ -196,7 +192,7 @@ final class MemSeries {
         ((MemoryChunk) open).moveTo(writer.array());
       }
     }
-    page.newestMs(ref, timestampMs);
+    page.setNewestMsAt(slot, timestampMs);
     TOTAL.setRelease(this, total + 1);
     return grown;
   }
@@ -276,7 +272,7 @@ final class MemSeries {
       link(histogram.kind(), timestampMs, begun.writer().array());
       grown += openCapacityBytes();
     }
-    page.newestMs(ref, timestampMs);
+    page.setNewestMsAt(slot, timestampMs);
     TOTAL.setRelease(this, total + 1);
     return grown;
   }
@@ -304,7 +300,7 @@ final class MemSeries {
    * on. For anything else it uses {@link #newestUncutMs}.
    */
   long newestMs() {
-    return page.newestMs(ref);
+    return page.newestMsAt(slot);
   }
 
   /** Timestamp of the newest in-order sample that is not cut off, or {@link #NO_SAMPLE}. */
@@ -400,7 +396,7 @@ final class MemSeries {
     switch (newest) {
       case null -> {
         newest = chunks;
-        page.newestMs(ref, chunks.closedMaxMs());
+        page.setNewestMsAt(slot, chunks.closedMaxMs());
       }
       case DiskChunk onDisk -> newest = onDisk.withOldest((DiskChunk) chunks);
       case MemoryChunk inMemory -> {

@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.api.ImmutableHeadRange;
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.NativeHistogram;
 import org.jspecify.annotations.Nullable;

@@ -5,11 +5,9 @@ import io.rafttsdb.storage.model.SampleBatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +40,7 @@ final class SeriesTable {
   private volatile Slots slots = new Slots(SLOTS_FIRST);
   private long nextRef = 1;
   private int seriesCount;
-  private final AtomicInteger pageCount = new AtomicInteger();
+  private final AtomicLong indexBytes = new AtomicLong();
 
   /** A hash table with linear probing, at most half full. Ref 0 marks a free slot. */
   private static final class Slots {
@@ -101,11 +99,18 @@ final class SeriesTable {
     return page == null ? 0 : page.labelsCrc(ref);
   }
 
-  /**
-   * The memory of the slots that this many series leave unused, except in one page. Thread-safe.
-   */
-  long unusedBytes(long series) {
-    return Math.max(0, (pageCount.get() - 1L) * SeriesPage.SERIES - series) * SeriesPage.SLOT_BYTES;
+  /** The memory of the packed pages' indexes. Thread-safe. */
+  long indexBytes() {
+    return indexBytes.get();
+  }
+
+  /** Packs the page of a ref, unless new series will be added to it. Only while loading. */
+  void pack(long ref) {
+    SeriesPage page = page(ref);
+    if (page != null && page.indexBytes() == 0 && !SeriesPage.isSame(ref, nextRef)) {
+      page.pack();
+      indexBytes.addAndGet(page.indexBytes());
+    }
   }
 
   /** Returns the page of a ref, or null if it was freed or never created. */
@@ -216,7 +221,10 @@ final class SeriesTable {
     if (page == null) {
       page = new SeriesPage();
       directory[place] = page;
-      pageCount.incrementAndGet();
+    } else if (page.indexBytes() > 0) {
+      // An image has its dropped series after the live ones.
+      indexBytes.addAndGet(-page.indexBytes());
+      page.unpack();
     }
     directories = all;
     return page;
@@ -282,6 +290,7 @@ final class SeriesTable {
       SeriesPage found = page(ref);
       long page = ref >>> SeriesPage.BITS;
       if (found != null && found.isEmpty() && page < newestPage) {
+        indexBytes.addAndGet(-found.indexBytes());
         free(page, newestPage);
       }
     }
@@ -292,157 +301,10 @@ final class SeriesTable {
     @Nullable SeriesPage @Nullable [] directory = directories[top];
     if (directory != null) {
       directory[(int) page & (DIRECTORY_PAGES - 1)] = null;
-      pageCount.decrementAndGet();
       if (top < (int) (newestPage >>> DIRECTORY_BITS)
           && Arrays.stream(directory).allMatch(Objects::isNull)) {
         directories[top] = null;
       }
-    }
-  }
-
-  /**
-   * The series of 4,096 consecutive refs. Fields that the apply thread scans for all series are
-   * stored in columns, so a cut reads 8 sequential bytes per series instead of an object.
-   *
-   * <p>Owned by the apply thread. Readers may get series and newest timestamps; {@link Isolation}
-   * explains how these relate to a published state.
-   */
-  static final class SeriesPage {
-
-    static final int BITS = 12;
-    static final int SERIES = 1 << BITS;
-
-    /** A reference, a timestamp and a checksum. */
-    private static final int SLOT_BYTES = 16;
-
-    private static final int MASK = SERIES - 1;
-
-    private static final VarHandle NEWEST_MS = MethodHandles.arrayElementVarHandle(long[].class);
-
-    private final @Nullable MemSeries[] series = new MemSeries[SERIES];
-    private final long[] newestMs = new long[SERIES];
-    private final int[] labelsCrc = new int[SERIES];
-
-    /** One bit per series: it has no samples after the last cut. */
-    private final long[] dropped = new long[SERIES / Long.SIZE];
-
-    /** One bit per series: it has out-of-order samples, so no cut drops it. Apply thread only. */
-    private final BitSet pinned = new BitSet();
-
-    /** One bit per series, for {@link DeletedSeries}. Apply thread only. */
-    private final BitSet deleted = new BitSet();
-
-    private int count;
-
-    @Nullable MemSeries series(long ref) {
-      return series[(int) ref & MASK];
-    }
-
-    /** The CRC-32C of a series' canonical labels. */
-    int labelsCrc(long ref) {
-      return labelsCrc[(int) ref & MASK];
-    }
-
-    long newestMs(long ref) {
-      return (long) NEWEST_MS.getAcquire(newestMs, (int) ref & MASK);
-    }
-
-    /** Apply thread only. */
-    void newestMs(long ref, long timestampMs) {
-      NEWEST_MS.setRelease(newestMs, (int) ref & MASK, timestampMs);
-    }
-
-    /**
-     * Whether a log entry may use this ref. Exact on the apply thread, possibly stale on others.
-     */
-    boolean isLive(long ref) {
-      int slot = (int) ref & MASK;
-      return series[slot] != null && (dropped[slot >>> 6] & 1L << slot) == 0;
-    }
-
-    /** Copies the series in order of refs, and returns their count. Apply thread only. */
-    int copyTo(MemSeries[] target) {
-      int end = 0;
-      for (MemSeries each : series) {
-        if (each != null) {
-          target[end++] = each;
-        }
-      }
-      return end;
-    }
-
-    /** Copies the pinned series in ref order, and returns their count. Apply thread only. */
-    int copyPinnedTo(MemSeries[] target) {
-      int end = 0;
-      for (int slot = pinned.nextSetBit(0); slot >= 0; slot = pinned.nextSetBit(slot + 1)) {
-        MemSeries each = series[slot];
-        if (each != null) {
-          target[end++] = each;
-        }
-      }
-      return end;
-    }
-
-    void put(long ref, MemSeries added) {
-      CRC32C crc = new CRC32C();
-      for (byte[] label : added.labelBytes()) {
-        crc.update(label);
-      }
-      labelsCrc[(int) ref & MASK] = (int) crc.getValue();
-      series[(int) ref & MASK] = added;
-      count++;
-    }
-
-    void remove(long ref) {
-      series[(int) ref & MASK] = null;
-      count--;
-    }
-
-    /** Whether any series has out-of-order samples. Apply thread only. */
-    boolean hasPinned() {
-      return !pinned.isEmpty();
-    }
-
-    boolean isPinned(long ref) {
-      return pinned.get((int) ref & MASK);
-    }
-
-    void pin(long ref) {
-      pinned.set((int) ref & MASK);
-    }
-
-    void unpin(long ref) {
-      pinned.clear((int) ref & MASK);
-    }
-
-    boolean isDeleted(long ref) {
-      return deleted.get((int) ref & MASK);
-    }
-
-    void setDeleted(long ref, boolean isDeleted) {
-      deleted.set((int) ref & MASK, isDeleted);
-    }
-
-    void clearDeleted() {
-      deleted.clear();
-    }
-
-    void drop(long ref) {
-      int slot = (int) ref & MASK;
-      dropped[slot >>> 6] |= 1L << slot;
-    }
-
-    /** Drops the unpinned series whose samples are all before a time. */
-    void dropBefore(long timestampMs) {
-      for (int slot = 0; slot < SERIES; slot++) {
-        if (newestMs[slot] < timestampMs && series[slot] != null && !pinned.get(slot)) {
-          dropped[slot >>> 6] |= 1L << slot;
-        }
-      }
-    }
-
-    boolean isEmpty() {
-      return count == 0;
     }
   }
 }

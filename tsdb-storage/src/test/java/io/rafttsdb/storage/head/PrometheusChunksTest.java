@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.chunk.XorReader;
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

@@ -8,7 +8,6 @@ import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.chunk.RecordedSeries;
 import io.rafttsdb.storage.chunk.RecordedSeries.Recorded;
 import io.rafttsdb.storage.chunk.RecordedSeries.Sample;
-import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.testing.Integration;
