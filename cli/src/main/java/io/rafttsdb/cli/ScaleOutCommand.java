@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,6 +53,11 @@ final class ScaleOutCommand implements Callable<Integer> {
 
   @Option(names = "--yes", description = "Start without asking.")
   private boolean isConfirmed;
+
+  @Option(
+      names = "--force",
+      description = "Split even if a node's Head would then be too full for new series.")
+  private boolean isForced;
 
   @Option(names = "--cancel", description = "Stop the scale-out in progress.")
   private boolean cancels;
@@ -129,8 +135,40 @@ final class ScaleOutCommand implements Callable<Integer> {
     cluster.say("");
     table.print(cluster.out());
     cluster.say("");
+    if (plan.has("forecast")) {
+      showForecast(plan.list("forecast", each -> each));
+    }
     cluster.say("During a pause senders get 503 and retry. Queries and alerts continue.");
     cluster.say("Shards can't be merged again.");
+  }
+
+  private void showForecast(List<JsonObject> nodes) throws IOException {
+    TextTable table =
+        new TextTable(List.of("NODE", "HEAD NOW", "HEAD AFTER", "EXTRA DISK", "SPARE DISK"));
+    for (JsonObject node : nodes) {
+      String least = Humanize.bytes(node.number("diskBytes"));
+      String most = Humanize.bytes(node.number("diskBytesMax"));
+      table.add(
+          List.of(
+              node.text("node"),
+              head(node, "headBytes"),
+              head(node, "headBytesAfter"),
+              least.equals(most) ? least : least + " to " + most,
+              Humanize.bytes(Math.max(0, node.number("spareDiskBytes")))));
+    }
+    table.print(cluster.out());
+    cluster.say("");
+    for (JsonObject node : nodes) {
+      if (node.bool("closesHead")) {
+        cluster.say("The Head of " + node.text("node") + " will be too full for new series.");
+      }
+    }
+  }
+
+  private static String head(JsonObject node, String field) throws IOException {
+    long bytes = node.number(field);
+    double percent = 100.0 * bytes / node.number("headBytesMax");
+    return String.format(Locale.ROOT, "%s (%.1f%%)", Humanize.bytes(bytes), percent);
   }
 
   /** Retries while the cluster answers that it can't begin yet. */
@@ -139,6 +177,10 @@ final class ScaleOutCommand implements Callable<Integer> {
     String printed = "";
     while (true) {
       HttpResponse<String> answer = request.send();
+      // Only on demand, since a node of release 0.2 rejects the parameter.
+      if (isForced && answer.statusCode() == 409 && answer.body().contains("force=true")) {
+        answer = request.with("force", true).send();
+      }
       String text = answer.body().strip();
       switch (answer.statusCode()) {
         case 200 -> {

@@ -39,6 +39,12 @@ final class ScaleOutCommandTest {
       Run unconfirmed = run(nodes, ExitCode.NOT_DONE, "scale-out --shards 2");
       assertThat(unconfirmed.out())
           .contains("after   2 shards", "WRITES PAUSE", " 100 ", "add --yes");
+      String preview =
+          nodes.post(0, ScaleOutEndpoint.PATH + "?shards=2&dry_run=true", new byte[0]).body();
+      List<Long> growth =
+          JsonObject.parse(preview.getBytes(StandardCharsets.UTF_8))
+              .list("forecast", node -> node.number("headBytesAfter") - node.number("headBytes"));
+      assertThat(growth).as("no node is taken for one of 0.2").containsExactly(50L, 50L, 50L);
       assertThat(run(nodes, ExitCode.OK, "scale-out --shards 1").out()).contains("nothing to do");
       assertThat(run(nodes, ExitCode.NOT_DONE, "scale-out --shards 17 --yes").toString())
           .contains("the limit is 16");

@@ -16,7 +16,9 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +29,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   public static final String PATH = "/api/v1/cluster/scale-out";
 
   private static final Set<String> PARAMETERS =
-      Set.of("shards", "replicas", "pause_max", "dry_run");
+      Set.of("shards", "replicas", "pause_max", "dry_run", "force");
+  private static final String STATUS_PATH = "/api/v1/cluster/status";
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
 
   /** Senders keep about two hours of samples. */
@@ -103,7 +106,7 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     ScaleGoal present = placement.goal();
     if (present.isPending()) {
       return present.shards() == goal.shards() && present.replicas() == goal.replicas()
-          ? preview(view, present)
+          ? preview(view, present, SplitForecast.of(present, view, upgraded(shards)))
           : HttpReply.text(
               409,
               "a scale-out to "
@@ -121,17 +124,34 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     if (obstacle.isPresent()) {
       return HttpReply.unavailable(obstacle.get().reason());
     }
+    List<SplitForecast> forecast = SplitForecast.of(goal, view, upgraded(shards));
+    Optional<Refusal> harm = forecast.stream().flatMap(node -> node.refusal().stream()).findFirst();
+    if (harm.isPresent() && !"true".equals(request.parameter("force"))) {
+      return HttpReply.text(409, harm.get().reason());
+    }
     boolean isReached = parents.isEmpty() && goal.replicas() == placement.replicas();
     if (isReached || "true".equals(request.parameter("dry_run"))) {
-      return preview(view, goal);
+      return preview(view, goal, forecast);
     }
     Placement started = placement.withGoal(goal);
     return store.update(started)
-        ? preview(view.with(started), goal)
+        ? preview(view.with(started), goal, forecast)
         : HttpReply.unavailable(OVERTAKEN);
   }
 
-  private static HttpReply preview(ClusterView view, ScaleGoal goal) {
+  /** The names of the nodes that run a release after 0.2, which has the same cluster version. */
+  private Set<String> upgraded(ShardMap shards) throws InterruptedException {
+    Set<String> names = new HashSet<>(Set.of(shards.self().name()));
+    for (Map<String, String> status :
+        peers.askOthers(shards.home(), STATUS_PATH, json -> json.texts())) {
+      if (!status.getOrDefault("version", "").startsWith("0.2.")) {
+        names.add(status.getOrDefault("node", ""));
+      }
+    }
+    return names;
+  }
+
+  private static HttpReply preview(ClusterView view, ScaleGoal goal, List<SplitForecast> forecast) {
     Placement placement = view.placement();
     return HttpReply.json(
         new JsonObject()
@@ -142,7 +162,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
             .with(
                 "splits",
                 placement.rows().stream().filter(goal::splits).toList(),
-                row -> split(view, goal, row)));
+                row -> split(view, goal, row))
+            .with("forecast", forecast, SplitForecast::toJson));
   }
 
   private static JsonObject shape(int shards, int replicas) {
@@ -170,10 +191,12 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   private static ScaleGoal goal(HttpRequest request, Placement present) {
     if (!PARAMETERS.containsAll(request.parameters().keySet())) {
       throw new IllegalArgumentException(
-          "expected only the parameters shards, replicas, pause_max and dry_run");
+          "expected only the parameters shards, replicas, pause_max, dry_run and force");
     }
-    if (!Set.of("true", "false").containsAll(request.parameterValues("dry_run"))) {
-      throw new IllegalArgumentException("dry_run must be true or false");
+    for (String flag : List.of("dry_run", "force")) {
+      if (!Set.of("true", "false").containsAll(request.parameterValues(flag))) {
+        throw new IllegalArgumentException(flag + " must be true or false");
+      }
     }
     String shards = request.parameter("shards");
     if (shards == null || !shards.matches("[1-9][0-9]{0,5}")) {

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -170,6 +171,24 @@ final class SplitPlannerTest {
         .forEach((shards, reason) ->
             assertThat(SplitChecks.ofGoal(goal(shards), view()).orElseThrow().reason())
                 .contains(reason));
+  }
+
+  @Test
+  void aForecastAddsUpTheShardsOfANodeAndRefusesOnlyToCloseAnOpenHead() {
+    Size large = new Size(1 << 20, 400 << 20, 50 << 20, 10 << 20, 0, 0);
+    report("a-1", large);
+    report("b-1", large);
+    report("c-1", new Size(1 << 20, 450 << 20, 0, 0, 0, 0));
+
+    List<SplitForecast> nodes = SplitForecast.of(goal(8), view(), Set.of("a"));
+
+    assertThat(nodes.getFirst())
+        .isEqualTo(
+            new SplitForecast(
+                "a", true, 800 << 20, 804 << 20, 1 << 30, 872 << 20, 972 << 20, SPARE_BYTES));
+    assertThat(nodes).map(SplitForecast::closesHead).containsExactly(false, true, false);
+    assertThat(nodes.get(1).refusal().orElseThrow().reason())
+        .contains("b from 78.1% to 87.5%", "Upgrade it", "above 1055 MiB", "--force");
   }
 
   @Test

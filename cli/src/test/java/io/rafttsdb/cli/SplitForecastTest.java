@@ -1,0 +1,104 @@
+package io.rafttsdb.cli;
+
+import static io.rafttsdb.node.NodesInProcess.LIMIT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.cli.Program.Run;
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
+import io.rafttsdb.node.scale.ScaleOutEndpoint;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.testing.Slow;
+import java.io.File;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The forecast beside a real split, of a Head that is just below the level that closes it. */
+@Slow
+final class SplitForecastTest {
+
+  private static final int REQUESTS = 25;
+  private static final int REQUEST_SERIES = 1000;
+
+  @Test
+  void aSplitThatClosesTheHeadNeedsForceAndEndsAsPredicted(@TempDir Path directory)
+      throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      nodes.startAll();
+      fill(nodes);
+      long before = headBytes(nodes);
+      nodes.stop(0);
+      long limitBytes = (long) ((before + 1000) / HeadRoom.CLOSED_FRACTION);
+      nodes.startWith(0, "storage.head-bytes-max = " + limitBytes);
+
+      HttpResponse<String> preview =
+          await()
+              .atMost(LIMIT)
+              .until(() -> ask(nodes, "dry_run=true&force=true"), each -> each.statusCode() == 200);
+      JsonObject forecast =
+          JsonObject.parse(preview.body().getBytes(UTF_8)).list("forecast", each -> each).get(0);
+      assertThat(forecast.number("headBytes")).isEqualTo(before);
+      assertThat(ask(nodes, "force=false").statusCode()).isEqualTo(409);
+      assertThat(ask(nodes, "force=yes").statusCode()).isEqualTo(400);
+      assertThat(run(nodes, ExitCode.NOT_DONE, "--yes").out()).contains("Head of n0", "--force");
+      assertThat(nodes.shards(0).hasStoredPlacement()).isFalse();
+
+      assertThat(run(nodes, ExitCode.OK, "--yes --force").out())
+          .contains("HEAD AFTER", "SPARE DISK", "n0 will be too full for new series");
+
+      long growth = forecast.number("headBytesAfter") - before;
+      assertThat(headBytes(nodes) - before).isBetween(growth * 9 / 10, growth);
+      assertThat(nodes.get(0, ClusterOptions.STATUS).body()).contains("\"head\" : \"closed\"");
+      long childrenBytes = 0;
+      for (int child = 1; child <= 3; child++) {
+        childrenBytes += sizeOf(nodes.dataOf(0).resolve("shard-" + child).toFile());
+      }
+      long diskBytes = forecast.number("diskBytes");
+      assertThat(childrenBytes).isBetween(diskBytes / 3, diskBytes);
+    }
+  }
+
+  private static void fill(NodesInProcess nodes) {
+    long nowMs = System.currentTimeMillis();
+    String padding = "x".repeat(300);
+    for (int request = 0; request < REQUESTS; request++) {
+      StringBuilder lines = new StringBuilder();
+      for (int i = 0; i < REQUEST_SERIES; i++) {
+        lines.append("m{id=\"" + request + padding + i + "\"} 1 " + nowMs + "\n");
+      }
+      byte[] body = lines.toString().getBytes(UTF_8);
+      await()
+          .atMost(LIMIT)
+          .until(() -> nodes.post(0, "/api/v1/import/prometheus", body).statusCode() == 204);
+    }
+  }
+
+  private static HttpResponse<String> ask(NodesInProcess nodes, String parameters)
+      throws Exception {
+    return nodes.post(0, ScaleOutEndpoint.PATH + "?shards=3&" + parameters, new byte[0]);
+  }
+
+  private static Run run(NodesInProcess nodes, int exitCode, String flags) {
+    String line = "scale-out --shards 3 " + flags + " --url " + nodes.uri(0, "");
+    Run run = Program.run(line.split(" ", -1));
+    assertThat(run.exitCode()).as("%s", run).isEqualTo(exitCode);
+    return run;
+  }
+
+  private static long headBytes(NodesInProcess nodes) {
+    return nodes.shards(0).localReplicas().stream().mapToLong(HeadGauge::countedBytes).sum();
+  }
+
+  private static long sizeOf(File file) {
+    File[] inside = file.listFiles();
+    return inside == null
+        ? file.length()
+        : Arrays.stream(inside).mapToLong(SplitForecastTest::sizeOf).sum();
+  }
+}
