@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.awaitility.core.ConditionTimeoutException;
 public final class Cluster implements AutoCloseable {
   private static final Pattern SHARDS = Pattern.compile("shards = (\\d+)");
 
+  private static final String CONFIG = "node.conf";
   private static final Duration LEADER_MAX = Duration.ofSeconds(60);
 
   private final Path directory;
@@ -68,7 +70,7 @@ public final class Cluster implements AutoCloseable {
       throws IOException {
     Path home = Files.createDirectories(directory.resolve(member.name())).toAbsolutePath();
     Path data = home.resolve("data");
-    Path config = home.resolve("node.conf");
+    Path config = home.resolve(CONFIG);
     Files.writeString(config, configuration(member, members, data, lines));
     return new NodeProcess(
         member, ground.command(member, config), data, home.resolve("node.log"), http);
@@ -76,12 +78,18 @@ public final class Cluster implements AutoCloseable {
 
   /** Configures an extra node that waits to be added to the cluster. Does not start it. */
   public NodeProcess stranger() throws IOException {
-    Member member = ground.member(nodes.size() + 1);
+    Member member = ground.member(nodes.size() + retired.size() + 1);
     List<String> lines = new ArrayList<>(settings);
     lines.add("join = true");
     NodeProcess node = node(member, List.of(), lines);
     nodes.add(node);
     return node;
+  }
+
+  /** From its next start on, the node accepts an invitation without asking the founders. */
+  public void setJoin(NodeProcess node) throws IOException {
+    Files.writeString(
+        node.data().resolveSibling(CONFIG), "raft-tsdb.join = true\n", StandardOpenOption.APPEND);
   }
 
   private static String configuration(

@@ -88,6 +88,11 @@ public final class NodeProcess extends ServerProcess {
     return raftPort;
   }
 
+  /** Its name and addresses, for the request that adds it to a cluster. */
+  public String asParameters() {
+    return "name=%s&http=%s&raft=%s:%d".formatted(name(), http.getAuthority(), http.getHost(), raftPort);
+  }
+
   /** Waits until /-/ready answers 200. */
   public NodeProcess awaitReady() {
     await(

@@ -201,8 +201,58 @@ public final class Network {
     return new Detour(port(node), directory, seed);
   }
 
+  /** Limits the rate at which a node downloads blocks and snapshots. */
+  public SlowDownloads slowDownloads(String node, long bytesPerSecond) {
+    return new SlowDownloads(port(node), bytesPerSecond);
+  }
+
   private static void run(String command) {
     Shell.run(command.split(" "));
+  }
+
+  /** Shapes the large frames that reach a node from the HTTP ports. Raft is not held up. */
+  public static final class SlowDownloads implements AutoCloseable {
+
+    private static final Pattern SENT = Pattern.compile("Sent (\\d+) bytes");
+
+    private final String port;
+    private boolean isLifted;
+
+    private SlowDownloads(String port, long bytesPerSecond) {
+      this.port = port;
+      // The first filter lets packets below 1,024 bytes bypass the queue.
+      String rules =
+          """
+          qdisc add dev %1$s root handle 1: htb
+          class add dev %1$s parent 1: classid 1:1 htb rate %2$dbps quantum 1514
+          qdisc add dev %1$s parent 1:1 bfifo limit 96kb
+          filter add dev %1$s parent 1: protocol ip prio 1 u32 match u16 0 0xfc00 at 2 flowid 1:0
+          filter add dev %1$s parent 1: protocol ip prio 2 u32 match ip sport %3$d 0xffff flowid 1:1
+          """
+              .formatted(port, bytesPerSecond, Site.HTTP_PORT);
+      Shell.run(rules, List.of("tc", "-batch", "-"));
+    }
+
+    /** Known only until the limit is lifted. */
+    public long passedBytes() {
+      Matcher sent = SENT.matcher(Shell.run("tc", "-s", "class", "show", "dev", port));
+      if (!sent.find()) {
+        throw new IllegalStateException(port + " has no limit");
+      }
+      return Long.parseLong(sent.group(1));
+    }
+
+    public void lift() {
+      if (!isLifted) {
+        isLifted = true;
+        run("tc qdisc del dev " + port + " root");
+      }
+    }
+
+    @Override
+    public void close() {
+      lift();
+    }
   }
 
   /** A directed link between two nodes, or between a node and the clients. */

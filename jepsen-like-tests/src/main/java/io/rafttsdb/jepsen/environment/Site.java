@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Hosts the nodes of a run, each with its own address, clock and disk if the machine allows. */
 public final class Site implements Ground, AutoCloseable {
 
-  private static final int HTTP_PORT = 9090;
+  static final int HTTP_PORT = 9090;
   static final int RAFT_PORT = 10090;
   private static final String LAUNCHER = "raft-tsdb";
 

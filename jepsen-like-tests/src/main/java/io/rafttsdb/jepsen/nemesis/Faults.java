@@ -31,7 +31,8 @@ public final class Faults {
   }
 
   public static Fault named(String name) {
-    return Stream.concat(ALL.stream(), Scaling.steps().stream())
+    return Stream.of(ALL, Scaling.steps(), MemberChanges.all())
+        .flatMap(List::stream)
         .filter(fault -> fault.name().equals(name))
         .findFirst()
         .orElseThrow(() ->

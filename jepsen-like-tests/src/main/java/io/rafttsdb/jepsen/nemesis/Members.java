@@ -128,7 +128,7 @@ final class Members {
     change(other, "POST", "members/" + node.name() + "/replace");
   }
 
-  private static void startWiped(NodeProcess node) {
+  static void startWiped(NodeProcess node) {
     empty(node.data());
     node.start();
     node.awaitNotReady("replace-node " + node.name());

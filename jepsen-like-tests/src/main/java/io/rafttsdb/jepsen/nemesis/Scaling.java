@@ -16,8 +16,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
@@ -81,13 +79,12 @@ public enum Scaling {
   /** Nodes restart at once and are not waited for, or the others would finish without them. */
   private static Remedy split(Scene scene, RandomGenerator random) {
     awaitDone(scene, "POST", "scale-out?shards=" + SHARDS);
-    crash(
-        scene, random, "the leader after the plan", logged(scene, "scale-out: splitting shard 0"));
+    scene.crash(random, "the leader after the plan", logged(scene, "scale-out: splitting shard 0"));
     NodeProcess _ = logged(scene, "sealed the shard for its split");
-    crash(scene, random, "the leader after the seal", scene.leader());
-    crash(scene, random, "a node that forks", first(scene, "forks", node -> hasFiles(node, 2)));
-    crash(scene, random, "the leader after the switch", logged(scene, "scale-out: switching from"));
-    crash(scene, random, "the leader at the end", logged(scene, "scale-out: shard 0 is split"));
+    scene.crash(random, "the leader after the seal", scene.leader());
+    scene.crash(random, "a node that forks", first(scene, "forks", node -> hasFiles(node, 2)));
+    scene.crash(random, "the leader after the switch", logged(scene, "scale-out: switching from"));
+    scene.crash(random, "the leader at the end", logged(scene, "scale-out: shard 0 is split"));
     NodeProcess _ = logged(scene, "released the series");
     awaitEven(scene);
 
@@ -101,20 +98,8 @@ public enum Scaling {
         STEP_MAX,
         () -> !ask(scene, "scale-out").getBoolean("inProgress"));
     for (Victim victim : Victim.values()) {
-      NodeProcess node = scene.cluster().stranger();
-      scene.site().addDisk(node);
-      scene.watch().add(node);
-      node.start();
-      node.awaitNotReady("add-node");
-      String addresses =
-          "&http="
-              + node.http().getAuthority()
-              + "&raft="
-              + node.http().getHost()
-              + ":"
-              + node.raftPort();
-      changeWithCrash(
-          scene, random, victim, "POST", "members?wait=200ms&name=" + node.name() + addresses);
+      NodeProcess node = scene.startStranger();
+      changeWithCrash(scene, random, victim, "POST", "members?wait=200ms&" + node.asParameters());
       awaitEven(scene);
     }
     return () -> {};
@@ -135,10 +120,10 @@ public enum Scaling {
   /** Changes the members, and crashes a node during the first move that follows. */
   private static void changeWithCrash(
       Scene scene, RandomGenerator random, Victim victim, String method, String path) {
-    List<? extends Config> before = found("the table is read", () -> Optional.of(rows(scene)));
+    List<? extends Config> before = Scene.found("the table is read", STEP_MAX, () -> Optional.of(rows(scene)));
     Move move =
-        found(
-            "a shard is being copied after " + path,
+        Scene.found(
+            "a shard is being copied after " + path, STEP_MAX,
             () -> {
               boolean _ = isDone(scene, method, path);
               return move(scene, before);
@@ -149,7 +134,7 @@ public enum Scaling {
           case SENDER -> first(scene, "leads shard " + move.shard, each -> leads(each, move.shard));
           case PLANNER -> scene.leader();
         };
-    crash(scene, random, victim + " of the move of shard " + move.shard, node);
+    scene.crash(random, victim + " of the move of shard " + move.shard, node);
     awaitDone(scene, method, path);
   }
 
@@ -231,36 +216,7 @@ public enum Scaling {
   }
 
   private static NodeProcess first(Scene scene, String what, Predicate<NodeProcess> condition) {
-    return found(
-        "a node " + what, () -> scene.cluster().nodes().stream().filter(condition).findFirst());
-  }
-
-  private static <T> T found(String what, Callable<Optional<T>> search) {
-    AtomicReference<Optional<T>> result = new AtomicReference<>(Optional.empty());
-    Scene.await(
-        what,
-        STEP_MAX,
-        () -> {
-          result.set(search.call());
-          return result.get().isPresent();
-        });
-    return result.get().orElseThrow();
-  }
-
-  private static void crash(Scene scene, RandomGenerator random, String who, NodeProcess node) {
-    if (!node.isRunning()) {
-      throw new AssertionError("exited by itself: " + node.describe());
-    }
-    boolean losesPower = random.nextBoolean() && scene.site().hasDisks();
-    if (losesPower) {
-      scene.site().disks().cutPower(node.data());
-    }
-    node.kill();
-    if (losesPower) {
-      scene.site().disks().restorePower(node.name(), node.data());
-    }
-    System.out.printf(
-        "%14s%s %s: %s%n", "", node.name(), losesPower ? "lost power" : "was killed", who);
-    node.start();
+    return Scene.found(
+        "a node " + what, STEP_MAX, () -> scene.cluster().nodes().stream().filter(condition).findFirst());
   }
 }

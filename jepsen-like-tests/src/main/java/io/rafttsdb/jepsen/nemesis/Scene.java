@@ -3,7 +3,11 @@ package io.rafttsdb.jepsen.nemesis;
 import io.rafttsdb.jepsen.Cluster;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.environment.Site;
+import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -12,6 +16,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 import org.awaitility.Awaitility;
 
@@ -28,12 +33,12 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
 
   /** The current leader. Waits until there is one. */
   NodeProcess leader() {
-    await("a node leads", LEADER_MAX, () -> watch.leader().isPresent());
-    String name = watch.leader().orElseThrow();
-    return cluster.nodes().stream()
-        .filter(node -> node.name().equals(name))
-        .findFirst()
-        .orElseThrow();
+    return found("a node leads", LEADER_MAX, this::presentLeader);
+  }
+
+  Optional<NodeProcess> presentLeader() {
+    String name = watch.leader().orElse("");
+    return cluster.nodes().stream().filter(node -> node.name().equals(name)).findFirst();
   }
 
   /** A random node other than the leader. */
@@ -61,6 +66,43 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
     others.remove(leader);
     others.addFirst(leader);
     return others.subList(0, cluster.nodes().size() / 2 + 1);
+  }
+
+  /** Starts one more node, which waits to be added. */
+  NodeProcess startStranger() throws IOException {
+    NodeProcess node = cluster.stranger();
+    site.addDisk(node);
+    watch.add(node);
+    node.start();
+    node.awaitNotReady("add-node");
+    return node;
+  }
+
+  /** Kills a node or cuts its power, and starts it again without waiting for it. */
+  void crash(RandomGenerator random, String who, NodeProcess node) {
+    demandRunning(node);
+    boolean losesPower = random.nextBoolean() && site.hasDisks();
+    if (losesPower) {
+      site.disks().cutPower(node.data());
+    }
+    node.kill();
+    if (losesPower) {
+      site.disks().restorePower(node.name(), node.data());
+    }
+    note(node.name() + (losesPower ? " lost power: " : " was killed: ") + who);
+    node.start();
+  }
+
+  static void demandRunning(NodeProcess node) {
+    if (!node.isRunning()) {
+      throw new AssertionError("exited by itself: " + node.describe());
+    }
+  }
+
+  /** Prints an event within a round, with the time in the form of the nodes' logs. */
+  static void note(String text) {
+    Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
+    System.out.println(" ".repeat(14) + now + " " + text);
   }
 
   /** Fails unless each node applies entries that are written from now on, and answers a query. */
@@ -104,6 +146,19 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
         .pollInterval(Duration.ofMillis(50))
         .ignoreExceptions()
         .until(condition);
+  }
+
+  /** Waits until a search finds something. */
+  static <T> T found(String what, Duration atMost, Callable<Optional<T>> search) {
+    AtomicReference<Optional<T>> result = new AtomicReference<>(Optional.empty());
+    await(
+        what,
+        atMost,
+        () -> {
+          result.set(search.call());
+          return result.get().isPresent();
+        });
+    return result.get().orElseThrow();
   }
 
   /** Sleeps, for example while a fault lasts. */

@@ -59,7 +59,8 @@ public final class Picture {
 
   /** Draws a run into a PNG file. */
   public static void write(Path file, RunResult run) throws IOException {
-    int height = CHART_TOP + CHART_HEIGHT + run.nodes() * LANE + 84;
+    int lanes = (int) run.states().stream().map(NodeState::node).distinct().count();
+    int height = CHART_TOP + CHART_HEIGHT + lanes * LANE + 84;
     BufferedImage image = new BufferedImage(WIDTH, height, BufferedImage.TYPE_INT_RGB);
     Graphics2D pen = image.createGraphics();
     pen.setColor(Color.WHITE);

@@ -20,6 +20,7 @@ import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.History.NodeState;
 import io.rafttsdb.jepsen.nemesis.Fault;
 import io.rafttsdb.jepsen.nemesis.Faults;
+import io.rafttsdb.jepsen.nemesis.MemberChanges;
 import io.rafttsdb.jepsen.nemesis.Scaling;
 import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.nemesis.Schedule;
@@ -73,6 +74,15 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
   /** A batch has series of all shards, and these guarantees hold only within one. */
   private static final List<Checker> CHECKERS_OF_ONE_SHARD =
       List.of(BatchChecks::requestsAreWhole, BatchChecks::historyHasNoHoles);
+
+  /** These hold while writes are under way, which the history does not have yet. */
+  private static final List<Checker> CHECKERS_BETWEEN_ROUNDS =
+      List.of(
+          BatchChecks::nothingIsStale,
+          BatchChecks::nothingIsTooLate,
+          TaggedChecks::acknowledgedSamplesAreKept,
+          NodeChecks::nodesAgree,
+          NodeChecks::noReplicaDiverges);
 
   /** A run with fewer rounds may end before each feature has had its turn. */
   private static final int ROUNDS_FOR_ALL_FEATURES = 15;
@@ -132,6 +142,27 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     }
   }
 
+  /**
+   * Follows a schedule of {@link MemberChanges}, in a cluster with imported history.
+   *
+   * @param lastRoundNs only the first round starts after this {@link System#nanoTime}
+   */
+  RunResult changeMembers(Schedule schedule, long lastRoundNs) throws Exception {
+    Files.createDirectories(directory);
+    Files.writeString(directory.resolve("schedule.txt"), schedule.toString());
+    try (Stage stage = Stage.start(this, settings());
+        Workloads load = stage.loadWithHistory(new SplittableRandom(seed).nextLong())) {
+      load.importHistory();
+      load.addFeatures();
+      load.addAlerts(site.alertmanagerHost());
+      load.awaitFirstAlerts();
+      Duration time = Duration.ofNanos(lastRoundNs - System.nanoTime());
+      List<Round> rounds = rounds(schedule, stage, load, time);
+      load.stop();
+      return check(stage, load, rounds, List.of());
+    }
+  }
+
   private RunResult check(Stage stage, Workloads load, List<Round> rounds, List<Verdict> others) {
     if (rounds.stream().allMatch(Round::isPassed)) {
       rounds.add(end(stage, load));
@@ -168,7 +199,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     long endNs = System.nanoTime() + time.toNanos();
     List<Round> rounds = new ArrayList<>();
     for (Schedule.Planned planned : schedule.faults()) {
-      if (System.nanoTime() - endNs > 0) {
+      if (!rounds.isEmpty() && System.nanoTime() - endNs > 0) {
         break;
       }
       if (rounds.size() >= Math.min(ROUNDS_WITHOUT_RELABELING, schedule.faults().size() / 2)
@@ -178,7 +209,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       Scene.pause(CALM_MS);
       load.observations().groupCommits();
       load.observations().blockEncodings();
-      Round round = round(planned, stage);
+      Round round = round(planned, stage, load);
       rounds.add(round);
       print(rounds.size(), round);
       if (!round.isPassed()) {
@@ -202,7 +233,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     return round;
   }
 
-  private Round round(Schedule.Planned planned, Stage stage) {
+  private Round round(Schedule.Planned planned, Stage stage, Workloads load) {
     Fault fault = Faults.named(planned.fault());
     long startNs = stage.recorder().nowNs();
     long healedNs = startNs;
@@ -214,12 +245,30 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       remedy.heal();
       healedNs = stage.recorder().nowNs();
       stage.awaitRecovery();
+      if (MemberChanges.all().contains(fault)) {
+        checkAfterChange(stage, load);
+      }
     } catch (Exception | AssertionError e) {
       // A timeout is often caused by a node that has ended.
       failure = e + stage.scene().ended().map(node -> "\nnot running: " + node.name()).orElse("");
     }
     long endNs = stage.recorder().nowNs();
     return new Round(fault.name(), fault.group().name(), startNs, healedNs, endNs, 0, failure);
+  }
+
+  /** Reports a loss in the round that caused it, rather than when the run ends. */
+  private static void checkAfterChange(Stage stage, Workloads load) {
+    load.follow(stage.cluster());
+    load.readHistory();
+    load.observations().divergenceInLogs(stage.cluster().presentAndRetired());
+    History history = stage.recorder().history();
+    for (Checker checker : CHECKERS_BETWEEN_ROUNDS) {
+      Verdict verdict = checker.check(history);
+      if (!verdict.violations().isEmpty()) {
+        throw new AssertionError(
+            "broken: " + verdict.promise() + ": " + verdict.violations().getFirst().text());
+      }
+    }
   }
 
   private void print(int number, Round round) {
@@ -248,6 +297,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
   }
 
   private static void look(Workloads load) throws IOException, InterruptedException {
+    load.readHistory();
     load.lastReads().read();
     load.observations().queries();
     load.observations().states();

@@ -9,6 +9,7 @@ import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.nemesis.Fault;
 import io.rafttsdb.jepsen.nemesis.Faults;
+import io.rafttsdb.jepsen.nemesis.MemberChanges;
 import io.rafttsdb.jepsen.nemesis.Scaling;
 import io.rafttsdb.jepsen.nemesis.Schedule;
 import io.rafttsdb.jepsen.report.Page;
@@ -116,6 +117,11 @@ final class Session implements Callable<Integer> {
       description = "with --scale: the nodes begin with this earlier version")
   private @Nullable Path earlier;
 
+  @Option(
+      names = "--members",
+      description = "add, replace and remove nodes of a cluster of three that is not scaled out")
+  private boolean changesMembers;
+
   @Option(names = "--sandbox", hidden = true)
   private Machine.Sandbox sandbox = Machine.Sandbox.NONE;
 
@@ -124,6 +130,12 @@ final class Session implements Callable<Integer> {
 
   /** The report shows individual operations for this many recent runs, and for all failed ones. */
   private static final int RUNS_SHOWN = 12;
+
+  /** With --members the time is divided evenly among runs, none of them planned to be longer. */
+  private static final Duration MEMBERS_RUN_MAX = Duration.ofMinutes(18);
+
+  /** About half a round and the last checks, so that a run ends when planned on average. */
+  private static final Duration MEMBERS_RUN_END = Duration.ofSeconds(100);
 
   private final PrintStream print = System.out;
   private final Map<String, String> skipped = new TreeMap<>();
@@ -137,6 +149,10 @@ final class Session implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    if (changesMembers && (scaling != null || nodes != null || shards != null)) {
+      print.println("--members uses three nodes and one shard: omit --scale, --nodes and --shards");
+      return 2;
+    }
     Files.createDirectories(out);
     Machine machine = new Machine(sandbox);
     print.println("environment: " + sandbox.name().toLowerCase(Locale.ROOT));
@@ -148,6 +164,7 @@ final class Session implements Callable<Integer> {
     Duration duration = minutes == null ? mode.duration : Duration.ofMinutes(minutes);
     long endNs = System.nanoTime() + duration.toNanos();
     Duration time = duration.compareTo(mode.run) < 0 ? duration : mode.run;
+    long lastRunNs = changesMembers ? endNs - MEMBERS_RUN_END.toNanos() : endNs;
     SplittableRandom seeds = new SplittableRandom();
     do {
       String name = "run" + (runs.size() + 1);
@@ -166,12 +183,15 @@ final class Session implements Callable<Integer> {
             run -> run.scale(steps, earlier));
         continue;
       }
+      if (changesMembers) {
+        Schedule changes = schedule(machine, MemberChanges.NODES, own);
+        Site site = new Site(machine, network, started);
+        run(name, own, MemberChanges.NODES, 1, site, run -> run.changeMembers(changes, lastRoundNs(endNs)));
+        continue;
+      }
       int size = nodes != null ? nodes : mode == Mode.QUICK || runs.size() % 2 == 1 ? 3 : 5;
       int groups = shards != null ? shards : mode == Mode.QUICK || runs.size() % 4 < 2 ? 1 : 2;
-      Schedule planned =
-          schedule == null
-              ? Schedule.draw(possible(machine, size), mode.faults, own)
-              : Schedule.parse(Files.readString(schedule));
+      Schedule planned = schedule(machine, size, own);
       run(
           name,
           own,
@@ -179,13 +199,14 @@ final class Session implements Callable<Integer> {
           groups,
           new Site(machine, network, started),
           run -> run.execute(planned, time));
-    } while (runs.size() < repeat || (mode != Mode.QUICK && System.nanoTime() - endNs < 0));
-    if (faults.isEmpty() && scaling == null) {
+    } while (runs.size() < repeat || (mode != Mode.QUICK && System.nanoTime() - lastRunNs < 0));
+    boolean isPlain = scaling == null && !changesMembers;
+    if (faults.isEmpty() && isPlain) {
       Site site = new Site(machine, network, started);
       run("expiry", seeds.nextLong(), Expiry.NODES, 1, site, Expiry::execute);
     }
-    if (scaling != null) {
-      skipped.put("lying-disks", "the control run is left to sessions without --scale");
+    if (!isPlain) {
+      skipped.put("lying-disks", "the control run is left to sessions without --scale or --members");
     } else if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
       Site site = new Site(machine, network, started.with(Machine.lyingDisk().orElseThrow()));
       run("lying-disks", seeds.nextLong(), LyingDisks.NODES, 1, site, LyingDisks::execute);
@@ -197,6 +218,19 @@ final class Session implements Callable<Integer> {
     print.printf(
         "%d passed, %d failed%n", runs.stream().mapToLong(RunResult::passed).sum(), failed);
     return failed == 0 ? 0 : 1;
+  }
+
+  private Schedule schedule(Machine machine, int size, long own) throws IOException {
+    return schedule == null
+        ? Schedule.draw(possible(machine, size), mode.faults, own)
+        : Schedule.parse(Files.readString(schedule));
+  }
+
+  /** For a run with --members that begins now, in a session that should end at {@code endNs}. */
+  private static long lastRoundNs(long endNs) {
+    long nowNs = System.nanoTime();
+    long runsLeft = Math.max(1, Math.ceilDiv(endNs - nowNs, MEMBERS_RUN_MAX.toNanos()));
+    return nowNs + (endNs - nowNs) / runsLeft - MEMBERS_RUN_END.toNanos();
   }
 
   /** Says which faults this machine can't make, and why. False if there is nothing to run. */
@@ -231,6 +265,9 @@ final class Session implements Callable<Integer> {
 
   /** The faults with these names; without names, those of the mode. */
   private List<Fault> wanted(List<String> names) {
+    if (names.isEmpty() && changesMembers) {
+      return MemberChanges.all();
+    }
     if (names.isEmpty()) {
       return mode == Mode.QUICK || scaling != null ? Faults.brief() : Faults.all();
     }

@@ -6,9 +6,11 @@ import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
 import io.rafttsdb.jepsen.workload.WriteCall.Written;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.awaitility.Awaitility;
 
 /**
  * One client of the history: it chooses nodes, and times and records its operations. For one
@@ -50,12 +52,31 @@ record Client(
     }
   }
 
+  /** Repeats a read until it is answered, and records it. */
+  void demandRead(NodeClient node, Duration atMost, Read read) {
+    long startNs = recorder.nowNs();
+    Action seen =
+        Awaitility.await(node.name() + " answers the " + name)
+            .atMost(atMost)
+            .pollDelay(Duration.ZERO)
+            .pollInterval(Duration.ofSeconds(1))
+            .ignoreExceptionsInstanceOf(IOException.class)
+            .until(read::read, _ -> true);
+    add(node, seen, Outcome.OK, startNs, "");
+  }
+
   /** Performs and records a write. */
   Written write(WriteCall node, Action action, Write write) throws InterruptedException {
     long startNs = recorder.nowNs();
     Written written = write.write();
     add(node, action, written.outcome(), startNs, written.note());
     return written;
+  }
+
+  /** Records what a node, or the model, shows at this moment. */
+  void observe(String node, Action action) {
+    long nowNs = recorder.nowNs();
+    recorder.add(new Operation(name, action, Outcome.OK, nowNs, nowNs, node, ""));
   }
 
   private void add(WriteCall node, Action action, Outcome outcome, long startNs, String note) {

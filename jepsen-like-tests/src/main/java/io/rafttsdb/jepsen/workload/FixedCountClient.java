@@ -5,8 +5,6 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
-import io.rafttsdb.jepsen.history.History.Operation;
-import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -69,17 +67,6 @@ final class FixedCountClient implements Worker {
   }
 
   private void observed(String node, List<String> values) {
-    long nowNs = client.recorder().nowNs();
-    client
-        .recorder()
-        .add(
-            new Operation(
-                client.name(),
-                new Action.Observed(QUERY, values.toString()),
-                Outcome.OK,
-                nowNs,
-                nowNs,
-                node,
-                ""));
+    client.observe(node, new Action.Observed(QUERY, values.toString()));
   }
 }

@@ -9,8 +9,6 @@ import io.rafttsdb.jepsen.RaftLogFiles;
 import io.rafttsdb.jepsen.history.Action;
 import io.rafttsdb.jepsen.history.Action.Measured;
 import io.rafttsdb.jepsen.history.Action.View;
-import io.rafttsdb.jepsen.history.History.Operation;
-import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
 import io.rafttsdb.storage.api.BlockEncoding;
 import java.io.IOException;
@@ -76,8 +74,7 @@ public final class Observations {
   }
 
   private void add(String node, Action action) {
-    long nowNs = client.recorder().nowNs();
-    client.recorder().add(new Operation(client.name(), action, Outcome.OK, nowNs, nowNs, node, ""));
+    client.observe(node, action);
   }
 
   private void add(String node, String subject, String value) {

@@ -2,6 +2,8 @@ package io.rafttsdb.jepsen.workload;
 
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Cluster;
+import io.rafttsdb.jepsen.NodeProcess;
+import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.Recorder;
 import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import io.rafttsdb.jepsen.workload.BatchSeries.BatchReader;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -57,6 +60,9 @@ public final class Workloads implements AutoCloseable {
   private static final Duration ALERT_PAUSE = Duration.ofMillis(500);
   private static final Duration FIRST_ALERTS_MAX = Duration.ofMinutes(1);
 
+  /** A node that has failed to fetch a block tries again after 30 s. */
+  private static final Duration READABLE_MAX = Duration.ofMinutes(2);
+
   /** Long, since a change of the limits resets their counts and could hide a wrong one. */
   private static final Duration SETTINGS_PAUSE = Duration.ofSeconds(25);
 
@@ -77,12 +83,14 @@ public final class Workloads implements AutoCloseable {
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(1))
           .build();
-  private final List<NodeClient> nodes;
+  private final List<NodeClient> nodes = new CopyOnWriteArrayList<>();
+  private final List<NodeClient> departed = new ArrayList<>();
   private final RaftTsdbClient library;
   private final Set<Integer> deletable = ConcurrentHashMap.newKeySet();
   private final BackupClient backups;
   private final Observations observations;
   private final SettingsClient settings;
+  private boolean hasImportedHistory;
   private boolean isRelabeling;
   private List<Kind> tagged = List.of();
   private @Nullable AlertClient alerts;
@@ -107,8 +115,7 @@ public final class Workloads implements AutoCloseable {
     this.recorder = recorder;
     this.clock = clock;
     this.random = new SplittableRandom(seed);
-    this.nodes =
-        cluster.nodes().stream().map(node -> new NodeClient(node.name(), node, http)).toList();
+    cluster.nodes().forEach(node -> nodes.add(new NodeClient(node.name(), node, http)));
     this.library = cluster.client();
     if (isScaling) {
       FixedCountClient counter = new FixedCountClient(client("history counter"));
@@ -185,6 +192,41 @@ public final class Workloads implements AutoCloseable {
     }
   }
 
+  /** Imports blocks for new members to copy. */
+  public void importHistory() throws IOException, InterruptedException {
+    ImportedHistory.store(client("history importer"), directory.resolve("imported-history"));
+    hasImportedHistory = true;
+  }
+
+  /** If history was imported, every node must serve it, and all batches of the small writers. */
+  public void readHistory() {
+    if (!hasImportedHistory) {
+      return;
+    }
+    Client reader = client("history reader");
+    List<BatchSeries> small =
+        IntStream.range(0, WRITERS).mapToObj(BatchSeries::new).filter(each -> each.count() == 1).toList();
+    for (NodeClient node : nodes) {
+      reader.demandRead(node, READABLE_MAX, () -> ImportedHistory.read(node));
+      for (BatchSeries series : small) {
+        reader.demandRead(
+            node,
+            READABLE_MAX,
+            () -> series.read(node, 0, Metric.END_MS, View.LINEARIZABLE, READABLE_MAX));
+      }
+    }
+  }
+
+  /** Has the clients ask the newest node instead of one that has left the cluster. */
+  public void follow(Cluster cluster) {
+    for (int i = 0; i < nodes.size(); i++) {
+      if (!cluster.nodes().contains(nodes.get(i).process())) {
+        NodeProcess newest = cluster.nodes().getLast();
+        departed.add(nodes.set(i, new NodeClient(newest.name(), newest, http)));
+      }
+    }
+  }
+
   private Client client(String name) {
     return new Client(name, nodes, recorder, clock, random.split());
   }
@@ -242,6 +284,7 @@ public final class Workloads implements AutoCloseable {
     stopped.countDown();
     threads.shutdownNow();
     nodes.forEach(NodeClient::close);
+    departed.forEach(NodeClient::close);
     library.close();
     if (alerts != null) {
       alerts.close();

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.jepsen.nemesis;
+
+import org.jspecify.annotations.NullMarked;
