@@ -12,10 +12,11 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Slow;
-import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -29,7 +30,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Three nodes of one version hold a scaled-out cluster, and a newcomer of the other version joins
  * them. Being the only one of its kind, it faces the other version in all that it sends or
- * receives, whichever replica is chosen. The two tests swap the versions.
+ * receives, whichever replica is chosen. In the end it loses its disk and is replaced. So are nodes
+ * of a mixed cluster that was never scaled out. Each pair of tests swaps the versions.
  */
 @Slow
 class MixedVersionsTest {
@@ -56,22 +58,36 @@ class MixedVersionsTest {
     run(NEWCOMER::equals);
   }
 
+  @Test
+  @Nightly
+  void replacesInADefaultClusterWithOneUpgradedNode() throws Exception {
+    replaceInDefaultCluster(name -> !name.equals("node3"));
+  }
+
+  @Test
+  @Nightly
+  void replacesInADefaultClusterWithOneNodeOfTheRelease() throws Exception {
+    replaceInDefaultCluster("node3"::equals);
+  }
+
+  /** The only node of its version is replaced, and then leads while another one is. */
+  private void replaceInDefaultCluster(Predicate<String> runsRelease) throws Exception {
+    Cluster cluster = workshop.cluster(ground(runsRelease), 3, "admin-api = true").start();
+    assertVersions(cluster, runsRelease);
+    writeAndRead(cluster);
+    backUpAndImport(cluster, cluster.node(1));
+
+    replace(cluster, cluster.node(3), cluster.node(1), List.of(0));
+    replace(cluster, cluster.node(2), cluster.node(3), List.of(0));
+  }
+
   private void run(Predicate<String> runsRelease) throws Exception {
-    Ground ground =
-        new MixedGround(
-            new LinkedGround(workshop.ports(), new EarlierProgram(workshop, RELEASE).launcher()),
-            new Ground.Loopback(workshop.ports()),
-            runsRelease);
-    Cluster cluster = workshop.cluster(ground, 3, "admin-api = true", "shards = 1", "replicas = 3");
+    Cluster cluster =
+        workshop.cluster(ground(runsRelease), 3, "admin-api = true", "shards = 1", "replicas = 3");
     NodeProcess newcomer = workshop.stranger(cluster);
     cluster.nodes().forEach(NodeProcess::start);
     join(cluster, newcomer);
-    for (NodeProcess node : cluster.nodes()) {
-      String version = ask(node, "status").getString("version");
-      assertThat(version.equals(RELEASE))
-          .as("%s runs %s", node.name(), version)
-          .isEqualTo(runsRelease.test(node.name()));
-    }
+    assertVersions(cluster, runsRelease);
 
     readAcrossNodes(cluster, newcomer);
     backUpAndImport(cluster, newcomer);
@@ -87,6 +103,24 @@ class MixedVersionsTest {
     ServerProcess verify = workshop.process("verify", NodeProcess.command(arguments));
     verify.start();
     assertThat(verify.awaitExit()).as(verify::describe).isZero();
+
+    replace(cluster, newcomer, cluster.node(1), List.of(2, 3));
+  }
+
+  private static void assertVersions(Cluster cluster, Predicate<String> runsRelease) {
+    for (NodeProcess node : cluster.nodes()) {
+      String version = ask(node, "status").getString("version");
+      assertThat(version.equals(RELEASE))
+          .as("%s runs %s", node.name(), version)
+          .isEqualTo(runsRelease.test(node.name()));
+    }
+  }
+
+  private Ground ground(Predicate<String> runsRelease) {
+    return new MixedGround(
+        new LinkedGround(workshop.ports(), new EarlierProgram(workshop, RELEASE).launcher()),
+        new Ground.Loopback(workshop.ports()),
+        runsRelease);
   }
 
   /** This version runs from the test's class path, where a mutant can take a class's place. */
@@ -107,10 +141,7 @@ class MixedVersionsTest {
   private static void join(Cluster cluster, NodeProcess newcomer) {
     cluster.others(newcomer).forEach(NodeProcess::awaitReady);
     awaitShards(cluster.others(newcomer), List.of(0, 1));
-    URI http = newcomer.http();
-    String addresses =
-        "&http=" + http.getAuthority() + "&raft=" + http.getHost() + ":" + newcomer.raftPort();
-    change(cluster.node(1), "members?name=" + newcomer.name() + addresses);
+    change(cluster.node(1), "members?" + newcomer.asParameters());
     newcomer.awaitReady();
   }
 
@@ -164,6 +195,38 @@ class MixedVersionsTest {
     // A node whose fork differs would be outvoted, and copy the children, which have no hash then.
     assertThat(forkHashes(newcomer)).hasSize(2).isEqualTo(forkHashes(leader));
     writeAndRead(cluster);
+  }
+
+  /** Wipes a node, which must get back its vote, and the blocks of the shards with series. */
+  private void replace(Cluster cluster, NodeProcess lost, NodeProcess leader, List<Integer> shards)
+      throws Exception {
+    lead(leader, 0);
+    lost.kill();
+    Workshop.delete(lost.data());
+    lost.start();
+    lost.awaitNotReady("replace-node " + lost.name());
+
+    change(leader, "members/" + lost.name() + "/replace");
+
+    String incarnation = ask(lost, "status").getString("incarnation");
+    assertThat(
+            ask(leader, "members").getConfigList("members").stream()
+                .filter(member -> member.getString("name").equals(lost.name()))
+                .map(member -> member.getString("role") + " " + member.getString("incarnation")))
+        .containsExactly("voter " + incarnation);
+    // A leader of the release does not always wait for the blocks.
+    for (int shard : shards) {
+      lost.await("it has the blocks of shard " + shard, LIMIT, () -> hasBlocks(lost, shard));
+    }
+    lost.awaitReady();
+    writeAndRead(cluster);
+  }
+
+  private static boolean hasBlocks(NodeProcess node, int shard) {
+    List<? extends Config> blocks = ask(node, "blocks?shard=" + shard).getConfigList("blocks");
+    Path directory = node.data().resolve("shard-" + shard).resolve("blocks");
+    return !blocks.isEmpty()
+        && blocks.stream().allMatch(each -> Files.exists(directory.resolve(each.getString("ulid"))));
   }
 
   private static List<String> forkHashes(NodeProcess node) {
