@@ -79,7 +79,8 @@ final class ArchitectureTest {
           layer("storage", "storage.snapshot"),
           layer("command", "storage.manifest"),
           layer("raft.log", "command"),
-          layer("raft", "raft.log", "storage"),
+          layer("raft.ratis"),
+          layer("raft", "raft.log", "raft.ratis", "storage"),
           layer("promql", "storage.model"),
           layer("client", "wire"),
           layer("node", "raft", "promql", "client", "protocol"),
@@ -265,6 +266,18 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("org.apache.ratis..")
           .because("ShardReplica is the door to Raft; hand its values on, not Ratis's");
+
+  @ArchTest
+  static final ArchRule allReflectionIntoRatisIsInOneClass =
+      noClasses()
+          .that()
+          .resideInAPackage("io.rafttsdb.raft..")
+          .and()
+          .doNotHaveSimpleName("RatisInternals")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("java.lang.reflect")
+          .because("RatisInternals resolves it at startup, and not during an outage");
 
   @ArchTest
   static final ArchRule nettyIsSeenByTheHttpServerOnly =

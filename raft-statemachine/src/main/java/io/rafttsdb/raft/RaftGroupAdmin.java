@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.raft.ratis.PeerWatch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -159,7 +160,7 @@ public final class RaftGroupAdmin {
 
   /** Time since this node last heard from a leader; 0 while it leads. */
   public long leaderSilenceMs() {
-    return RatisInternals.leaderSilenceMs(division).orElse(0L);
+    return PeerWatch.leaderSilenceMs(division);
   }
 
   /** Polled while a change waits for a new member. */
@@ -183,7 +184,7 @@ public final class RaftGroupAdmin {
   public void change(
       Membership from, List<Member> voters, List<Member> listeners, WaitPolicy waitPolicy)
       throws NotLeader, Unavailable, InterruptedException {
-    ReadIndexRpc.Quorums.of(division).appenders().forEach(ReadIndexRpc.Appender::endJoining);
+    PeerWatch.endJoining(division);
     Arguments arguments =
         Arguments.newBuilder()
             .setMode(Mode.COMPARE_AND_SET)
@@ -219,7 +220,7 @@ public final class RaftGroupAdmin {
   }
 
   private void reconnect(Member member) {
-    boolean _ = ReadIndexRpc.reconnects(server).replace(division, member);
+    PeerWatch.reconnect(division, member.peer());
   }
 
   /** Gives up leadership soon, without choosing a successor. */

@@ -9,6 +9,9 @@ import io.rafttsdb.raft.ReplicaFailure.Overloaded;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.duty.Quorum;
+import io.rafttsdb.raft.ratis.PeerWatch;
+import io.rafttsdb.raft.ratis.ReadIndexQuorum;
+import io.rafttsdb.raft.ratis.Silence;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Decisions;
@@ -20,6 +23,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -87,7 +91,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     this.groupId = shard.groupId();
     this.division = server.getDivision(groupId);
     this.protocol = (RaftClientAsynchronousProtocol) division; // Ratis's division implements it
-    this.readIndexQuorum = ReadIndexRpc.Quorums.of(division);
+    this.readIndexQuorum = ReadIndexQuorum.of(division);
     this.reads = Silence.ofSmallRequests(PeerWatch.silenceLimit(division));
   }
 
@@ -131,8 +135,17 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     }
     // A follower asks its leader, which confirms its leadership in ReadIndexRpc.Interceptor.
     return division.getInfo().isLeader()
-        ? readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())
+        ? confirmLeadership().thenCompose(confirmed -> committedApplied())
         : leadersIndexApplied();
+  }
+
+  private CompletableFuture<Void> confirmLeadership() {
+    return readIndexQuorum
+        .confirm()
+        .exceptionallyCompose(error ->
+            CompletableFuture.failedFuture(
+                new Unavailable(
+                    message(Objects.requireNonNull(unwrap(error))), Outcome.NOT_STORED)));
   }
 
   private CompletableFuture<Void> leadersIndexApplied() {

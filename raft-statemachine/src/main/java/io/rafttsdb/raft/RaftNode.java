@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.raft.ratis.RatisServer;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -22,6 +23,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
@@ -58,13 +61,19 @@ public final class RaftNode implements AutoCloseable {
       throws IOException {
     this.names = names;
     this.fatal = fatal;
+    ReplicaConfig config = first.getFirst().config; // what concerns the server is the same in all
+    RaftProperties properties = RatisProperties.of(config, config.directory());
+    if (first.stream().allMatch(PreparedShard::isAlone)) {
+      RatisProperties.standAtOnce(properties);
+    }
     this.server =
         RatisServer.start(
-            first.getFirst().config,
-            first.stream().allMatch(PreparedShard::isAlone),
+            config.self().peerId(),
+            config.listenAddress(),
+            properties,
             group -> Objects.requireNonNull(starting.get(group)),
             startup,
-            tls);
+            tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true));
   }
 
   /**
@@ -172,7 +181,9 @@ public final class RaftNode implements AutoCloseable {
     shard.applier.afterPlacementChange = () -> watcher.run();
     starting.put(shard.groupId(), shard.machine);
     try {
-      RatisServer.addGroup(server, shard, replicas);
+      // Groups share the server's properties, so they are added one after the other.
+      RatisProperties.prepareGroup(server.getProperties(), shard, replicas);
+      RatisServer.addGroup(server, shard.group());
     } finally {
       starting.remove(shard.groupId());
     }

@@ -1,5 +1,7 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.ratis.ReadIndexQuorum;
+import io.rafttsdb.raft.ratis.ReadIndexRpc;
 import io.rafttsdb.storage.SnapshotTaker;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,7 +60,7 @@ final class RatisProperties {
   private static final Duration STOOD_STILL_MAX = Duration.ofDays(365);
 
   /** Longest that a read barrier waits for the apply thread. */
-  static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+  static final Duration READ_TIMEOUT = ReadIndexQuorum.TIMEOUT;
 
   private RatisProperties() {}
 

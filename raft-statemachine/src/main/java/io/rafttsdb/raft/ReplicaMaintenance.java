@@ -1,6 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.log.CommitMark;
+import io.rafttsdb.raft.ratis.ListenerTimer;
+import io.rafttsdb.raft.ratis.ReadBarrier;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.DiskRoom;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
 import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
@@ -49,7 +50,7 @@ public final class ReplicaMetrics {
     list.counter(
         "raft_reconnects_total",
         "Reconnects to members that stopped responding.",
-        peers.reconnected::sum);
+        peers::reconnected);
     return List.copyOf(list.metrics);
   }
 

@@ -10,6 +10,8 @@ import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.raft.ratis.PeerWatch;
+import io.rafttsdb.raft.ratis.ReadBarrier;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.ScrubReport;
@@ -131,7 +133,7 @@ public final class ShardReplica implements AutoCloseable {
     this.settings = new ShardSettings(prepared, raft, version::isSettled);
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
-    this.peerWatch = new PeerWatch(raft, membership);
+    this.peerWatch = new PeerWatch(raft.division(), raft.reads, membership::handOver);
     this.deletes =
         new DeleteAdmission(
             storage, () -> Runtime.getRuntime().maxMemory() / Math.max(1, node.shards().size()));

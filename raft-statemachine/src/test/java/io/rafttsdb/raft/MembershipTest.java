@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.raft.ratis.Elections;
 import io.rafttsdb.testing.Slow;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -242,11 +243,11 @@ class MembershipTest {
     var division = cluster.replica(second).raft().division();
     await()
         .atMost(PATIENCE)
-        .until(() -> ListenerTimer.endOf(division).filter(CompletableFuture::isDone).isPresent());
+        .until(() -> Elections.timerEnd(division).filter(CompletableFuture::isDone).isPresent());
     makeVoter(second);
     await()
         .atMost(PATIENCE)
-        .until(() -> ListenerTimer.endOf(division).filter(end -> !end.isDone()).isPresent());
+        .until(() -> Elections.timerEnd(division).filter(end -> !end.isDone()).isPresent());
   }
 
   @Test

@@ -5,6 +5,7 @@ import static io.rafttsdb.raft.TestCluster.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.raft.ratis.Elections;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -114,6 +115,6 @@ class OutdatedVoterTest {
 
   private static boolean grants(ShardReplica voter, RequestVoteRequestProto.Builder request)
       throws IOException {
-    return OutdatedVoter.vote(voter.raft().division(), request.build()).isPresent();
+    return Elections.grants(voter.raft().division(), request.build());
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.raft.ratis.ReadIndexRpc;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.testing.Integration;

@@ -12,24 +12,24 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Passes TCP connections on, and can forget them without closing them, as a firewall does. */
-final class Relay implements AutoCloseable {
+public final class Relay implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket();
   private final InetSocketAddress target;
   private final List<Connection> connections = new CopyOnWriteArrayList<>();
   private final AtomicReference<@Nullable String> trigger = new AtomicReference<>();
 
-  Relay(InetSocketAddress address, InetSocketAddress target) throws IOException {
+  public Relay(InetSocketAddress address, InetSocketAddress target) throws IOException {
     this.target = target;
     listener.bind(address);
     Thread.startVirtualThread(this::accept);
   }
 
-  InetSocketAddress address() {
+  public InetSocketAddress address() {
     return (InetSocketAddress) listener.getLocalSocketAddress();
   }
 
   /** The connections that are open now pass nothing any more; new ones work. */
-  void silenceOpenConnections() {
+  public void silenceOpenConnections() {
     connections.forEach(connection -> connection.isSilent = true);
   }
 

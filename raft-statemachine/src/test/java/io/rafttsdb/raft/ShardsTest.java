@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings.SettingsChange;

@@ -1,8 +1,9 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.raft.Relay;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,4 +1,4 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -8,17 +8,17 @@ import org.jspecify.annotations.Nullable;
  * Lets concurrent callers share a barrier. One barrier runs at a time; callers that arrive
  * meanwhile share the next, since a barrier only covers what was committed before it began.
  */
-final class ReadBarrier {
+public final class ReadBarrier {
   private final Supplier<CompletableFuture<Void>> start;
   private @Nullable CompletableFuture<Void> underWay; // guarded by this
   private @Nullable CompletableFuture<Void> next; // guarded by this
 
-  ReadBarrier(Supplier<CompletableFuture<Void>> start) {
+  public ReadBarrier(Supplier<CompletableFuture<Void>> start) {
     this.start = start;
   }
 
   /** Completes after a barrier that begins now or later. */
-  CompletableFuture<Void> join() {
+  public CompletableFuture<Void> join() {
     CompletableFuture<Void> mine = new CompletableFuture<>();
     synchronized (this) {
       if (underWay != null) {

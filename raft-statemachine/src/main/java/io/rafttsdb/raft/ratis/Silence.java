@@ -1,9 +1,9 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
 import java.time.Duration;
 
 /** How long requests of one kind to one peer have gone without any reply. Thread-safe. */
-final class Silence {
+public final class Silence {
 
   // How often the limit doubles at most.
   private static final int SMALL_DOUBLINGS_MAX = 2;
@@ -26,7 +26,7 @@ final class Silence {
   }
 
   /** The limit doubles until the next reply, because reconnecting burdens a busy machine more. */
-  static Silence ofSmallRequests(Duration limit) {
+  public static Silence ofSmallRequests(Duration limit) {
     return new Silence(limit, SMALL_DOUBLINGS_MAX);
   }
 
@@ -38,14 +38,14 @@ final class Silence {
     return new Silence(limit, LARGE_DOUBLINGS_MAX);
   }
 
-  synchronized void asked(long nowNanos) {
+  public synchronized void asked(long nowNanos) {
     if (!isWaiting) {
       isWaiting = true;
       sinceNanos = nowNanos;
     }
   }
 
-  synchronized void answered(long nowNanos) {
+  public synchronized void answered(long nowNanos) {
     boolean isInTime = isWaiting && nowNanos - sinceNanos < limitNanos;
     if (isInTime || doublingsMax == SMALL_DOUBLINGS_MAX) {
       doublings = 0;

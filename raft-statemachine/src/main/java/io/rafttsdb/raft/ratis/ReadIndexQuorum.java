@@ -1,7 +1,6 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
-import io.rafttsdb.raft.ReplicaFailure.Outcome;
-import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -30,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Concurrent callers share a round. Thread-safe.
  */
-final class ReadIndexQuorum {
+public final class ReadIndexQuorum {
+  /** Longest wait for a majority. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(5);
+
   private final ReadBarrier rounds = new ReadBarrier(this::begin);
 
   /** Empty on a node that does not lead, or leads alone. */
@@ -72,8 +74,14 @@ final class ReadIndexQuorum {
     }
   }
 
-  /** Completes once a majority confirms this leader after the call, or fails as unavailable. */
-  CompletableFuture<Void> confirm() {
+  ReadIndexQuorum() {}
+
+  public static ReadIndexQuorum of(RaftServer.Division division) {
+    return ReadIndexRpc.Quorums.of(division);
+  }
+
+  /** Completes once a majority confirms this leader after the call, or fails with the reason. */
+  public CompletableFuture<Void> confirm() {
     return rounds.join();
   }
 
@@ -92,14 +100,12 @@ final class ReadIndexQuorum {
     endIfConfirmed(begun);
     return begun
         .done
-        .orTimeout(RatisProperties.READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionallyCompose(error ->
             CompletableFuture.failedFuture(
-                error instanceof Unavailable
+                error instanceof IOException
                     ? error
-                    : new Unavailable(
-                        "could not confirm this node's leadership with a majority",
-                        Outcome.NOT_STORED)));
+                    : new IOException("could not confirm this node's leadership with a majority")));
   }
 
   /** Must not be called under this object's lock, which the answer takes. */
@@ -173,11 +179,11 @@ final class ReadIndexQuorum {
   }
 
   /** The appenders of this leader, one for each follower, listener and newcomer. */
-  synchronized List<ReadIndexRpc.Appender> appenders() {
+  synchronized List<Appender> appenders() {
     if (appenders.isEmpty()) {
       return List.of();
     }
-    return appenders.keySet().stream().map(ReadIndexRpc.Appender.class::cast).toList();
+    return appenders.keySet().stream().map(Appender.class::cast).toList();
   }
 
   /** Drops each connection on which a question has been without an answer for so long. */
@@ -190,7 +196,7 @@ final class ReadIndexQuorum {
   }
 
   /** Registers a follower; a new {@code LeaderState} means a new term. */
-  void addFollower(LeaderState of, ReadIndexRpc.Appender appender, ManagedChannel channel) {
+  void addFollower(LeaderState of, Appender appender, ManagedChannel channel) {
     Round lost = null;
     List<TermCheck> former = List.of();
     TermCheck check =
@@ -249,7 +255,7 @@ final class ReadIndexQuorum {
     }
   }
 
-  private static Unavailable notLeading() {
-    return new Unavailable("this node is no longer the leader", Outcome.NOT_STORED);
+  private static IOException notLeading() {
+    return new IOException("this node is no longer the leader");
   }
 }

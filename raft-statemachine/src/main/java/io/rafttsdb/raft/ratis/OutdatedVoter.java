@@ -1,9 +1,6 @@
-package io.rafttsdb.raft;
-
-import static io.rafttsdb.raft.RatisInternals.invoke;
+package io.rafttsdb.raft.ratis;
 
 import java.io.IOException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
@@ -31,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * elect nobody. In Raft only the candidate's configuration counts (dissertation, section 4.1).
  *
  * <p>The usual rules hold: one vote in a term, on disk before the reply, and only for a log that is
- * at least as new. The last one also keeps a {@link ReplicaCopy} from voting for a candidate that
+ * at least as new. The last one also keeps a copied replica from voting for a candidate that
  * still counts on the node's earlier replica. All other requests are left to Ratis.
  *
  * @param divisions this node's replica of a group, if it has one
@@ -93,11 +90,10 @@ record OutdatedVoter(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
           || hasOtherLeader(division, candidate)) {
         return Optional.empty();
       }
-      Object state = Objects.requireNonNull(invoke(division, "getState"));
-      if (invoke(state, "getLastEntry") instanceof TermIndex last
+      TermIndex last = RatisInternals.lastEntry(division);
+      if (last != null
           && last.compareTo(TermIndex.valueOf(request.getCandidateLastEntry())) <= 0
-          && (request.getPreVote()
-              || store(division, state, candidate, request.getCandidateTerm()))) {
+          && (request.getPreVote() || store(division, candidate, request.getCandidateTerm()))) {
         return Optional.of(
             granted(request.getServerRequest(), division.getInfo().getCurrentTerm(), last));
       }
@@ -126,20 +122,18 @@ record OutdatedVoter(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
   }
 
   /** Returns false if the term is over, or its vote has gone to another candidate. */
-  private static boolean store(
-      RaftServer.Division division, Object state, RaftPeerId candidate, long term)
+  private static boolean store(RaftServer.Division division, RaftPeerId candidate, long term)
       throws IOException {
     // A candidate raises its term and votes for itself without the lock, so it must give up first.
     if (term >= division.getInfo().getCurrentTerm()) {
-      invoke(division, "changeToFollowerAndPersistMetadata", term, true, "candidate:" + candidate);
+      RatisInternals.follow(division, term, "candidate:" + candidate);
     }
-    Object earlier = invoke(state, "getVotedFor");
+    RaftPeerId earlier = RatisInternals.votedFor(division);
     if (term != division.getInfo().getCurrentTerm()
         || (earlier != null && !earlier.equals(candidate))) {
       return false;
     }
-    invoke(state, "grantVote", candidate);
-    invoke(state, "persistMetadata");
+    RatisInternals.storeVote(division, candidate);
     log.info(
         "{} voted for {} in term {}, which has a newer list of voters",
         division.getMemberId(),

@@ -1,4 +1,4 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -21,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -36,35 +37,35 @@ import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the Ratis server of this process, and adds and removes its groups. */
-final class RatisServer {
+public final class RatisServer {
 
   private RatisServer() {}
 
   /**
    * A server that listens and has no group yet. On creation Ratis would add each group that it
-   * finds on disk, without its members, so it gets a directory that has none.
+   * finds on disk, without its members, so it must get a directory that has none.
    *
-   * @param config of any shard; what concerns the server is the same in all
-   * @param isAlone whether nobody else votes in any group
    * @param machines by group, for {@link #addGroup}
    * @param startup to be opened for each group once it runs
    * @param tls for all connections; null for plain text
    */
-  static RaftServer start(
-      ReplicaConfig config,
-      boolean isAlone,
+  public static RaftServer start(
+      RaftPeerId self,
+      String listenAddress,
+      RaftProperties properties,
       Function<RaftGroupId, ? extends StateMachine> machines,
       StartupInterceptor startup,
-      @Nullable RaftTls tls)
+      @Nullable GrpcTlsConfig tls)
       throws IOException {
+    RatisInternals.resolve();
     keepProcess();
     Parameters parameters = new Parameters();
     if (tls != null) {
-      GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.key(), tls.trust(), true));
+      GrpcConfigKeys.TLS.setConf(parameters, tls);
     }
     ReadIndexRpc.Quorums quorums = new ReadIndexRpc.Quorums();
     quorums.putInto(parameters);
-    IncarnationInterceptor incarnation = new IncarnationInterceptor(config.self().peerId());
+    IncarnationInterceptor incarnation = new IncarnationInterceptor(self);
     ReadIndexRpc.Interceptor reads = new ReadIndexRpc.Interceptor(quorums);
     AtomicReference<@Nullable RaftServer> started = new AtomicReference<>();
     GrpcConfigKeys.Server.setServicesCustomizer( // the interceptor added last runs first
@@ -76,13 +77,9 @@ final class RatisServer {
                 .intercept(reads)
                 .intercept(incarnation)
                 .intercept(startup));
-    RaftProperties properties = RatisProperties.of(config, config.directory());
-    if (isAlone) {
-      RatisProperties.standAtOnce(properties);
-    }
     RaftServer server =
         RaftServer.newBuilder()
-            .setServerId(config.self().peerId())
+            .setServerId(self)
             .setStateMachineRegistry(machines::apply)
             .setProperties(properties)
             .setParameters(parameters)
@@ -95,7 +92,7 @@ final class RatisServer {
     } catch (ExitUtils.ExitException e) {
       server.close();
       throw new IOException(
-          "can't listen on " + config.listenAddress() + " for the other members", e);
+          "can't listen on " + listenAddress + " for the other members", e);
     } catch (IOException | RuntimeException | Error e) {
       server.close();
       throw e;
@@ -125,21 +122,16 @@ final class RatisServer {
     Thread.setDefaultUncaughtExceptionHandler(before);
   }
 
-  /**
-   * Starts a shard's group, new or recovered, in the shard's own directory: Ratis reads where to
-   * put a group when it starts it, so groups are added one after the other.
-   */
-  static void addGroup(RaftServer server, PreparedShard shard, int localReplicas)
-      throws IOException {
-    RatisProperties.prepareGroup(server.getProperties(), shard, localReplicas);
+  /** Starts a group, new or recovered, in the directory that the server's properties name now. */
+  public static void addGroup(RaftServer server, RaftGroup group) throws IOException {
     manage(
         server,
-        GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 1, shard.group(), false),
+        GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 1, group, false),
         "start");
   }
 
   /** Stops a group and keeps its files. Ratis takes no last snapshot. */
-  static void removeGroup(RaftServer server, RaftGroupId group) throws IOException {
+  public static void removeGroup(RaftServer server, RaftGroupId group) throws IOException {
     manage(
         server,
         GroupManagementRequest.newRemove(
@@ -163,7 +155,7 @@ final class RatisServer {
     }
   }
 
-  static IOException interrupted(InterruptedException cause) {
+  public static IOException interrupted(InterruptedException cause) {
     Thread.currentThread().interrupt();
     IOException interrupted = new InterruptedIOException("interrupted during startup");
     interrupted.initCause(cause);
@@ -175,14 +167,14 @@ final class RatisServer {
    * that is just being started, whose start then fails. The sender tries again, as with a node that
    * does not listen yet.
    */
-  static final class StartupInterceptor implements MessageFilter {
+  public static final class StartupInterceptor implements MessageFilter {
     private final Set<RaftGroupId> running = ConcurrentHashMap.newKeySet();
 
-    void open(RaftGroupId group) {
+    public void open(RaftGroupId group) {
       running.add(group);
     }
 
-    void close(RaftGroupId group) {
+    public void close(RaftGroupId group) {
       running.remove(group);
     }
 

@@ -1,4 +1,4 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,8 +1,8 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
-import io.rafttsdb.raft.ReadIndexRpc.Appender;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -12,8 +12,11 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,12 +32,12 @@ import org.slf4j.event.Level;
  *
  * <p>{@link #check} is for one thread.
  */
-final class PeerWatch {
+public final class PeerWatch {
   private static final Logger LOG = LoggerFactory.getLogger(PeerWatch.class);
 
   private final RaftServer.Division division;
-  private final RaftGroupClient raft;
-  private final RaftGroupAdmin membership;
+  private final Silence reads;
+  private final Runnable handOver;
   private final ReadIndexQuorum quorum;
   private final Reconnects reconnects;
   private final Duration limit;
@@ -42,12 +45,13 @@ final class PeerWatch {
   private boolean wasImpaired;
   private long nextHandOverNanos = System.nanoTime();
 
-  final LongAdder reconnected = new LongAdder();
+  private final LongAdder reconnected = new LongAdder();
 
-  PeerWatch(RaftGroupClient raft, RaftGroupAdmin membership) {
-    this.division = raft.division();
-    this.raft = raft;
-    this.membership = membership;
+  /** {@code reads} times this follower's requests for the read index. */
+  public PeerWatch(RaftServer.Division division, Silence reads, Runnable handOver) {
+    this.division = division;
+    this.reads = reads;
+    this.handOver = handOver;
     this.quorum = ReadIndexRpc.Quorums.of(division);
     this.reconnects = ReadIndexRpc.reconnects(division.getRaftServer());
     this.limit = silenceLimit(division);
@@ -55,20 +59,40 @@ final class PeerWatch {
   }
 
   /** 9 s: longer than an election, and shorter than Ratis's time-out of a request. */
-  static Duration silenceLimit(RaftServer.Division division) {
+  public static Duration silenceLimit(RaftServer.Division division) {
     return Duration.ofMillis(3L * division.properties().maxRpcTimeoutMs());
   }
 
+  /** Time since the replica last heard from a leader; 0 while it leads. */
+  public static long leaderSilenceMs(RaftServer.Division division) {
+    return RatisInternals.leaderSilenceMs(division).orElse(0L);
+  }
+
+  /** Call before a change of members, so that its failure cuts off no earlier newcomer. */
+  public static void endJoining(RaftServer.Division division) {
+    ReadIndexQuorum.of(division).appenders().forEach(Appender::endJoining);
+  }
+
+  /** Replaces the connections to a peer, unless that has just been done. */
+  public static void reconnect(RaftServer.Division division, RaftPeer peer) {
+    boolean _ = ReadIndexRpc.reconnects(division.getRaftServer()).replace(division, peer);
+  }
+
+  /** How often {@link #check} has replaced a peer's connections. */
+  public long reconnected() {
+    return reconnected.sum();
+  }
+
   /** To be called about twice a second. */
-  void check() {
+  public void check() {
     long now = System.nanoTime();
     List<Appender> appenders = quorum.appenders();
     for (Appender appender : appenders) {
-      Supplier<List<Member>> follower =
+      Supplier<List<RaftPeer>> follower =
           () ->
               lacksOnlyThisGroup(appender, now)
                   ? List.of()
-                  : List.of(Member.of(appender.getFollower().getPeer()));
+                  : List.of(appender.getFollower().getPeer());
       check(appender.heartbeats, now, follower, "has not answered heartbeats");
       check(appender.entries, now, follower, "has not answered log entries");
     }
@@ -87,10 +111,15 @@ final class PeerWatch {
   }
 
   /** Votes travel on the connection for entries, so it works if another shard's entries arrive. */
-  private List<Member> takingNoEntries(long now) {
-    return raft.otherMembers().stream()
-        .filter(peer -> appendersTo(peer.peerId()).noneMatch(each -> each.entries.isAnswering(now)))
+  private List<RaftPeer> takingNoEntries(long now) {
+    return otherVoters()
+        .filter(peer -> appendersTo(peer.getId()).noneMatch(each -> each.entries.isAnswering(now)))
         .toList();
+  }
+
+  private Stream<RaftPeer> otherVoters() {
+    return division.getRaftConf().getCurrentPeers().stream()
+        .filter(voter -> !voter.getId().equals(division.getId()));
   }
 
   private Stream<Appender> appendersTo(RaftPeerId peer) {
@@ -109,24 +138,24 @@ final class PeerWatch {
           "has not completed a leader election with this node");
     } else {
       election.answered(now);
-      Supplier<List<Member>> asked =
-          () -> raft.otherMembers().stream().filter(each -> each.peerId().equals(leader)).toList();
-      check(raft.reads, now, asked, "has not answered a request for the read index");
+      Supplier<List<RaftPeer>> asked =
+          () -> otherVoters().filter(each -> each.getId().equals(leader)).toList();
+      check(reads, now, asked, "has not answered a request for the read index");
     }
   }
 
-  private void check(Silence silence, long now, Supplier<List<Member>> peers, String what) {
+  private void check(Silence silence, long now, Supplier<List<RaftPeer>> peers, String what) {
     if (!silence.hasTimedOut(now)) {
       return;
     }
-    for (Member peer : peers.get()) {
+    for (RaftPeer peer : peers.get()) {
       if (reconnects.replace(division, peer)) {
         reconnected.increment();
         LOG.atLevel(silence.isFirstTimeout() ? Level.WARN : Level.DEBUG)
             .log(
                 "{} at {} {} for {} s; reconnecting until it does",
-                peer.name(),
-                peer.raftAddress(),
+                peer.getId(),
+                peer.getAddress(),
                 what,
                 limit.toSeconds());
       }
@@ -135,13 +164,13 @@ final class PeerWatch {
 
   /** Acts on the second finding in a row, because appenders and members change one by one. */
   private void checkAppenders(List<Appender> appenders, long now) {
-    Optional<Member> impaired = impaired(appenders);
+    Optional<RaftPeer> impaired = impaired(appenders);
     if (impaired.isPresent() && wasImpaired && now - nextHandOverNanos >= 0) {
       LOG.warn(
           "replication to {} failed; stepping down as leader to restart replication",
-          impaired.get().name());
+          impaired.get().getId());
       nextHandOverNanos = now + limit.toNanos();
-      membership.handOver();
+      handOver.run();
     }
     wasImpaired = impaired.isPresent();
   }
@@ -151,28 +180,31 @@ final class PeerWatch {
    * Ratis goes on counting majorities by what the former appender knew. A leader elected during a
    * removal keeps the appender of the removed member, which would poll it for the whole term.
    */
-  private Optional<Member> impaired(List<Appender> appenders) {
+  private Optional<RaftPeer> impaired(List<Appender> appenders) {
     for (Appender each : appenders) {
       if (each.isRestarted) {
-        return Optional.of(Member.of(each.getFollower().getPeer()));
+        return Optional.of(each.getFollower().getPeer());
       }
     }
-    Membership present = membership.present();
+    RaftConfiguration present = division.getRaftConf();
     // A leader that is not ready may still be creating its appenders.
-    if (!division.getInfo().isLeaderReady() || !present.settled()) {
+    if (!division.getInfo().isLeaderReady() || !present.getPreviousPeers().isEmpty()) {
       return Optional.empty();
     }
     Set<RaftPeerId> served = new HashSet<>();
     served.add(division.getId());
     appenders.forEach(each -> served.add(each.getFollowerId()));
-    for (Member each : present.all()) {
-      if (!served.contains(each.peerId())) {
+    List<RaftPeer> members = new ArrayList<>(present.getCurrentPeers());
+    members.addAll(present.getCurrentPeers(RaftPeerRole.LISTENER));
+    for (RaftPeer each : members) {
+      if (!served.contains(each.getId())) {
         return Optional.of(each);
       }
     }
     return appenders.stream()
-        .filter(each -> !each.isOfNewcomer() && !present.contains(each.getFollowerId().toString()))
-        .map(each -> Member.of(each.getFollower().getPeer()))
+        .filter(each -> !each.isOfNewcomer())
+        .filter(each -> members.stream().map(RaftPeer::getId).noneMatch(each.getFollowerId()::equals))
+        .map(each -> each.getFollower().getPeer())
         .findFirst();
   }
 
@@ -181,21 +213,21 @@ final class PeerWatch {
     private final Map<RaftPeerId, Long> lastNanos = new HashMap<>(); // guarded by this
 
     /** Does nothing, and returns false, if this peer's connections have just been replaced. */
-    synchronized boolean replace(RaftServer.Division division, Member peer) {
+    synchronized boolean replace(RaftServer.Division division, RaftPeer peer) {
       RaftServer server = division.getRaftServer();
       long nowNanos = System.nanoTime();
       Duration pause = silenceLimit(division).dividedBy(2);
       lastNanos.values().removeIf(last -> nowNanos - last >= pause.toNanos());
-      if (lastNanos.putIfAbsent(peer.peerId(), nowNanos) != null) {
+      if (lastNanos.putIfAbsent(peer.getId(), nowNanos) != null) {
         return false;
       }
       // Ratis waits seconds for the calls on the old connections to end.
       Thread.ofVirtual()
-          .name("reconnect-" + peer.name())
+          .name("reconnect-" + peer.getId())
           .start(() ->
               server
                   .getServerRpc()
-                  .handleException(peer.peerId(), new IOException("no reply"), true));
+                  .handleException(peer.getId(), new IOException("no reply"), true));
       return true;
     }
   }

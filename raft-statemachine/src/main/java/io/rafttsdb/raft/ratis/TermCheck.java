@@ -1,4 +1,4 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
 import java.time.Duration;
 import java.util.concurrent.Executor;

@@ -1,4 +1,4 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.raft.ratis;
 
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;

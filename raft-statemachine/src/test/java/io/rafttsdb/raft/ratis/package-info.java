@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.raft.ratis;
+
+import org.jspecify.annotations.NullMarked;
