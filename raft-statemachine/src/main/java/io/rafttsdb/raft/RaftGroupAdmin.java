@@ -170,9 +170,10 @@ public final class RaftGroupAdmin {
   }
 
   /**
-   * Changes the membership by joint consensus: both the old and the new voters need a majority. New
-   * members first receive the log without being counted; a new voter should have been a listener
-   * before.
+   * Changes the membership. The caller must add or remove at most one voter: Ratis uses joint
+   * consensus, but a leader that is elected meanwhile asks only the new voters, so every old
+   * majority must overlap every new one. New members first receive the log without being counted; a
+   * new voter should have been a listener before.
    *
    * <p>If a new member goes silent meanwhile, Ratis under load waits for it forever and accepts no
    * other change. Only stepping down ends that, so the leader does so when the caller gives up.

@@ -17,10 +17,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -187,6 +192,39 @@ class MembershipTest {
         .until(() -> cluster.replica(third).status().role() == ReplicaStatus.Role.FOLLOWER);
     cluster.stop(1 - cluster.leaderIndex()); // so that the new voter must be counted
     cluster.write(batch("written", 1, 1));
+  }
+
+  @Test
+  void aChangingMemberIsNeverAheadOfTheOnlyStayingFollowerThatRuns() throws Exception {
+    cluster.startAll().awaitReady();
+    int fourth = cluster.startStranger();
+    makeListener(fourth);
+    List<Member> three = votersWithout(fourth);
+    ShardReplica staying = cluster.replica((cluster.leaderIndex() + 1) % 3);
+    cluster.stop((cluster.leaderIndex() + 2) % 3);
+    List<Long> leads = new CopyOnWriteArrayList<>();
+    String changing = cluster.members.get(fourth).id();
+    CodeInjectionForTesting.put(
+        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
+        (_, _, sent) -> {
+          if (sent[0] instanceof AppendEntriesRequestProto request
+              && request.getServerRequest().getReplyId().toStringUtf8().equals(changing)) {
+            long stored = staying.raft().division().getRaftLog().getFlushIndex();
+            request.getEntriesList().stream()
+                .filter(LogEntryProto::hasConfigurationEntry)
+                .forEach(entry -> leads.add(entry.getIndex() - stored));
+          }
+          return true;
+        });
+    try (Writer writer = new Writer()) {
+      change(votersWith(fourth), List.of());
+      writer.awaitMore(10);
+      change(three, List.of(cluster.members.get(fourth)));
+      writer.stopAndCheck();
+    } finally {
+      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+    }
+    assertThat(leads).hasSizeGreaterThanOrEqualTo(4).allMatch(lead -> lead <= 0);
   }
 
   @Test
@@ -455,9 +493,8 @@ class MembershipTest {
     try (Writer writer = new Writer()) {
       writer.awaitMore(10);
       makeListener(incarnation);
-      List<Member> voters = votersWithout(wiped);
-      voters.add(cluster.members.get(incarnation));
-      change(voters, List.of()); // one step: at no time there are two voters alone
+      change(votersWithout(wiped), List.of(cluster.members.get(incarnation)));
+      change(votersWith(incarnation), List.of());
       writer.awaitMore(10);
     }
     cluster.stop(other);

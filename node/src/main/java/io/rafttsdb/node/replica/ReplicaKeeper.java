@@ -38,6 +38,9 @@ public final class ReplicaKeeper implements AutoCloseable {
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(10);
   private static final Duration DISMISSED_PAUSE = Duration.ofSeconds(2);
 
+  /** Long enough for MembershipWatch to confirm a removal, and too short for it to give up. */
+  private static final Duration REMOVAL_WAIT = Duration.ofSeconds(3);
+
   private final RaftNode raft;
   private final ShardTable table;
   private final ReplicaSetups setups;
@@ -266,7 +269,14 @@ public final class ReplicaKeeper implements AutoCloseable {
         && replica.membership().isDemoted()) {
       return Optional.of("restarting as a listener");
     }
-    // A dismissal from shard 0 is one from the cluster, which MembershipWatch handles.
+    // Ratis closes a leaving voter whose leader is silent, although the election may need its vote.
+    if (replica.shard() == Placement.HOME_SHARD
+        && replica.isDismissed()
+        && !replica.membership().present().settled()
+        && replica.membership().leaderSilenceMs() > REMOVAL_WAIT.toMillis()) {
+      return Optional.of("restarting to vote until this node's removal is complete");
+    }
+    // Any other dismissal from shard 0 is one from the cluster, which MembershipWatch handles.
     return replica.isDismissed() && replica.shard() != Placement.HOME_SHARD
         ? Optional.of("the other members report that this node has left the group")
         : Optional.empty();

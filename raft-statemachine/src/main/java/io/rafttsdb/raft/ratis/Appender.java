@@ -11,6 +11,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -18,6 +19,7 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the leader's log to one follower. */
 final class Appender extends GrpcLogAppender {
@@ -25,6 +27,7 @@ final class Appender extends GrpcLogAppender {
   private static final int COMMIT_RESENDS_MAX = 3;
 
   private final ReadIndexQuorum quorum;
+  private final ChangeOrder order;
 
   private final AwaitForSignal work = new LastingSignal("appender");
 
@@ -46,14 +49,32 @@ final class Appender extends GrpcLogAppender {
       FollowerInfo follower,
       ReadIndexQuorum quorum) {
     Duration limit = PeerWatch.silenceLimit(division);
+    ChangeOrder order =
+        new ChangeOrder(division.getId(), follower.getId(), id -> matchIndex(quorum, id));
+    order.note(division.getRaftConf()); // a new leader is about to replace a joint one
     Leader leader =
-        new Leader(state, quorum, Silence.ofSmallRequests(limit), Silence.ofLargeRequests(limit));
+        new Leader(
+            division,
+            state,
+            quorum,
+            order,
+            Silence.ofSmallRequests(limit),
+            Silence.ofLargeRequests(limit));
     return new Appender(division, leader, follower);
+  }
+
+  private static long matchIndex(ReadIndexQuorum quorum, RaftPeerId follower) {
+    return quorum.appenders().stream()
+        .filter(each -> each.getFollowerId().equals(follower))
+        .mapToLong(each -> each.getFollower().getMatchIndex())
+        .max()
+        .orElse(-1);
   }
 
   private Appender(RaftServer.Division division, Leader leader, FollowerInfo follower) {
     super(division, leader, follower);
     this.quorum = leader.quorum;
+    this.order = leader.order;
     this.heartbeats = leader.heartbeats;
     this.entries = leader.entries;
     this.isRestarted = isMemberTakenForNewcomer(division, leader, follower);
@@ -132,9 +153,16 @@ final class Appender extends GrpcLogAppender {
     return work;
   }
 
-  /** Ratis calls this for each reply and each commit too, mostly with nothing to send. */
+  @Override
+  public boolean hasAppendEntries() {
+    return super.hasAppendEntries()
+        && getFollower().getNextIndex() <= order.limit(getServer().getRaftConf());
+  }
+
+  /** Ratis calls this for each configuration, reply and commit too, mostly with nothing to send. */
   @Override
   public void notifyLogAppender() {
+    order.note(getServer().getRaftConf());
     try {
       if (!shouldSendAppendEntries()) {
         return;
@@ -155,7 +183,12 @@ final class Appender extends GrpcLogAppender {
    * Passes one follower's replies to Ratis's leader of a term and to the quorum, and times them.
    */
   private record Leader(
-      LeaderState leader, ReadIndexQuorum quorum, Silence heartbeats, Silence entries)
+      RaftServer.Division division,
+      LeaderState leader,
+      ReadIndexQuorum quorum,
+      ChangeOrder order,
+      Silence heartbeats,
+      Silence entries)
       implements LeaderState {
 
     @Override
@@ -173,9 +206,14 @@ final class Appender extends GrpcLogAppender {
       leader.restart(appender);
     }
 
+    /** Null, for which Ratis sends nothing, if all the entries are held back. */
     @Override
-    public AppendEntriesRequestProto newAppendEntriesRequestProto(
-        FollowerInfo follower, List<LogEntryProto> sent, TermIndex previous, long callId) {
+    public @Nullable AppendEntriesRequestProto newAppendEntriesRequestProto(
+        FollowerInfo follower, List<LogEntryProto> next, TermIndex previous, long callId) {
+      List<LogEntryProto> sent = order.allowed(next, division.getRaftConf());
+      if (sent.isEmpty() && !next.isEmpty()) {
+        return null;
+      }
       (sent.isEmpty() ? heartbeats : entries).asked(System.nanoTime());
       return leader.newAppendEntriesRequestProto(follower, sent, previous, callId);
     }
@@ -198,6 +236,11 @@ final class Appender extends GrpcLogAppender {
     @Override
     public void onFollowerSuccessAppendEntries(FollowerInfo follower) {
       leader.onFollowerSuccessAppendEntries(follower);
+      if (division.getRaftLog().getLastCommittedIndex()
+          < division.getRaftConf().getLogEntryIndex()) {
+        // The commit may need the member from which these entries were held back.
+        quorum.appenders().forEach(Appender::notifyLogAppender);
+      }
     }
 
     @Override
