@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "recover-shard",
     description = {
-      "Rebuilds a shard that has lost its majority for good from a surviving replica.",
+      "Rebuilds a shard that has lost its majority for good, or elects no leader, from a surviving replica.",
       "Remove the lost nodes first, with remove-node --force. The cluster carries on if this command is"
           + " interrupted. Repeat it to watch again."
     },
@@ -33,7 +33,7 @@ final class RecoverShardCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "NODE",
-      description = "The survivor to use (default: the one that has applied most of the log).")
+      description = "The survivor to use (default: the one with the newest log).")
   private @Nullable String from;
 
   @Option(
@@ -95,17 +95,19 @@ final class RecoverShardCommand implements Callable<Integer> {
         ? List.of(survivor.text("node"), "not running", "-", "-")
         : List.of(
             survivor.text("node"),
-            Long.toString(survivor.number("appliedIndex")),
+            Long.toString(survivor.number(survivor.has("lastIndex") ? "lastIndex" : "appliedIndex")),
             Long.toString(survivor.number("series")),
             Long.toString(survivor.number("missingBlocks")));
   }
 
   private int watch(JsonObject first) throws IOException, InterruptedException {
     JsonObject state = first;
-    if (is(state, "recovering")) {
-      cluster.say(state.text("text"));
-    }
+    String said = "";
     while (is(state, "recovering")) {
+      if (!said.equals(state.text("text"))) { // a survivor with a newer log may take over
+        said = state.text("text");
+        cluster.say(said);
+      }
       Pause.of(POLL_PAUSE);
       state = ask("GET");
     }

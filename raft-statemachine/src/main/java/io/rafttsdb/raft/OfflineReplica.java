@@ -116,6 +116,11 @@ record OfflineReplica(
         .orElse(-1);
   }
 
+  /** What an election would compare. */
+  LogPosition end() {
+    return new LogPosition(lastEntryTerm(), endIndex());
+  }
+
   /** Without relying on a damaged snapshot, which may turn out to be unreadable. */
   private long endIndex() {
     return endFrom(storage.start().position());

@@ -12,6 +12,7 @@ import io.rafttsdb.raft.duty.Quorum;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadIndexQuorum;
 import io.rafttsdb.raft.ratis.Silence;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Decisions;
@@ -24,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -203,6 +205,15 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   long lastLogIndex() {
     TermIndex last = division.getRaftLog().getLastEntryTermIndex();
     return last == null ? RaftLog.INVALID_LOG_INDEX : last.getIndex();
+  }
+
+  Optional<LogPosition> lastEntry() {
+    try {
+      return Optional.ofNullable(division.getRaftLog().getLastEntryTermIndex())
+          .map(last -> new LogPosition(last.getTerm(), last.getIndex()));
+    } catch (IllegalStateException e) { // thrown by the log, which may close at any time
+      return Optional.empty();
+    }
   }
 
   /** This replica's progress; NONE once Ratis has closed the log, as it does on removal. */

@@ -1,10 +1,12 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
@@ -22,6 +24,12 @@ public record ReplicaRebuild(
     Settings settings,
     int clusterVersion,
     boolean acceptsLoss) {
+
+  /** The last entry of a stopped replica. Reads its whole log. */
+  public static LogPosition lastEntry(Path directory, UUID clusterId, int shard)
+      throws IOException {
+    return OfflineReplica.of(directory, ReplicaConfig.groupId(clusterId, shard)).end();
+  }
 
   /**
    * Fills the successor's directory, which must not exist. The caller deletes it after a failure.

@@ -355,6 +355,11 @@ public final class ShardReplica implements AutoCloseable {
         lifecycle.name());
   }
 
+  /** The last entry in the log, committed or not; the snapshot's if the log is empty or closed. */
+  public LogPosition lastEntry() {
+    return raft.lastEntry().or(storage.snapshots()::newest).orElse(new LogPosition(0, -1));
+  }
+
   private String reason(boolean running) {
     if (maintenance.isDismissed()) {
       return "the other members report that this node is not a member";

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.replica;
 
+import io.rafttsdb.node.shard.ReplicaReport.Log;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
@@ -7,11 +8,16 @@ import io.rafttsdb.raft.DamageReport;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaRebuild;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.api.Piece;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +30,15 @@ final class Rebuilds {
   /** Each attempt reads every block. */
   private static final Duration RETRY_PAUSE = Duration.ofMinutes(5);
 
+  private static final Duration HOLD_RETRY_PAUSE = Duration.ofSeconds(10);
+
   private final ReplicaSetups setups;
   private final ReplicaDirectories directories;
   private final Setbacks setbacks;
   private final Runnable whenDone;
 
+  private final Set<Integer> held = new HashSet<>();
+  private final Map<Integer, Log> heldLogs = new HashMap<>();
   private @Nullable Job<ReplicaOrigin> job;
 
   Rebuilds(
@@ -37,6 +47,30 @@ final class Rebuilds {
     this.directories = directories;
     this.setbacks = setbacks;
     this.whenDone = whenDone;
+  }
+
+  /** Keeps the stopped replica of a lost shard stopped, and finds where its log ends. */
+  void hold(int shard) {
+    if (held.add(shard)) {
+      setbacks.clear(shard); // why it did not run no longer matters
+    }
+    if (!directories.has(shard) || heldLogs.containsKey(shard) || !setbacks.isDue(shard)) {
+      return;
+    }
+    try {
+      directories.hold(shard);
+      LogPosition last =
+          ReplicaRebuild.lastEntry(directories.of(shard), setups.joined().clusterId(), shard);
+      heldLogs.put(shard, new Log(last.term(), last.index(), 0));
+      setbacks.clear(shard);
+    } catch (IOException e) {
+      setbacks.failed(shard, "preparing the replica for the recovery", e, HOLD_RETRY_PAUSE);
+    }
+  }
+
+  /** Null until {@link #hold} has succeeded. */
+  @Nullable Log heldLog(int shard) {
+    return heldLogs.get(shard);
   }
 
   boolean canBegin(List<Integer> successors) {

@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
  */
 public final class ReplicaDirectories {
   private static final String STARTED_FILE = DataDirectory.REPLICAS_FILE;
+  private static final String HELD_FILE = "held";
 
   private final Path root;
   private final Set<Integer> present = new TreeSet<>();
@@ -71,9 +72,21 @@ public final class ReplicaDirectories {
         && present.stream().map(this::of).noneMatch(CheckedShard::hasRaftState);
   }
 
-  /** The replicas that start without a look at the placement table: all but the waiting forks. */
+  /** The replicas that start without the placement table: all but waiting forks and held ones. */
   public List<Integer> runnable() {
-    return present.stream().filter(this::isRunnable).toList();
+    return present.stream().filter(shard -> isRunnable(shard) && !isHeld(shard)).toList();
+  }
+
+  /**
+   * Keeps a stopped replica from ever running again. After a restart it could otherwise help to
+   * elect a leader, and acknowledge writes that the shard's successor lacks.
+   */
+  void hold(int shard) throws IOException {
+    DurableFiles.forceParent(Files.write(of(shard).resolve(HELD_FILE), new byte[0]));
+  }
+
+  boolean isHeld(int shard) {
+    return Files.exists(of(shard).resolve(HELD_FILE));
   }
 
   boolean isRunnable(int shard) {

@@ -229,6 +229,7 @@ public final class ReplicaKeeper implements AutoCloseable {
       if (raft.replica(shard).isPresent()) {
         stop(shard);
       }
+      rebuilds.hold(shard);
     }
     return plan;
   }
@@ -289,7 +290,10 @@ public final class ReplicaKeeper implements AutoCloseable {
   }
 
   private void startReplicas(List<Integer> shards, boolean hasTable) throws IOException {
-    List<Integer> due = closed ? List.of() : shards.stream().filter(setbacks::isDue).toList();
+    List<Integer> due =
+        shards.stream()
+            .filter(shard -> !closed && setbacks.isDue(shard) && !directories.isHeld(shard))
+            .toList();
     if (hasTable
         && directories.recordStarted(
             Stream.concat(runningShards().stream(), due.stream()).toList())) {
@@ -358,7 +362,8 @@ public final class ReplicaKeeper implements AutoCloseable {
                     state,
                     directories.forkHash(shard),
                     setbacks.problem(shard),
-                    directories.temporary(shard)));
+                    directories.temporary(shard),
+                    rebuilds.heldLog(shard)));
           }
         });
     reports.update(revision(), entries);

@@ -11,6 +11,7 @@ import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaCondition;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.Group;
+import io.rafttsdb.node.shard.ReplicaReport.Log;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
 import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.node.shard.ShardLeaders;
@@ -20,6 +21,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Shows the work of the {@link ReplicaKeeper} to the other members and as metrics. Thread-safe. */
 public final class ReplicaReports implements MetricSource {
@@ -52,7 +55,8 @@ public final class ReplicaReports implements MetricSource {
   /** The replicas after the keeper has acted on a revision of the table. */
   private record Round(long revision, List<Entry> entries) {}
 
-  record Entry(int shard, State state, String forkHash, String problem, Path temporary) {}
+  record Entry(
+      int shard, State state, String forkHash, String problem, Path temporary, @Nullable Log held) {}
 
   public ReplicaReports(ShardTable table, DiskGauge disk, HeadGauge head, String zone) {
     this.table = table;
@@ -78,7 +82,7 @@ public final class ReplicaReports implements MetricSource {
       return HttpReply.unavailable(table.refusal());
     }
     List<ReplicaReport> replicas =
-        round.entries.stream().map(entry -> report(entry, shards)).toList();
+        round.entries.stream().map(entry -> report(entry, shards).withLog(log(entry, shards))).toList();
     return HttpReply.json(
         new NodeReport(
                 shards.self().id(),
@@ -88,6 +92,15 @@ public final class ReplicaReports implements MetricSource {
                 replicas,
                 zone)
             .toJson());
+  }
+
+  private static @Nullable Log log(Entry entry, ShardMap shards) {
+    ShardReplica replica = shards.replica(entry.shard).orElse(null);
+    if (replica == null || replica.isDismissed()) {
+      return entry.held;
+    }
+    LogPosition last = replica.lastEntry();
+    return new Log(last.term(), last.index(), replica.membership().leaderSilenceMs());
   }
 
   private ReplicaReport report(Entry entry, ShardMap shards) {

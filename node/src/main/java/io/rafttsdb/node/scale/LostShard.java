@@ -1,13 +1,16 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
+import io.rafttsdb.node.shard.ReplicaReport.Log;
 import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.storage.api.Refusal;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +19,14 @@ import java.util.stream.Stream;
 
 /** Judges from the nodes' reports whether a shard may be recovered, and from which replica. */
 record LostShard(ClusterView view, ShardRow row) {
+
+  /** Enough for several elections, and for replacing silent connections. */
+  private static final Duration ELECTION_WAIT = Duration.ofSeconds(30);
+
+  private static final String NO_NUMBER = "no shard number is left: use raft-tsdb recover";
+  private static final Log NO_LOG = new Log(-1, -1, 0);
+  private static final Comparator<Log> NEWEST_FIRST =
+      Comparator.comparingLong(Log::term).thenComparingLong(Log::index).reversed();
 
   /** Why the shard must not be recovered, or not yet. */
   Optional<Refusal> refusal() {
@@ -40,7 +51,7 @@ record LostShard(ClusterView view, ShardRow row) {
     }
     List<String> voters = voters();
     List<String> left = voters.stream().filter(this::mayVote).toList();
-    if (!row.awaitsSuccessor() && left.size() > voters.size() / 2) {
+    if (!row.awaitsSuccessor() && left.size() > voters.size() / 2 && !(isUpgraded() && electsNobody())) {
       return Refusal.because(
           "shard "
               + shard
@@ -48,7 +59,10 @@ record LostShard(ClusterView view, ShardRow row) {
               + voters.size()
               + " voters, it has "
               + names(left)
-              + ". Wait for an election, and check their logs and the network between them");
+              + ". Wait for an election, and check their logs and the network between them. "
+              + (isUpgraded()
+                  ? "It can be recovered after " + ELECTION_WAIT.toSeconds() + " s without a leader"
+                  : "To recover it anyway, upgrade all nodes first"));
     }
     if (survivors().isEmpty()
         && view.replicas(shard)
@@ -60,9 +74,28 @@ record LostShard(ClusterView view, ShardRow row) {
               + " from before a split, but has not started that shard."
               + " Wait for it, or use raft-tsdb recover, which can split the parent again");
     }
-    return view.placement().nextShard() >= ReplicaConfig.SHARD_NUMBERS
-        ? Refusal.because("no shard number is left: use raft-tsdb recover")
-        : Optional.empty();
+    return hasNumberLeft() ? Optional.empty() : Refusal.because(NO_NUMBER);
+  }
+
+  private boolean electsNobody() {
+    int shard = row.shard();
+    return view.replicas(shard)
+            .anyMatch(each -> logOf(each).leaderSilenceMs() >= ELECTION_WAIT.toMillis())
+        || holders().stream()
+            .filter(this::mayVote)
+            .allMatch(node ->
+                view.replica(node, shard)
+                    .filter(each -> each.state() != State.RUNNING && !each.problem().isEmpty())
+                    .isPresent());
+  }
+
+  /**
+   * Release 0.2.0 reports no logs, not even that of shard 0. As its leader, it would not wait for
+   * the holders to stop.
+   */
+  private boolean isUpgraded() {
+    return view.reports().values().stream()
+        .allMatch(report -> report.replicas().stream().anyMatch(each -> each.log() != null));
   }
 
   /** As the most advanced replica knows them. A move may have changed the row but not the group. */
@@ -98,16 +131,91 @@ record LostShard(ClusterView view, ShardRow row) {
     return earlier != null && withFilesOf(row.shard()).isEmpty() ? earlier.from() : row.shard();
   }
 
-  /** The best first. Stopped replicas report no index, so an earlier choice stays the best. */
+  /** The best first: the operator's earlier choice, or else the newest log. */
   List<String> survivors() {
     ShardRebuild earlier = row.rebuild();
+    String chosen = earlier != null && row.awaitsSuccessor() ? earlier.survivor() : "";
     return withFilesOf(source()).stream()
         .sorted(
-            Comparator.<String, Boolean>comparing(node ->
-                    earlier == null || !row.awaitsSuccessor() || !earlier.survivor().equals(node))
-                .thenComparingLong(node -> -replicaOn(node).group().appliedIndex())
+            Comparator.<String, Boolean>comparing(node -> !isPinned(node))
+                .thenComparing(this::logOn, NEWEST_FIRST)
+                .thenComparing(node -> !node.equals(chosen))
+                .thenComparingLong(
+                    node -> isUpgraded() ? 0 : -replicaOn(node).group().appliedIndex())
                 .thenComparingLong(node -> replicaOn(node).size().missingBlocks()))
         .toList();
+  }
+
+  /** Whether the recovery in progress uses this survivor whatever the others have. */
+  boolean isPinned(String node) {
+    ShardRebuild order = row.rebuild();
+    return order != null
+        && row.awaitsSuccessor()
+        && !order.seeksNewest()
+        && order.survivor().equals(node);
+  }
+
+  private static Log logOf(ReplicaReport replica) {
+    Log log = replica.log();
+    return log == null ? NO_LOG : log;
+  }
+
+  private Log logOn(String node) {
+    return isUpgraded()
+        ? view.replica(node, source()).map(LostShard::logOf).orElse(NO_LOG)
+        : NO_LOG;
+  }
+
+  /** The holders that may still run the shard, or have yet to say where their stopped logs end. */
+  List<String> awaited(ShardRebuild order) {
+    boolean needsLogs = order.seeksNewest() && isUpgraded();
+    return holders().stream()
+        .filter(node ->
+            !hasActed(node)
+                || view.replica(node, order.from())
+                    .filter(each ->
+                        each.state() == State.RUNNING
+                            || (needsLogs && each.state() == State.STARTING && each.log() == null))
+                    .isPresent())
+        .toList();
+  }
+
+  private boolean hasActed(String node) {
+    NodeReport report = view.reports().get(node);
+    return report != null && report.revision() >= view.placement().revision();
+  }
+
+  /** Who should replace the survivor. If that one is gone, the operator has to decide anew. */
+  Optional<String> newerSurvivor(ShardRebuild order) {
+    return order.seeksNewest() && view.reports().containsKey(order.survivor())
+        ? survivors().stream()
+            .findFirst()
+            .filter(best -> NEWEST_FIRST.compare(logOn(best), logOn(order.survivor())) < 0)
+        : Optional.empty();
+  }
+
+  /** What keeps an order from going on, apart from the survivor's own work. */
+  Optional<String> obstacle(ShardRebuild order) {
+    for (String node : awaited(order)) {
+      if (!view.reports().containsKey(node)) {
+        return Optional.of(
+            view.nameOf(node)
+                + " does not answer, and may still run the old shard."
+                + " Start it, or if it is lost for good, run raft-tsdb remove-node NAME --force");
+      }
+      String problem = view.replica(node, order.from()).map(ReplicaReport::problem).orElse("");
+      if (hasActed(node) && !problem.isEmpty()) {
+        return Optional.of(
+            "waiting for " + view.nameOf(node) + ": " + problem + ". --from does without its log");
+      }
+    }
+    return hasNumberLeft() || !awaited(order).isEmpty()
+        ? Optional.empty()
+        : newerSurvivor(order).map(_ -> NO_NUMBER);
+  }
+
+  boolean hasNumberLeft() {
+    return view.placement().nextShard() < ReplicaConfig.SHARD_NUMBERS;
   }
 
   ReplicaReport replicaOn(String survivor) {
@@ -125,12 +233,13 @@ record LostShard(ClusterView view, ShardRow row) {
   }
 
   /** The table that orders the recovery. A new attempt gets a new number, and so a clean start. */
-  Placement ordered(String survivor, boolean acceptsLoss) {
+  Placement ordered(String survivor, boolean acceptsLoss, boolean seeksNewest) {
     Placement table = view.placement();
     return table
         .withRow(
             row.withRebuild(
-                new ShardRebuild(source(), table.nextShard(), survivor, holders(), acceptsLoss)))
+                new ShardRebuild(
+                    source(), table.nextShard(), survivor, holders(), acceptsLoss, seeksNewest)))
         .withNextShardUsed();
   }
 

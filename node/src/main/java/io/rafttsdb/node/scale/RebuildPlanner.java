@@ -5,6 +5,7 @@ import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import java.util.List;
+import java.util.Optional;
 
 /** Decides the next placement table while lost shards are recovered. A pure function. */
 final class RebuildPlanner {
@@ -13,24 +14,40 @@ final class RebuildPlanner {
 
   /** Equal to the present table if there is nothing to do now. */
   static Placement next(ClusterView view) {
-    return view.placement()
-        .withRows(view.placement().rows().stream().map(row -> next(view, row)).toList());
+    Placement table = view.placement();
+    for (ShardRow row : view.placement().rows()) {
+      ShardRebuild rebuild = row.rebuild();
+      if (rebuild != null && row.awaitsSuccessor()) {
+        table = takeOver(new LostShard(view.with(table), row), rebuild);
+      } else if (rebuild != null && isSafe(view, row.shard())) {
+        table = table.withRow(row.withRebuild(null));
+      }
+    }
+    return table;
   }
 
-  private static ShardRow next(ClusterView view, ShardRow row) {
-    ShardRebuild rebuild = row.rebuild();
-    if (rebuild == null) {
-      return row;
+  /** The old group may elect a leader and take writes until its holders have stopped. */
+  private static Placement takeOver(LostShard lost, ShardRebuild rebuild) {
+    Placement table = lost.view().placement();
+    if (!lost.awaited(rebuild).isEmpty()) {
+      return table;
     }
-    if (!row.awaitsSuccessor()) {
-      return isSafe(view, row.shard()) ? row.withRebuild(null) : row;
+    Optional<String> newer = lost.newerSurvivor(rebuild);
+    if (newer.isPresent()) {
+      return lost.hasNumberLeft() ? lost.ordered(newer.get(), rebuild.acceptsLoss(), true) : table;
     }
     List<String> first = List.of(rebuild.survivor());
-    return view.replica(rebuild.survivor(), rebuild.into())
+    ShardRow successor =
+        new ShardRow(rebuild.into(), lost.row().piece(), first, first, rebuild.forkHash(), rebuild);
+    return lost.view()
+        .replica(rebuild.survivor(), rebuild.into())
         .filter(built -> built.state() == ReplicaReport.State.FORKED)
         .map(_ ->
-            new ShardRow(rebuild.into(), row.piece(), first, first, rebuild.forkHash(), rebuild))
-        .orElse(row);
+            table.withRows(
+                table.rows().stream()
+                    .map(row -> row.equals(lost.row()) ? successor : row)
+                    .toList()))
+        .orElse(table);
   }
 
   /** Whether the lost shard's files may go. A node becomes a voter only once it has every block. */

@@ -100,18 +100,20 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
     if (!starts) {
       return preview(lost, survivor);
     }
+    boolean seeksNewest = from == null && survivor.filter(lost::isPinned).isEmpty();
     ShardRebuild present = lost.row().rebuild();
     if (present != null
         && lost.row().awaitsSuccessor()
         && problem(view, present).isEmpty()
-        && survivor.orElse(present.survivor()).equals(present.survivor())
+        && seeksNewest == present.seeksNewest()
+        && (seeksNewest || survivor.orElse(self).equals(present.survivor()))
         && (present.acceptsLoss() || !acceptsLoss)) {
       return progress(view, present);
     }
-    Placement ordered = lost.ordered(survivor.orElse(self), acceptsLoss);
+    Placement ordered = lost.ordered(survivor.orElse(self), acceptsLoss, seeksNewest);
     return store.update(ordered)
-        ? progress(
-            view.with(ordered),
+        ? recovering(
+            view,
             Objects.requireNonNull(ordered.row(lost.row().shard()).orElseThrow().rebuild()))
         : HttpReply.unavailable("the placement table has just changed; try again");
   }
@@ -133,8 +135,11 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
   }
 
   private static JsonObject describe(String node, ReplicaReport replica) {
+    ReplicaReport.Log log = replica.log();
     return new JsonObject()
         .with("node", node)
+        .with("lastTerm", log == null ? null : log.term())
+        .with("lastIndex", log == null ? null : log.index())
         .with("appliedIndex", replica.group().appliedIndex())
         .with("series", replica.size().series())
         .with("missingBlocks", replica.size().missingBlocks());
@@ -157,18 +162,30 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
           state("done", successor + " has taken over from shard " + rebuild.from()));
     }
     String problem = problem(view, rebuild);
+    return problem.isEmpty()
+        ? recovering(view, rebuild)
+        : HttpReply.json(
+            state("failed", successor + " on " + view.nameOf(rebuild.survivor()) + ": " + problem));
+  }
+
+  private static HttpReply recovering(ClusterView view, ShardRebuild rebuild) {
     String node = view.nameOf(rebuild.survivor());
     return HttpReply.json(
-        problem.isEmpty()
-            ? state(
-                "recovering", node + " is building " + successor + " from shard " + rebuild.from())
-            : state("failed", successor + " on " + node + ": " + problem));
+        state(
+            "recovering",
+            node + " is building shard " + rebuild.into() + " from shard " + rebuild.from()));
   }
 
   private static String problem(ClusterView view, ShardRebuild rebuild) {
-    return view.reports().containsKey(rebuild.survivor())
-        ? view.replica(rebuild.survivor(), rebuild.into()).map(ReplicaReport::problem).orElse("")
-        : "the node does not answer; it carries on when it is back";
+    if (!view.reports().containsKey(rebuild.survivor())) {
+      return "the node does not answer; it carries on when it is back";
+    }
+    return view.placement().rows().stream()
+        .filter(row -> row.awaitsSuccessor() && rebuild.equals(row.rebuild()))
+        .findFirst()
+        .flatMap(row -> new LostShard(view, row).obstacle(rebuild))
+        .or(() -> view.replica(rebuild.survivor(), rebuild.into()).map(ReplicaReport::problem))
+        .orElse("");
   }
 
   private static JsonObject state(String state, String text) {

@@ -64,7 +64,8 @@ public final class PlacementFormat {
         .with("into", rebuild.into())
         .with("survivor", rebuild.survivor())
         .with("keepers", rebuild.keepers())
-        .with("acceptsLoss", rebuild.acceptsLoss());
+        .with("acceptsLoss", rebuild.acceptsLoss())
+        .with("seeksNewest", rebuild.seeksNewest());
   }
 
   private static JsonObject writeSplit(ShardSplit split) {
@@ -142,7 +143,8 @@ public final class PlacementFormat {
         (int) json.number("into"),
         json.text("survivor"),
         json.texts("keepers"),
-        json.bool("acceptsLoss"));
+        json.bool("acceptsLoss"),
+        json.has("seeksNewest") && json.bool("seeksNewest"));
   }
 
   private static ShardSplit readSplit(JsonObject json) throws IOException {

@@ -4,6 +4,7 @@ import io.rafttsdb.node.text.JsonObject;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One replica in a {@link NodeReport}.
@@ -12,6 +13,7 @@ import java.util.Locale;
  * @param problem why the replica does not get to its next state, or empty
  * @param group {@link Group#NONE} unless the replica runs
  * @param size while the replica is being copied, {@code blockBytes} is what has arrived
+ * @param log null unless the replica runs or is held for a recovery, and from release 0.2.0
  */
 public record ReplicaReport(
     int shard,
@@ -20,19 +22,32 @@ public record ReplicaReport(
     String problem,
     Group group,
     Size size,
-    ReplicaCondition condition) {
+    ReplicaCondition condition, @Nullable Log log) {
 
   /** As release 0.2.0 reports it. */
-  public ReplicaReport(
+public ReplicaReport(
       int shard, State state, String forkHash, String problem, Group group, Size size) {
-    this(
-        shard,
-        state,
-        forkHash,
-        problem,
-        group,
-        size,
-        new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), 0, false));
+    this(shard, state, forkHash, problem, group, size, new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), 0, false), null);
+  }
+
+  public ReplicaReport withLog(@Nullable Log known) {
+    return new ReplicaReport(shard, state, forkHash, problem, group, size, condition, known); }
+
+public ReplicaReport with(ReplicaCondition changed) { return new ReplicaReport(shard, state, forkHash, problem, group, size, changed, log); }
+
+  /** The log's last entry, and for how long a running replica has heard from no leader. */
+  public record Log(long term, long index, long leaderSilenceMs) {
+
+    private JsonObject toJson() {
+      return new JsonObject()
+          .with("term", term)
+          .with("index", index)
+          .with("leaderSilenceMs", leaderSilenceMs);
+    }
+
+    private static Log of(JsonObject json) throws IOException {
+      return new Log(json.number("term"), json.number("index"), json.number("leaderSilenceMs"));
+    }
   }
 
   public enum State {
@@ -113,6 +128,7 @@ public record ReplicaReport(
         .with("state", state.name().toLowerCase(Locale.ROOT))
         .with("forkHash", forkHash)
         .with("problem", problem)
+        .with("log", log == null ? null : log.toJson())
         .with("leader", group.isLeader)
         .with("ready", group.isReady)
         .with("sealed", group.isSealed)
@@ -130,33 +146,25 @@ public record ReplicaReport(
   }
 
   public static ReplicaReport of(JsonObject json) throws IOException {
-    ReplicaReport report =
-        new ReplicaReport(
-            (int) json.number("shard"),
-            State.valueOf(json.text("state").toUpperCase(Locale.ROOT)),
-            json.text("forkHash"),
-            json.text("problem"),
-            new Group(
-                json.bool("leader"),
-                json.bool("ready"),
-                json.bool("sealed"),
-                json.number("appliedIndex"),
-                json.texts("voters"),
-                json.bool("settled")),
-            new Size(
-                json.number("series"),
-                json.number("headBytes"),
-                json.number("blockBytes"),
-                json.number("largestBlockBytes"),
-                json.number("inheritedBlocks"),
-                json.number("missingBlocks"),
-                json.number("ownBlockBytes")));
-    return json.has("condition")
-        ? report.with(ReplicaCondition.of(json.object("condition")))
-        : report;
-  }
-
-  public ReplicaReport with(ReplicaCondition changed) {
-    return new ReplicaReport(shard, state, forkHash, problem, group, size, changed);
+    ReplicaReport report = new ReplicaReport((int) json.number("shard"),
+        State.valueOf(json.text("state").toUpperCase(Locale.ROOT)),
+        json.text("forkHash"),
+        json.text("problem"),
+        new Group(
+            json.bool("leader"),
+            json.bool("ready"),
+            json.bool("sealed"),
+            json.number("appliedIndex"),
+            json.texts("voters"),
+            json.bool("settled")),
+        new Size(
+            json.number("series"),
+            json.number("headBytes"),
+            json.number("blockBytes"),
+            json.number("largestBlockBytes"),
+            json.number("inheritedBlocks"),
+            json.number("missingBlocks"),
+            json.number("ownBlockBytes"))).withLog(json.has("log") ? Log.of(json.object("log")) : null);
+return json.has("condition") ? report.with(ReplicaCondition.of(json.object("condition"))) : report;
   }
 }

@@ -11,9 +11,15 @@ import java.util.List;
  * @param survivor the member that builds the successor, and is its first voter
  * @param keepers the members that keep their stopped replicas of {@code from} until the end
  * @param acceptsLoss whether the survivor's files may be damaged or missing
+ * @param seeksNewest whether a keeper whose stopped log is newer takes the place of the survivor
  */
 public record ShardRebuild(
-    int from, int into, String survivor, List<String> keepers, boolean acceptsLoss) {
+    int from,
+    int into,
+    String survivor,
+    List<String> keepers,
+    boolean acceptsLoss,
+    boolean seeksNewest) {
 
   public ShardRebuild {
     keepers = List.copyOf(keepers);

@@ -54,6 +54,15 @@ class ReplicaDirectoriesTest {
   }
 
   @Test
+  void aHeldReplicaDoesNotRunAfterARestart() throws Exception {
+    withFork(1).recordStarted(List.of(1));
+    restart().hold(1);
+
+    assertThat(restart().runnable()).isEmpty();
+    assertThat(restart().has(1)).isTrue();
+  }
+
+  @Test
   void anEmptiedDirectoryIsRememberedAndNeverRuns() throws Exception {
     ReplicaDirectories running = withFork(1);
     running.recordStarted(List.of(1));

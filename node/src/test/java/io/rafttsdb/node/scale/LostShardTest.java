@@ -7,9 +7,11 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.Group;
+import io.rafttsdb.node.shard.ReplicaReport.Log;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
 import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.node.shard.ScaleGoal;
+import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
@@ -83,8 +85,66 @@ final class LostShardTest {
     assertThat(lost().survivors()).containsExactly("a-1");
   }
 
+  @Test
+  void aMajorityThatElectsNobodyIsRecoveredFromTheNewestLog() {
+    report("a-1", follower(9).withLog(new Log(1, 20, 5_000)));
+    report("b-1", follower(8).withLog(new Log(2, 10, 5_000)));
+    report("c-1", follower(7).withLog(new Log(2, 11, 5_000)));
+    assertThat(lost().refusal().orElseThrow().reason()).contains("after 30 s without a leader");
+
+    report("c-1", follower(7).withLog(new Log(2, 11, 30_000)));
+    assertThat(lost().refusal()).isEmpty();
+    assertThat(lost().survivors()).containsExactly("c-1", "b-1", "a-1");
+
+    report("a-1", follower(9));
+    assertThat(lost().refusal().orElseThrow().reason()).contains("upgrade all nodes");
+  }
+
+  @Test
+  void theSuccessorTakesOverOnlyOnceEveryHolderHasStopped() {
+    table = lost().ordered("b-1", false, true);
+    ShardRebuild order = table.rebuilds().getFirst();
+    report("a-1", held(9));
+    report("b-1", held(9), idle(2, State.FORKED));
+    advance();
+    assertThat(lost().obstacle(order).orElseThrow()).contains("c does not answer");
+
+    report("c-1", follower(9).withLog(new Log(1, 9, 0)));
+    advance();
+    reports.put("c-1", new NodeReport("c-1", 0, 0, 0, List.of(idle(1, State.COPYING))));
+    advance();
+    report("c-1", idle(0, State.RUNNING).withLog(new Log(1, 1, 0)), idle(1, State.STARTING));
+    advance();
+    assertThat(table.row(2)).isEmpty();
+
+    report("c-1", held(9));
+    advance();
+    assertThat(table.row(2)).isPresent();
+  }
+
+  @Test
+  void aNewerStoppedLogReplacesTheSurvivorUnlessTheOperatorChoseIt() {
+    report("a-1", held(9));
+    report("b-1", held(9), idle(2, State.FORKED));
+    report("c-1", held(10));
+    Placement chosen = lost().ordered("b-1", false, false);
+
+    table = lost().ordered("b-1", false, true);
+    advance();
+    assertThat(table.rebuilds())
+        .containsExactly(new ShardRebuild(1, 3, "c-1", VOTERS.subList(0, 3), false, true));
+
+    table = chosen;
+    advance();
+    assertThat(table.row(2).orElseThrow().wanted()).containsExactly("b-1");
+  }
+
+  private static ReplicaReport held(long lastIndex) {
+    return idle(1, State.STARTING).withLog(new Log(1, lastIndex, 0));
+  }
+
   private void switchToSuccessorOnB() {
-    table = lost().ordered("b-1", false);
+    table = lost().ordered("b-1", false, true);
     report("a-1", idle(1, State.STARTING));
     report("b-1", idle(2, State.FORKING));
     report("c-1", idle(1, State.LOST));
@@ -105,8 +165,8 @@ final class LostShardTest {
     return new LostShard(new ClusterView(table, MEMBERS, reports), table.rows().getFirst());
   }
 
-  private void report(String node, ReplicaReport replica) {
-    reports.put(node, new NodeReport(node, 1, 1 << 30, 1 << 30, List.of(replica)));
+  private void report(String node, ReplicaReport... replicas) {
+    reports.put(node, new NodeReport(node, 1, 1 << 30, 1 << 30, List.of(replicas)));
   }
 
   private static ReplicaReport idle(int shard, State state) {

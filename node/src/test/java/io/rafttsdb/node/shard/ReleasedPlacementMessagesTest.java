@@ -72,7 +72,7 @@ final class ReleasedPlacementMessagesTest {
 
   @Test
   void aTableWithASplitADrainAndARebuild() throws IOException {
-    ShardRebuild rebuild = new ShardRebuild(5, 6, "node1-a1", BOTH, true);
+    ShardRebuild rebuild = new ShardRebuild(5, 6, "node1-a1", BOTH, true, false);
     List<ShardRow> rows =
         List.of(
             new ShardRow(4, new Piece(0, 2), ONE, BOTH, "f4"),
