@@ -8,12 +8,18 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.scale.RecoverShardEndpoint;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,6 +73,39 @@ final class RecoverShardCommandTest {
           .contains("all its samples are lost", "done:");
       assertThat(awaitThreeCopies(nodes, 3)).isEqualTo(left);
       writeAndCount(nodes, asked, 1);
+    }
+  }
+
+  @Test
+  @Nightly
+  void aShardWhoseVotersAllRunButElectNobodyIsRecovered(@TempDir Path directory) throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 4, "replicas = 3")) {
+      nodes.startAll();
+      List<Integer> holders = awaitThreeCopies(nodes, 1);
+      writeAndCount(nodes, asked, 1);
+      RaftGroupId group =
+          RaftGroupId.valueOf(ReplicaConfig.groupId(nodes.shards(asked).clusterId(), 1));
+      CodeInjectionForTesting.put(
+          GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
+          (_, _, sent) -> {
+            if (sent[0] instanceof RequestVoteRequestProto vote
+                && vote.getServerRequest().getRaftGroupId().getId().equals(group.toByteString())) {
+              throw new IllegalStateException("dropped by the test");
+            }
+            return true;
+          });
+      for (int node : holders) {
+        if (nodes.shards(node).replica(1).orElseThrow().isLeader()) {
+          nodes.stop(node);
+          nodes.start(node);
+        }
+      }
+
+      awaitRefusal(nodes, "recover-shard 1", "A new shard is built");
+      assertThat(succeed(nodes, "recover-shard 1 --yes")).contains("done:");
+      writeAndCount(nodes, asked, 2);
+    } finally {
+      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
     }
   }
 

@@ -50,6 +50,7 @@ class LeavingVoterTest {
 
       assertThat(nodes.write((leader + 3) % 4, "m", System.currentTimeMillis(), 1, LIMIT))
           .isInstanceOf(WriteOutcome.Acknowledged.class);
+      assertThat(leaving.isDismissed()).as("closed by Ratis before it could vote").isTrue();
     } finally {
       CodeInjectionForTesting.remove(ON_APPEND);
       CodeInjectionForTesting.remove(ON_VOTE);
