@@ -1,5 +1,9 @@
 package io.rafttsdb.node;
 
+import io.rafttsdb.node.Bans;
+import io.rafttsdb.raft.RaftGroupAdmin;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.node.NodeBoundaries;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -153,6 +157,10 @@ final class ArchitectureTest {
   }
 
   @ArchTest
+static final ArchRule oneClassChangesVoters = noClasses().that().doNotHaveSimpleName("VoterChange").should()
+  .callMethod(RaftGroupAdmin.class, "change", Membership.class, List.class, List.class, RaftGroupAdmin.WaitPolicy.class).because("VoterRules must judge every change");
+
+@ArchTest
   static final ArchRule noModuleReachesPastTheShardAndTheDataModel =
       noClasses()
           .that()

@@ -251,11 +251,11 @@ final class Mutants {
                   REPLICA,
                   "io.rafttsdb.raft.RaftGroupClient",
                   """
-                  ? readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())
+                  ? confirmLeadership().thenCompose(confirmed -> committedApplied())
                   : leadersIndexApplied();
                   """,
                   """
-                  ? readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())
+                  ? confirmLeadership().thenCompose(confirmed -> committedApplied())
                   : CompletableFuture.completedFuture(null);
                   """),
               Detector.of(
@@ -267,7 +267,7 @@ final class Mutants {
               new SourceEdit(
                   REPLICA,
                   "io.rafttsdb.raft.RaftGroupClient",
-                  "readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())",
+                  "confirmLeadership().thenCompose(confirmed -> committedApplied())",
                   "committedApplied()"),
               Detector.of(
                   "io.rafttsdb.raft.ReadIndexQuorumTest"
@@ -277,20 +277,20 @@ final class Mutants {
               "a follower confirms a leader after it has begun a later term",
               new SourceEdit(
                   REPLICA,
-                  "io.rafttsdb.raft.TermCheck",
+                  "io.rafttsdb.raft.ratis.TermCheck",
                   "term >= 0 && term <= question.getLeaderTerm()",
                   "true"),
-              Detector.of("io.rafttsdb.raft.TermCheckTest#aPeerInALaterTermDoesNotConfirm")),
+              Detector.of("io.rafttsdb.raft.ratis.TermCheckTest#aPeerInALaterTermDoesNotConfirm")),
           new Mutant(
               "late-reader",
               "a read takes the word of a majority that was asked before it came",
               new SourceEdit(
                   REPLICA,
-                  "io.rafttsdb.raft.ReadBarrier",
+                  "io.rafttsdb.raft.ratis.ReadBarrier",
                   "if (next == null) { next = mine; } return next;",
                   "return underWay;"),
               Detector.of(
-                  "io.rafttsdb.raft.ReadBarrierTest"
+                  "io.rafttsdb.raft.ratis.ReadBarrierTest"
                       + "#readsArrivingDuringARoundShareTheNextRound")),
           new Mutant(
               "partial-answer",
@@ -318,7 +318,7 @@ final class Mutants {
               "a node with an empty disk goes on voting in the name of the one before",
               new SourceEdit(
                   REPLICA,
-                  "io.rafttsdb.raft.RatisServer",
+                  "io.rafttsdb.raft.ratis.RatisServer",
                   "request.getReplyId().equals(self.toByteString())",
                   "true"),
               Detector.of(
