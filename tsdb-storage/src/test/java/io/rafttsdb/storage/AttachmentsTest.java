@@ -15,6 +15,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Ulid;
+import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,7 +49,7 @@ class AttachmentsTest {
   }
 
   private static AppendResult applied(int stored, Attached attached) {
-    return new AppendResult.Applied(stored, 0, 0, 0, List.of(), attached, 0);
+    return new AppendResult.Applied(stored, 0, 0, 0, List.of(), attached, new BitSet());
   }
 
   private SelectedExemplars exemplars(Matcher... matchers) {

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -195,7 +196,7 @@ final class ModelShard {
         (int) histograms,
         refused.subList(0, kept),
         attachments.append(batch, row -> seriesOf(batch, row)),
-        0);
+        new BitSet());
   }
 
   private @Nullable Labels seriesOf(SampleBatch batch, int row) {

@@ -83,7 +83,9 @@ final class LogAppender {
       SampleOrigins origins = slice.origins();
       if (origins != null) {
         for (AppendResult.Refused each : judged.refused()) {
-          refusals.positions().add(origins.positionOf(each.sample()), each.reason().words());
+          if (!refusals.recalled().contains(each.sample())) {
+            refusals.positions().add(origins.positionOf(each.sample()), each.reason().words());
+          }
         }
       }
     }

@@ -3,7 +3,6 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ha.HaActivity.Duplicates;
-import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
@@ -54,7 +53,7 @@ public final class Refusals {
   private long judgedDuplicates;
   private final Duplicates byReplica = new Duplicates();
 
-  private Written recalled = Written.NOTHING;
+  private final RecalledSamples recalled = new RecalledSamples();
 
   public void add(String series, long timestampMs, String reason) {
     addOne(reason + ": series=" + series + " timestamp=" + timestampMs);
@@ -100,16 +99,8 @@ public final class Refusals {
     duplicateHistograms++;
   }
 
-  void addRecalled(List<HaFilter.Sample> samples) {
-    long floats = samples.stream().filter(each -> each.histogram() == null).count();
-    recalled = recalled.plus(new Written(floats, samples.size() - floats, 0));
-  }
-
-  /**
-   * Earlier duplicates that a takeover put into one slice's batch. They were counted when they
-   * came.
-   */
-  Written recalled() {
+  /** Of one slice's batch. */
+  RecalledSamples recalled() {
     return recalled;
   }
 
@@ -190,8 +181,10 @@ public final class Refusals {
 
   /** Adds what the log has refused of a batch. */
   void addAll(AppendResult.Applied judged, SampleBatch batch, ShardReader storage) {
-    int listed = Math.min(judged.refused().size(), MESSAGES_MAX);
-    for (AppendResult.Refused refused : judged.refused().subList(0, listed)) {
+    List<AppendResult.Refused> own = new ArrayList<>(judged.refused());
+    own.removeIf(each -> recalled.contains(each.sample()));
+    int listed = Math.min(own.size(), MESSAGES_MAX);
+    for (AppendResult.Refused refused : own.subList(0, listed)) {
       long ref = batch.ref(refused.row());
       Labels labels =
           ref == SampleBatch.NO_REF ? batch.definition(refused.row()) : storage.labelsOf(ref);
@@ -200,10 +193,9 @@ public final class Refusals {
           batch.timestampMs(refused.sample()),
           refused.reason().words());
     }
-    addMore(judged.refusedCount() - listed);
-    // Apply only counts its duplicates. Recalled samples are the oldest, and so the likeliest ones.
-    judgedDuplicates +=
-        Math.max(0, judged.duplicates() - recalled.samples() - recalled.histograms());
+    int refusedRecalled = judged.refused().size() - own.size();
+    addMore(judged.refusedCount() - refusedRecalled - listed);
+    judgedDuplicates += judged.duplicates() - recalled.count(judged.duplicateSamples()::get);
   }
 
   void addAll(Refusals slice) {

@@ -464,6 +464,7 @@ final class RequestDecoder {
     }
     if (!isSorted) { // some senders don't sort; sorted samples are cheapest, and none is refused
       int[] order = batch.sortRow();
+      context.refusals.recalled().reorder(batch.sampleCount() - order.length, order);
       if (context.origins != null) {
         context.origins.reorder(batch.sampleCount() - order.length, order);
       }
@@ -555,14 +556,16 @@ final class RequestDecoder {
       case TAKE_OVER -> {
         isTakingOver = true;
         if (reserveInRow(2 * SAMPLE_BYTES, context)) {
-          context.refusals.addRecalled(
-              haFilter.addRecentDuplicates(context.storage, known, haSender, timestampMs, batch));
+          List<HaFilter.Sample> added =
+              haFilter.addRecentDuplicates(context.storage, known, haSender, timestampMs, batch);
+          context.refusals.recalled().add(added, batch);
         }
         yield false;
       }
       case USE_STAND_IN -> {
-        context.refusals.addRecalled(
-            haFilter.addStandIn(context.storage, known, haSender, timestampMs, batch));
+        List<HaFilter.Sample> added =
+            haFilter.addStandIn(context.storage, known, haSender, timestampMs, batch);
+        context.refusals.recalled().add(added, batch);
         isBegun = false; // later samples start a new row
         yield true;
       }

@@ -126,14 +126,26 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     static final String HISTOGRAMS = "X-Prometheus-Remote-Write-Histograms-Written";
     static final String EXEMPLARS = "X-Prometheus-Remote-Write-Exemplars-Written";
 
-    static Written of(AppendResult.Applied judged, SampleBatch batch, Written recalled) {
+    static Written of(AppendResult.Applied judged, SampleBatch batch, RecalledSamples recalled) {
       int histograms = batch.sentHistogramCount();
       int floats = batch.sentCount() - histograms;
-      int refusedFloats = judged.refusedCount() - judged.refusedHistograms();
+      floats -= recalled.count(sample -> batch.histogram(sample) == null);
+      histograms -= recalled.count(sample -> batch.histogram(sample) != null);
+      int refusedHistograms = judged.refusedHistograms();
+      int refusedFloats = judged.refusedCount() - refusedHistograms;
+      for (AppendResult.Refused each : judged.refused()) {
+        if (recalled.contains(each.sample()) || batch.isStart(each.sample())) { // it was not sent
+          if (batch.histogram(each.sample()) == null) {
+            refusedFloats--;
+          } else {
+            refusedHistograms--;
+          }
+        }
+      }
       AppendResult.Attached attached = judged.attached();
       return new Written(
-          Math.max(0, floats - recalled.samples - refusedFloats),
-          Math.max(0, histograms - recalled.histograms - judged.refusedHistograms()),
+          Math.max(0, floats - refusedFloats), // apply lists only its first refusals
+          Math.max(0, histograms - refusedHistograms),
           attached.exemplarsStored() + attached.exemplarsRepeated());
     }
 

@@ -90,7 +90,7 @@ final class HaPairTest {
       written = written.plus(Written.of(judged, batch, refusals.recalled()));
     }
     // Whatever a takeover adds to the batch, the answer is about the one sample that was sent.
-    assertThat(written.samples()).isBetween(refusals.isEmpty() ? 1L : 0L, 1L);
+    assertThat(written.samples()).isEqualTo(1 - refusals.count());
     assertThat(refusals.duplicates()).isLessThanOrEqualTo(1);
   }
 
@@ -608,14 +608,54 @@ final class HaPairTest {
     }
   }
 
+  @Test
+  void theAnswerToATakeoverCountsItsOwnDuplicates() throws Exception {
+    loseTheOwner();
+    WriteReply reply = answer(T0 + 97_000, T0 + 52_000);
+    assertThat(storedTimes("m", T0 + 50_000, Long.MAX_VALUE))
+        .containsExactly(T0 + 60_000, T0 + 82_000, T0 + 97_000);
+    assertThat(reply.http().headers()).containsEntry(Refusals.DUPLICATES_HEADER, "1");
+    assertThat(reply.written().samples()).isEqualTo(2);
+  }
+
+  @Test
+  void theAnswerToATakeoverIgnoresRecalledSamplesThatAreTooOld() throws Exception {
+    loseTheOwner();
+    long laterMs = T0 + 3 * LENGTH_MS;
+    write("a", laterMs, 1); // another series
+    WriteReply reply = answer(laterMs);
+    assertThat(storedTimes("m", T0 + 61_000, Long.MAX_VALUE)).containsExactly(laterMs);
+    assertThat(reply.written().samples()).isEqualTo(1);
+    assertThat(reply.http().status()).isEqualTo(204);
+  }
+
+  /** The owner's last sample is at 60 s. Those of b at 67 s and 82 s are dropped. */
+  private void loseTheOwner() throws Exception {
+    begin(IngestSettings.DEFAULT);
+    write("m", scrapes("a", T0, SCRAPE_MS, 5, null), scrapes("b", T0 + 7_000, SCRAPE_MS, 6, null));
+    assertThat(stored("m")).hasSize(5);
+  }
+
+  private WriteReply answer(Long... timesMs) throws Exception {
+    Refusals refusals = new Refusals();
+    SampleBatch batch = filtered(request("m", new Scrapes("b", List.of(timesMs))), refusals);
+    AppendResult.Applied judged = (AppendResult.Applied) append(batch);
+    refusals.addAll(judged, batch, storage);
+    return WriteReply.stored(refusals, Written.of(judged, batch, refusals.recalled()));
+  }
+
   private void writeAtOnce(String name, Scrapes scrapes) throws Exception {
+    write(request(name, scrapes));
+  }
+
+  private static RawRequest request(String name, Scrapes scrapes) {
     RawRequest series =
         new RawRequest()
             .raw(
                 RawRequest.labels(
                     "__name__", name, "__replica__", scrapes.replica, "cluster", "c", "job", "a"));
     scrapes.timesMs.forEach(each -> series.field(RawRequest.SAMPLE, RawRequest.sample(each, 0)));
-    write(new RawRequest().field(RawRequest.SERIES, series.bytes()));
+    return new RawRequest().field(RawRequest.SERIES, series.bytes());
   }
 
   /** One request both takes the series back and brings the samples that fill the gap. */

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.api;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.SampleBatch;
+import java.util.BitSet;
 import java.util.List;
 
 /**
@@ -18,7 +19,8 @@ public sealed interface AppendResult {
    * @param refusedHistograms how many of the refused samples are histograms
    * @param refused the first refused samples, at most {@link #REFUSED_KEPT_MAX}
    * @param attached the outcome for exemplars and metadata
-   * @param duplicates samples that another {@link HaSender} has already written
+   * @param duplicateSamples the indexes of the samples that another {@link HaSender} has already
+   *     written; must not be changed
    */
   record Applied(
       int stored,
@@ -27,14 +29,18 @@ public sealed interface AppendResult {
       int refusedHistograms,
       List<Refused> refused,
       Attached attached,
-      int duplicates)
+      BitSet duplicateSamples)
       implements AppendResult {
     public Applied {
       refused = List.copyOf(refused);
     }
 
     public Applied(int stored, int repeated, int refusedCount, List<Refused> refused) {
-      this(stored, repeated, refusedCount, 0, refused, Attached.NONE, 0);
+      this(stored, repeated, refusedCount, 0, refused, Attached.NONE, new BitSet());
+    }
+
+    public int duplicates() {
+      return duplicateSamples.cardinality();
     }
   }
 

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,7 @@ final class BatchAppender {
 
   private int stored;
   private int repeated;
-  private int duplicates;
+  private final BitSet duplicates = new BitSet();
   private int refusedCount;
   private int refusedHistograms;
   private final List<Refused> refused = new ArrayList<>();
@@ -128,7 +129,7 @@ final class BatchAppender {
       long timestampMs = batch.timestampMs(i);
       NativeHistogram histogram = batch.histogram(i);
       if (series != null && sender != null && isDuplicate(series, sender, i)) {
-        duplicates += batch.isStart(i) ? 0 : 1;
+        duplicates.set(i, !batch.isStart(i));
         continue;
       }
       boolean isInOrder =
