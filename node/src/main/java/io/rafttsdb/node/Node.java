@@ -72,7 +72,7 @@ import io.rafttsdb.node.scale.SplitCoordinator;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.shard.ClusterStore;
-import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardMetrics;
 import io.rafttsdb.node.shard.ShardTable;
@@ -200,8 +200,8 @@ public final class Node implements AutoCloseable {
         new WriteEndpoint(
             table, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
     this.store = new ClusterStore(table, transport, new TransactionAppender(head));
-    this.settings =
-        new SettingsEndpoint(table, new LeaderProxy(transport), store, config.settings());
+    ShardLeaders leaders = new ShardLeaders(table, transport);
+    this.settings = new SettingsEndpoint(table, leaders, store, config.settings());
     this.replicas = new HaEndpoint(table, activity, peers, settings, clock);
     this.locator = new ShardLocator(table, transport, config.queries().isRemoteShardsOnly());
     this.queries =
@@ -250,8 +250,7 @@ public final class Node implements AutoCloseable {
             config.backups().isApiEnabled() || security != null);
     this.backupSchedule =
         new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock);
-    this.members =
-        new MembersEndpoints(bootstrap, store, peers, monitor, new LeaderProxy(transport));
+    this.members = new MembersEndpoints(bootstrap, store, peers, monitor, leaders);
     this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
     this.placementMetrics = new PlacementMetrics(table);
     this.planner = new PlannerLoop(store, peers, monitor, placementMetrics::observe);

@@ -97,8 +97,13 @@ public final class CommandEndpoints {
   }
 
   private static HttpReply reply(Future<CommandResult> proposed) throws InterruptedException {
+    return reply(proposed, ANSWER_LIMIT);
+  }
+
+  static HttpReply reply(Future<CommandResult> proposed, Duration limit)
+      throws InterruptedException {
     try {
-      return switch (ReplicaFailure.await(proposed, ANSWER_LIMIT)) {
+      return switch (ReplicaFailure.await(proposed, limit)) {
         case CommandResult.Done _ -> HttpReply.text(200, "done");
         case CommandResult.Refused(String reason) -> HttpReply.text(REFUSED, reason);
         case CommandResult.Sealed _ ->
@@ -109,7 +114,7 @@ public final class CommandEndpoints {
     } catch (ReplicaFailure e) {
       return HttpReply.text(UNAVAILABLE, String.valueOf(e.getMessage()));
     } catch (TimeoutException e) {
-      return HttpReply.text(UNAVAILABLE, "not committed within " + ANSWER_LIMIT.toSeconds() + " s");
+      return HttpReply.text(UNAVAILABLE, "not committed within " + limit.toSeconds() + " s");
     }
   }
 

@@ -5,9 +5,13 @@ import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.shard.LeaderRequest;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.model.Ulid;
@@ -16,8 +20,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * The client of these endpoints. The commands are idempotent, so they are retried until the
@@ -35,14 +38,14 @@ record ShardCommands(ShardTable table, PeerClient peers) {
 
   void freeze(ShardReplica replica, Ulid name) throws BackupFailure, InterruptedException {
     command(
-        replica, () -> replica.freeze(name), CommandEndpoints.FREEZE, Map.of("name", "" + name));
+        replica, leader -> leader.freeze(name), CommandEndpoints.FREEZE, Map.of("name", "" + name));
   }
 
   void restore(ShardReplica replica, long upToMs, long newestMs)
       throws BackupFailure, InterruptedException {
     command(
         replica,
-        () -> replica.restore(upToMs, newestMs),
+        leader -> leader.restore(upToMs, newestMs),
         CommandEndpoints.RESTORE,
         Map.of("up_to", "" + upToMs, "newest", "" + newestMs));
   }
@@ -50,7 +53,7 @@ record ShardCommands(ShardTable table, PeerClient peers) {
   void enter(ShardReplica replica, BackupBlock block) throws BackupFailure, InterruptedException {
     command(
         replica,
-        () -> replica.importBlock(block),
+        leader -> leader.importBlock(block),
         CommandEndpoints.ENTER,
         CommandEndpoints.blockParameters(block));
   }
@@ -58,29 +61,36 @@ record ShardCommands(ShardTable table, PeerClient peers) {
   void drop(ShardReplica replica, Ulid block) throws BackupFailure, InterruptedException {
     command(
         replica,
-        () -> replica.dropBlock(block),
+        leader -> leader.dropBlock(block),
         CommandEndpoints.DROP,
         Map.of("ulid", block.toString()));
   }
 
   private void command(
       ShardReplica replica,
-      Supplier<Future<CommandResult>> here,
+      Function<ShardReplica, Future<CommandResult>> here,
       String path,
       Map<String, String> parameters)
       throws BackupFailure, InterruptedException {
+    ShardLeaders leaders = new ShardLeaders(table, peers.transport());
     long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
     while (true) {
       Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
       String failure;
       try {
-        failure =
-            replica.isLeader() ? await(here.get(), left) : ask(replica, path, parameters, left);
-      } catch (IOException | TimeoutException e) {
-        failure = e.toString();
-      }
-      if (failure.isEmpty()) {
-        return;
+        HttpReply reply =
+            leaders.call(
+                LeaderRequest.post(replica.shard(), path, parameters, Repeat.SAFE, left),
+                leader -> CommandEndpoints.reply(here.apply(leader), left));
+        if (reply.status() == 200) {
+          return;
+        }
+        failure = reply.bodyText();
+        if (reply.status() == CommandEndpoints.REFUSED) {
+          throw new BackupFailure(Kind.REFUSED, failure);
+        }
+      } catch (StoreUnavailable e) {
+        failure = e.getMessage();
       }
       if (!path.equals(CommandEndpoints.FREEZE) && replica.storage().isSealedOrReleased()) {
         throw BackupFailure.beingSplit(replica.shard());
@@ -91,35 +101,6 @@ record ShardCommands(ShardTable table, PeerClient peers) {
       }
       Pause.of(PAUSE);
     }
-  }
-
-  /** Returns why the attempt failed, or an empty string on success; so does {@link #ask}. */
-  private static String await(Future<CommandResult> proposed, Duration limit)
-      throws BackupFailure, TimeoutException, InterruptedException {
-    try {
-      return switch (ReplicaFailure.await(proposed, limit)) {
-        case CommandResult.Refused(String why) -> throw new BackupFailure(Kind.REFUSED, why);
-        case CommandResult.Sealed _ -> "the shard is being split";
-        case CommandResult.Done _, CommandResult.Committed _ -> "";
-      };
-    } catch (ReplicaFailure e) {
-      return String.valueOf(e.getMessage());
-    }
-  }
-
-  private String ask(
-      ShardReplica replica, String path, Map<String, String> parameters, Duration limit)
-      throws BackupFailure, IOException, InterruptedException {
-    Member leader = replica.leader();
-    if (leader == null) {
-      return "no leader is known";
-    }
-    CommandAnswer answer = peers.command(leader, replica, path, parameters, limit);
-    return switch (answer.status()) {
-      case 200 -> "";
-      case CommandEndpoints.REFUSED -> throw new BackupFailure(Kind.REFUSED, answer.text());
-      default -> leader.name() + " responded: " + answer.text();
-    };
   }
 
   /** Has a node fetch a block from this node's replica, and polls until it is done. */

@@ -8,17 +8,19 @@ import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
-import io.rafttsdb.node.http.PeerTransport.WrongNode;
+import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.shard.ClusterStore;
-import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.LeaderRequest;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -43,38 +45,38 @@ public final class MembersEndpoints implements AutoCloseable {
   /** Extra time for a forwarded request, on top of the leader's own wait. */
   private static final Duration GRACE = Duration.ofSeconds(25);
 
-  private static final Duration NO_LEADER_PAUSE = Duration.ofMillis(200);
   private static final int RAFT_PORT_OFFSET = 1000;
 
   private final Bootstrap bootstrap;
   private final ShardTable table;
   private final MembershipChanges changes;
   private final PeerClient peers;
-  private final LeaderProxy proxy;
+  private final ShardLeaders leaders;
 
   public MembersEndpoints(
       Bootstrap bootstrap,
       ClusterStore store,
       PeerClient peers,
       PeerMonitor monitor,
-      LeaderProxy proxy) {
+      ShardLeaders leaders) {
     this.bootstrap = bootstrap;
     this.table = store.table();
     this.changes = new MembershipChanges(table, peers, new ReplicaMoves(store, monitor));
     this.peers = peers;
-    this.proxy = proxy;
+    this.leaders = leaders;
   }
 
   public void register(Router.Builder router) {
     router
         .get(MEMBERS_PATH, this::members)
-        .post(MEMBERS_PATH, request -> answer(request, this::add))
+        .post(MEMBERS_PATH, request -> answer(request, Repeat.SAFE, this::add))
         .get(STATUS_PATH, this::status)
-        .add("DELETE", MEMBER_PATH, request -> answer(request, this::remove))
-        .post(REPLACE_PATH, request -> answer(request, this::replace))
-        .post(DRAIN_PATH, request -> answer(request, this::drain))
-        .add("DELETE", DRAIN_PATH, request -> answer(request, this::drain))
-        .post(LEADER_PATH, request -> answer(request, this::moveLeader));
+        // A second removal could hit a namesake, and a second move could undo the first.
+        .add("DELETE", MEMBER_PATH, request -> answer(request, Repeat.NEVER, this::remove))
+        .post(REPLACE_PATH, request -> answer(request, Repeat.SAFE, this::replace))
+        .post(DRAIN_PATH, request -> answer(request, Repeat.SAFE, this::drain))
+        .add("DELETE", DRAIN_PATH, request -> answer(request, Repeat.SAFE, this::drain))
+        .post(LEADER_PATH, request -> answer(request, Repeat.NEVER, this::moveLeader));
   }
 
   /** The identity and the replicas of this node, once it has joined a cluster. */
@@ -99,20 +101,24 @@ public final class MembersEndpoints implements AutoCloseable {
     if (shards.isEmpty()) {
       return HttpReply.unavailable(table.refusal());
     }
-    ShardReplica replica = shards.home();
-    if (replica.isLeader()) {
-      return HttpReply.json(MembersReport.full(peers, shards, changes.text()).toJson());
+    if (shards.home().isLeader()) {
+      return fullReport(shards);
     }
-    Member leader = replica.leader();
-    boolean isLocal = "true".equals(request.parameter("local"));
-    if (!isLocal && leader != null && LeaderProxy.mayPass(request)) {
+    if (!"true".equals(request.parameter("local"))) {
       try {
-        return proxy.pass(request, PeerAddress.of(replica.clusterId(), leader), GRACE);
-      } catch (IOException e) {
+        return leaders.call(
+            LeaderRequest.passed(Placement.HOME_SHARD, request, Repeat.SAFE, GRACE)
+                .withElectionWait(Duration.ZERO),
+            _ -> fullReport(shards));
+      } catch (StoreUnavailable e) {
         // what this node knows is better than nothing
       }
     }
     return HttpReply.json(MembersReport.local(shards).toJson());
+  }
+
+  private HttpReply fullReport(ShardMap shards) throws InterruptedException {
+    return HttpReply.json(MembersReport.full(peers, shards, changes.text()).toJson());
   }
 
   /**
@@ -137,90 +143,61 @@ public final class MembersEndpoints implements AutoCloseable {
     try {
       return HttpReply.of(200, HttpReply.JSON, peers.status(node));
     } catch (IOException e) {
-      return HttpReply.unavailable(name + " does not answer: " + e);
+      return HttpReply.unavailable(name + " does not answer: " + PeerTransport.reason(e));
     }
   }
 
-  private HttpReply answer(HttpRequest request, LeaderAction action) throws InterruptedException {
+  private HttpReply answer(HttpRequest request, Repeat repeat, LeaderAction action)
+      throws InterruptedException {
+    ShardMap shards = table.current();
+    boolean hadNamesake = hasNamesake(request);
     try {
       Duration wait = wait(request);
-      long deadline = System.nanoTime() + wait.toNanos();
-      while (true) {
-        String obstacle = "no leader is known";
-        try {
-          HttpReply reply = tryOnce(request, action, wait);
-          if (reply != null) {
-            return reply;
-          }
-        } catch (ConnectException | WrongNode e) {
-          obstacle = "the leader is unreachable, and no other was elected: " + e.getMessage();
-        }
-        if (System.nanoTime() - deadline >= 0) {
-          return HttpReply.unavailable(obstacle);
-        }
-        Pause.of(NO_LEADER_PAUSE);
+      if (shards.isEmpty()) {
+        return HttpReply.unavailable(table.refusal());
       }
+      int shard = shard(request);
+      if (shards.replica(shard).isEmpty() && shards.placement().row(shard).isEmpty()) {
+        return HttpReply.text(
+            404,
+            "the cluster has no shard " + shard + "; its shards are " + shards.routes().shards());
+      }
+      return leaders.call(
+          LeaderRequest.passed(shard, request, repeat, wait.plus(GRACE)).withElectionWait(wait),
+          leader -> run(action, request, leader, wait));
     } catch (BadParameter e) {
       return HttpReply.text(400, String.valueOf(e.getMessage()));
+    } catch (StoreUnavailable e) {
+      if (repeat == Repeat.SAFE || !e.isUnanswered()) {
+        return HttpReply.unavailable(e.getMessage() + "; try again");
+      }
+      return hadNamesake || hasNamesake(request)
+          ? HttpReply.text(
+              409, // clients repeat after a 503
+              e.getMessage() + "; repeat it only if the list of members still has that name twice")
+          : HttpReply.unavailable(e.getMessage() + "; list the members before you repeat it");
     }
   }
 
-  /** Null while there is no leader or leadership is moving. */
-  private @Nullable HttpReply tryOnce(HttpRequest request, LeaderAction action, Duration wait)
-      throws BadParameter, ConnectException, WrongNode, InterruptedException {
-    ShardReplica replica =
-        (request.path().equals(LEADER_PATH) ? table.replica(request) : table.home()).orElse(null);
-    ShardMap shards = table.current();
-    if (replica == null && shards.hasStoredPlacement()) {
-      return passToHolder(request, shards, wait);
-    }
-    if (replica == null
-        || shards.isEmpty()
-        || !(bootstrap.identity() instanceof Identity.Joined joined)) {
-      return HttpReply.unavailable(table.refusal());
-    }
-    if (replica.isLeader()) {
-      return reply(action.run(request, new LocalNode(joined, replica, shards), wait));
-    }
-    return pass(request, shards, replica.leader(), wait);
+  private boolean hasNamesake(HttpRequest request) {
+    String name = request.segments().getOrDefault("name", "");
+    return table.members().filter(members -> members.named(name).size() > 1).isPresent();
   }
 
-  /** For a shard of which this node has no replica. */
-  private @Nullable HttpReply passToHolder(HttpRequest request, ShardMap shards, Duration wait)
-      throws BadParameter, ConnectException, WrongNode, InterruptedException {
+  private static int shard(HttpRequest request) throws BadParameter {
     String name = ShardTable.SHARD_PARAMETER;
-    int shard =
-        request.parameter(name) == null
-            ? Placement.HOME_SHARD
-            : parsed(name, required(request, name), Integer::valueOf);
-    if (shard != Placement.HOME_SHARD && shards.placement().row(shard).isEmpty()) {
-      return HttpReply.text(
-          404,
-          "the cluster has no shard " + shard + "; its shards are " + shards.routes().shards());
-    }
-    return pass(request, shards, shards.leader(shard), wait);
+    return request.path().equals(LEADER_PATH) && request.parameter(name) != null
+        ? parsed(name, required(request, name), Integer::valueOf)
+        : Placement.HOME_SHARD;
   }
 
-  private @Nullable HttpReply pass(
-      HttpRequest request, ShardMap shards, @Nullable Member leader, Duration wait)
-      throws ConnectException, WrongNode, InterruptedException {
-    if (leader == null) {
-      return null;
-    }
-    if (!LeaderProxy.mayPass(request)) {
-      return HttpReply.unavailable("the leader is changing; try again");
-    }
-    try {
-      return proxy.pass(request, PeerAddress.of(shards.clusterId(), leader), wait.plus(GRACE));
-    } catch (ConnectException | WrongNode e) {
-      throw e; // a stopped or wiped leader did nothing, so its successor can be asked
-    } catch (IOException e) {
-      return HttpReply.unavailable(
-          "the leader "
-              + leader.name()
-              + " did not answer; the change may still be in progress: "
-              + e);
-    }
+  private @Nullable HttpReply run(
+      LeaderAction action, HttpRequest request, ShardReplica leader, Duration wait)
+      throws BadParameter, InterruptedException {
+    ShardMap shards = table.current();
+    return !shards.isEmpty() && bootstrap.identity() instanceof Identity.Joined joined
+        ? reply(action.run(request, new LocalNode(joined, leader, shards), wait))
+        : HttpReply.unavailable(table.refusal());
   }
 
   private static @Nullable HttpReply reply(ChangeResult result) {

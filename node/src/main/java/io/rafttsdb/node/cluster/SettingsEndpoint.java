@@ -5,18 +5,18 @@ import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.config.SettingsText;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.placement.PlacementSettings;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.HolderRelay;
-import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.LeaderRequest;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +50,7 @@ import org.slf4j.LoggerFactory;
  * @param configured the settings that this node's file and flags name
  */
 public record SettingsEndpoint(
-    ShardTable table, LeaderProxy leader, ClusterStore store, SettingsChange configured) {
+    ShardTable table, ShardLeaders leaders, ClusterStore store, SettingsChange configured) {
 
   private static final Logger log = LoggerFactory.getLogger(SettingsEndpoint.class);
 
@@ -72,7 +73,7 @@ public record SettingsEndpoint(
 
   public void register(Router.Builder router) {
     router
-        .get(PATH, new HolderRelay(table, leader.client()).around(PATH, this::present))
+        .get(PATH, new HolderRelay(table, leaders.peers()).around(PATH, this::present))
         .post(PATH, this::change);
   }
 
@@ -243,13 +244,17 @@ public record SettingsEndpoint(
   /** Makes the change if this node leads, and otherwise forwards the request to the leader. */
   public HttpReply change(HttpRequest request, SettingsChange change)
       throws IOException, InterruptedException {
-    ShardReplica replica = table.home().orElse(null);
-    if (replica == null) {
-      return HttpReply.unavailable(table.refusal());
+    try {
+      return leaders.call(
+          LeaderRequest.passed(Placement.HOME_SHARD, request, Repeat.SAFE, CHANGE_LIMIT),
+          leader -> configure(leader, change));
+    } catch (StoreUnavailable e) {
+      return askAgain(String.valueOf(e.getMessage()));
     }
-    if (!replica.isLeader()) {
-      return pass(request, replica);
-    }
+  }
+
+  private @Nullable HttpReply configure(ShardReplica replica, SettingsChange change)
+      throws IOException, InterruptedException {
     try {
       CommandResult result =
           ReplicaFailure.await(
@@ -262,7 +267,7 @@ public record SettingsEndpoint(
           ? HttpReply.unavailable(reason)
           : present(replica.storage());
     } catch (ReplicaFailure e) {
-      return askAgain(String.valueOf(e.getMessage()));
+      return ShardLeaders.isOutgoing(replica) ? null : askAgain(String.valueOf(e.getMessage()));
     } catch (TimeoutException e) {
       return askAgain("the settings change timed out after " + CHANGE_LIMIT.toSeconds() + " s");
     }
@@ -270,19 +275,5 @@ public record SettingsEndpoint(
 
   private static HttpReply askAgain(String failure) {
     return HttpReply.unavailable(failure + "; it is safe to retry");
-  }
-
-  private HttpReply pass(HttpRequest request, ShardReplica replica) throws InterruptedException {
-    Member to = replica.leader();
-    if (to == null || !LeaderProxy.mayPass(request)) {
-      return HttpReply.unavailable("no leader is known; try again");
-    }
-    try {
-      PeerAddress address = PeerAddress.of(replica.clusterId(), to);
-      return LeaderProxy.awaitAnswer(
-          replica, to, () -> leader.pass(request, address, CHANGE_LIMIT));
-    } catch (IOException e) {
-      return askAgain("the leader " + to.name() + " did not answer: " + e);
-    }
   }
 }

@@ -85,6 +85,11 @@ public record HttpReply(
     return new HttpReply(status, contentType, Map.of(), new Streamed(writer));
   }
 
+  /** The body without surrounding white space; empty if it is streamed. */
+  public String bodyText() {
+    return body instanceof Bytes(byte[] bytes) ? new String(bytes, UTF_8).strip() : "";
+  }
+
   public HttpReply withHeader(String name, String value) {
     return withHeaders(Map.of(name, value));
   }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.http;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
@@ -14,6 +15,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -89,7 +91,7 @@ public final class PeerTransport implements AutoCloseable {
 
   /**
    * Sends a request over a kept connection, and waits for the reply. It is never sent twice; after
-   * a {@link java.net.ConnectException} it was not sent at all.
+   * a {@link ConnectException} it was not sent at all.
    */
   public PeerReply call(PeerRequest request) throws IOException, InterruptedException {
     return await(startCall(request));
@@ -126,6 +128,24 @@ public final class PeerTransport implements AutoCloseable {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
     }
+  }
+
+  /** Whether a {@link #call} that failed so has not reached the node that it was for. */
+  public static boolean isUndelivered(IOException failure) {
+    return failure instanceof ConnectException
+        || (failure instanceof WrongNode wrong && wrong.isRefusal);
+  }
+
+  /** Why a request failed, for users. A wrapping exception has a class name in its message. */
+  public static String reason(IOException failure) {
+    Throwable cause = failure;
+    while (cause.getCause() instanceof Throwable inner
+        && String.valueOf(cause.getMessage()).contains(inner.getClass().getName())) {
+      cause = inner;
+    }
+    return Objects.requireNonNullElse(
+        cause.getMessage(),
+        failure instanceof ConnectException ? "it can't be reached" : "the connection failed");
   }
 
   private PeerConnections nearestConnections() {
@@ -224,7 +244,7 @@ public final class PeerTransport implements AutoCloseable {
           log.warn("{}", message);
         }
       }
-      throw new WrongNode(message);
+      throw new WrongNode(message, from != null && status == 503);
     }
   }
 
@@ -254,8 +274,12 @@ public final class PeerTransport implements AutoCloseable {
   public static final class WrongNode extends IOException {
     private static final long serialVersionUID = 1L;
 
-    WrongNode(String message) {
+    /** Whether another node has refused the request. A proxy may have delivered it. */
+    private final boolean isRefusal;
+
+    WrongNode(String message, boolean isRefusal) {
       super(message);
+      this.isRefusal = isRefusal;
     }
   }
 }

@@ -9,7 +9,7 @@ import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
-import io.rafttsdb.node.shard.LeaderProxy.LeaderChanged;
+import io.rafttsdb.node.shard.LeaderChanged;
 import io.rafttsdb.node.shard.LeaderSearch;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
@@ -18,7 +18,7 @@ import io.rafttsdb.raft.Urgency;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.Snappy;
 import java.io.IOException;
-import java.net.ConnectException;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -222,25 +222,29 @@ final class LeaderForwarder {
   /** A write that is on its way to the leader. */
   record Forwarded(LeaderSearch search, Member member, CompletableFuture<PeerReply> call) {
 
-    /** The leader's response, or 503 if there is none; null if the search for it goes on. */
-    @Nullable WriteReply await() throws LeaderChanged, InterruptedException {
+    /**
+     * The leader's response; null if nothing was stored, and the search for it goes on.
+     *
+     * @throws IOException if the samples may have been stored
+     */
+    @Nullable WriteReply await() throws IOException, InterruptedException {
       try {
         PeerReply reply = PeerTransport.await(call);
         if (reply.header(HANDED_OVER_HEADER) != null) {
-          throw new LeaderChanged(member);
+          throw new LeaderChanged();
         }
         return search.continuesAfter(member, reply) ? null : relayed(reply);
       } catch (LeaderChanged e) {
         throw e;
       } catch (IOException e) {
-        if (search.continuesAfter(member, e)) {
+        search.failed(member, e);
+        if (e instanceof HttpTimeoutException) {
+          return unanswered(e);
+        }
+        if (PeerTransport.isUndelivered(e)) {
           return null;
         }
-        return e instanceof ConnectException
-            ? named(
-                WriteReply.unavailable(
-                    "the leader " + search.addressOf(member) + " can't be reached"))
-            : unanswered(e);
+        throw e;
       }
     }
 
@@ -259,7 +263,7 @@ final class LeaderForwarder {
               "the leader "
                   + search.addressOf(member)
                   + " did not answer; the samples may have been stored, and retrying is safe: "
-                  + failure));
+                  + PeerTransport.reason(failure)));
     }
 
     private WriteReply named(WriteReply reply) {

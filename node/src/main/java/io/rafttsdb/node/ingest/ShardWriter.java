@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import static io.rafttsdb.node.ingest.LeaderWait.READY_WAIT;
+import static io.rafttsdb.node.shard.LeaderWait.READY_WAIT;
 import static io.rafttsdb.node.shard.Placement.HOME_SHARD;
 
 import io.rafttsdb.node.admission.HeadGauge;
@@ -20,8 +20,10 @@ import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.node.relabel.RelabelRules;
-import io.rafttsdb.node.shard.LeaderProxy.LeaderChanged;
+import io.rafttsdb.node.shard.LeaderChanged;
+import io.rafttsdb.node.shard.LeaderHints;
 import io.rafttsdb.node.shard.LeaderSearch;
+import io.rafttsdb.node.shard.LeaderWait;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -34,6 +36,7 @@ import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -85,6 +88,7 @@ public final class ShardWriter {
   private final BlockingQueue<RequestDecoder> decoders;
   private final LogAppender appender;
   private final OptionalMetadata optionalMetadata;
+  private final LeaderWait leaderWait = new LeaderWait();
 
   private static final int REWRITERS_MAX = 1_000;
 
@@ -283,9 +287,16 @@ public final class ShardWriter {
     try {
       WriteReply reply = sent.await();
       return reply != null ? reply : searchOn(write, sent.search());
-    } catch (LeaderChanged e) {
-      return appendOrForward(write).retried();
+    } catch (IOException e) {
+      return repeat(write, sent.search(), e);
     }
+  }
+
+  /** Writes are idempotent. A node that stops may close a connection under a new request. */
+  private WriteReply repeat(Write write, LeaderSearch search, IOException failure)
+      throws InterruptedException {
+    return (failure instanceof LeaderChanged ? appendOrForward(write) : searchOn(write, search))
+        .retried();
   }
 
   /** {@code rulesChecksum} is as {@link LeaderForwarder#RULES_HEADER} has it. */
@@ -294,7 +305,7 @@ public final class ShardWriter {
       throws InterruptedException {
     ShardMap shards = table.current();
     if (shards.isEmpty()) {
-      return WriteReply.unavailable(notReady());
+      return WriteReply.unavailable(notReady()).withHeader(LeaderHints.HEADER, "");
     }
     if (shard < 0) {
       return WriteReply.refused(400, "the cluster has no shard " + shard);
@@ -507,8 +518,9 @@ public final class ShardWriter {
       return WriteReply.unavailable(notReady());
     }
     ShardReplica replica = shards.replica(write.shard).orElse(null);
-    if (replica != null && shards.hasStoredPlacement()) {
-      LeaderWait.awaitSuccessor(replica, write.deadlineNanos);
+    // A write that this node forwards waits only once it has found no leader.
+    if (replica != null && (write.isForwarded || replica.membership().isTransferring())) {
+      boolean _ = leaderWait.awaitSuccessor(replica, write.deadlineNanos);
     }
     if (replica == null || !replica.isLeader()) {
       return write.isForwarded
@@ -543,11 +555,10 @@ public final class ShardWriter {
   private WriteReply afterFailure(
       Write write, ShardMap shards, ShardReplica replica, Exception failure)
       throws InterruptedException {
-    boolean hasSuccessor = false;
-    if (shards.hasStoredPlacement()) {
-      LeaderWait.awaitSuccessor(replica, write.deadlineNanos);
-      hasSuccessor = !replica.isLeader() && replica.leader() != null;
+    if (leaderWait.awaitSuccessor(replica, write.deadlineNanos) && replica.isLeader()) {
+      return appendOrForward(write).retried(); // the transfer has failed
     }
+    boolean hasSuccessor = !replica.isLeader() && replica.leader() != null;
     if (!hasSuccessor && !(failure instanceof NotLeader)) {
       return WriteReply.unavailable(failure);
     }
@@ -563,7 +574,9 @@ public final class ShardWriter {
   private WriteReply forward(Write write, LeaderSearch search) throws InterruptedException {
     Member leader = search.next();
     if (leader == null) {
-      return WriteReply.unavailable(ShardLeaders.noLeader(table.current(), write.shard));
+      return awaitLeader(write, search)
+          ? appendOrForward(write)
+          : WriteReply.unavailable(search.obstacle());
     }
     Duration left = Duration.ofNanos(Math.max(0, write.deadlineNanos - System.nanoTime()));
     if (left.isZero()) {
@@ -571,18 +584,28 @@ public final class ShardWriter {
           "the write timed out before it could be forwarded to the leader; retry it");
     }
     write.budget.charge(write.body.compressingBytes());
-    boolean hasLeaderChanged = false;
+    IOException failure = null;
     try {
       WriteReply reply = forwarder.forward(search, leader, write.rules, write.body, left).await();
       if (reply != null) {
         return reply;
       }
-    } catch (LeaderChanged e) {
-      hasLeaderChanged = true; // writes are idempotent
+    } catch (IOException e) {
+      failure = e;
     } finally {
       write.budget.release(write.body.compressingBytes());
     }
-    return hasLeaderChanged ? appendOrForward(write).retried() : searchOn(write, search);
+    return failure != null ? repeat(write, search, failure) : searchOn(write, search);
+  }
+
+  /** After a search in vain: whether the local replica learns of a leader that it has missed. */
+  private boolean awaitLeader(Write write, LeaderSearch search) throws InterruptedException {
+    ShardReplica replica = table.current().replica(write.shard).orElse(null);
+    if (replica == null || System.nanoTime() - write.deadlineNanos >= 0) {
+      return false;
+    }
+    return leaderWait.awaitSuccessor(replica, write.deadlineNanos)
+        || (replica.leader() instanceof Member leader && !search.hasAsked(leader));
   }
 
   /** After a member has turned the write away, perhaps because it has handed over to this node. */

@@ -98,9 +98,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
   }
 
   public String text() {
-    return http.body() instanceof HttpReply.Bytes(byte[] bytes)
-        ? new String(bytes, UTF_8).strip()
-        : "";
+    return http.bodyText();
   }
 
   HttpReply plain() {

@@ -5,7 +5,8 @@ import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.LeaderRequest;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one admin request on the leaders of all pieces concurrently. What a shard does before its
@@ -47,7 +49,7 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
       return cover(shards, Piece.WHOLE, false);
     }
     int shard = ShardTable.shardOf(request);
-    if (LeaderProxy.wasPassed(request)) {
+    if (LeaderRequest.wasPassed(request)) {
       ShardReplica replica = shards.replica(shard).orElse(null);
       return replica == null || (shards.hasStoredPlacement() && !replica.isLeader())
           ? ShardLeaders.misdirected(shards, shard)
@@ -136,21 +138,25 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
   }
 
   private HttpReply attempt(int shard) throws ApiError, InterruptedException {
-    ShardReplica replica = leaders.table().current().replica(shard).orElse(null);
-    if (replica != null && replica.isLeader()) {
-      return !replica.storage().isSealedOrReleased() && work.run(replica)
-          ? HttpReply.noContent()
-          : HttpReply.text(ShardLeaders.SEALED, "shard " + shard + " is being split");
-    }
-    if (!LeaderProxy.mayPass(request)) {
-      throw ApiError.unavailable("no leader of shard " + shard + " is known; try again");
-    }
+    HttpRequest named = request.with(ShardTable.SHARD_PARAMETER, List.of(Integer.toString(shard)));
     try {
-      return leaders
-          .send(shard, LeaderProxy.passed(request, limit))
-          .relayed(List.of("Retry-After"));
+      // An unanswered delete may yet arrive, and take samples that were written after our 204.
+      return leaders.call(LeaderRequest.passed(shard, named, Repeat.NEVER, limit), this::run);
     } catch (StoreUnavailable e) {
       throw ApiError.unavailable(e.getMessage() + "; retrying is safe");
+    }
+  }
+
+  private @Nullable HttpReply run(ShardReplica leader) throws ApiError, InterruptedException {
+    try {
+      return !leader.storage().isSealedOrReleased() && work.run(leader)
+          ? HttpReply.noContent()
+          : HttpReply.text(ShardLeaders.SEALED, "shard " + leader.shard() + " is being split");
+    } catch (ApiError e) {
+      if (e.type() == ApiError.Type.UNAVAILABLE && ShardLeaders.isOutgoing(leader)) {
+        return null;
+      }
+      throw e;
     }
   }
 }

@@ -2,7 +2,8 @@ package io.rafttsdb.node.replica;
 
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerReply;
+import io.rafttsdb.node.shard.LeaderRequest;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.JsonObject;
@@ -13,6 +14,7 @@ import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 
 /** Both sides of the request with which a node asks a shard's leader for a copy. */
 final class CopyEndpoint {
@@ -30,6 +32,10 @@ final class CopyEndpoint {
     if (receiver == null) {
       return HttpReply.text(400, "the parameter member is missing");
     }
+    return offer(leader, receiver);
+  }
+
+  private static HttpReply offer(ShardReplica leader, String receiver) throws InterruptedException {
     try {
       ReplicaCopy.Offer offer = ReplicaCopy.offer(leader, receiver, BARRIER_LIMIT);
       return HttpReply.json(
@@ -45,22 +51,18 @@ final class CopyEndpoint {
 
   static Answer ask(ShardLeaders leaders, int shard, Member self)
       throws IOException, InterruptedException {
-    PeerReply reply;
+    LeaderRequest request =
+        LeaderRequest.post(shard, PATH, Map.of("member", self.id()), Repeat.SAFE, ANSWER_LIMIT);
+    HttpReply reply;
     try {
-      reply =
-          leaders.send(
-              shard, ShardLeaders.Request.post(PATH + "?member=" + self.id(), ANSWER_LIMIT));
+      reply = leaders.call(request, leader -> offer(leader, self.id()));
     } catch (StoreUnavailable e) {
       throw new IOException(e.getMessage(), e);
     }
     if (reply.status() != 200) {
-      throw new IOException(
-          "the leader answered "
-              + reply.status()
-              + ": "
-              + new String(reply.body(), StandardCharsets.UTF_8).strip());
+      throw new IOException("the leader answered " + reply.status() + ": " + reply.bodyText());
     }
-    JsonObject json = JsonObject.parse(reply.body());
+    JsonObject json = JsonObject.parse(reply.bodyText().getBytes(StandardCharsets.UTF_8));
     return new Answer(
         json.text("leader"),
         new ReplicaCopy.Offer(json.bool("member"), json.number("index"), json.bool("snapshot")));

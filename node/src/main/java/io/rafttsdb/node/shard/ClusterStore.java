@@ -1,15 +1,13 @@
 package io.rafttsdb.node.shard;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.AppendResult;
@@ -142,24 +140,23 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
       throw new StoreUnavailable(
           "not all members support rules yet: upgrade those that have an older version");
     }
-    if (local != null && local.isLeader()) {
-      return read(take(local, transaction));
-    }
     byte[] entry = CommandCodec.encode(new LogCommand.Commit(transaction));
     // The leader's HTTP server may drop so large a body, which would look like an outage; and a
     // leader of release 0.1.0 would step down over it.
     if (entry.length > ShardReplica.COMMAND_BYTES_MAX) {
       throw new IllegalArgumentException(TOO_LARGE);
     }
-    ShardLeaders.Request request =
-        new ShardLeaders.Request(
-            "POST",
-            PATH + "?" + REASONS_PARAMETER + "=true",
-            Map.of("Content-Type", HttpReply.BINARY),
-            entry,
-            LIMIT);
-    PeerReply response = new ShardLeaders(table, peers).send(shard, request);
-    return read(new Answer(response.status(), new String(response.body(), UTF_8).strip()));
+    // A second attempt at a change would conflict with the first, or undo a later one.
+    Repeat repeat =
+        transaction.conditions().isEmpty() && transaction.changes().isEmpty()
+            ? Repeat.SAFE
+            : Repeat.NEVER;
+    LeaderRequest request =
+        LeaderRequest.post(shard, PATH, Map.of(REASONS_PARAMETER, "true"), repeat, LIMIT);
+    HttpReply reply =
+        new ShardLeaders(table, peers)
+            .call(request.withBody(entry), leader -> take(leader, transaction).toReply());
+    return read(new Answer(reply.status(), reply.bodyText()));
   }
 
   /**
@@ -169,6 +166,10 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   private record Answer(int status, String text) {
     static final Answer SEALED =
         new Answer(ShardLeaders.SEALED, "the shard is being split; try again later");
+
+    HttpReply toReply() {
+      return HttpReply.text(status, text);
+    }
   }
 
   private static Committed read(Answer answer) throws StoreUnavailable {
@@ -180,7 +181,9 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
       }
       case OVERTAKEN -> new Committed(false, 0, List.of());
       case REFUSED -> throw new IllegalArgumentException(answer.text);
-      default -> throw new StoreUnavailable(answer.text, answer.status == ShardLeaders.SEALED);
+      case ShardLeaders.SEALED ->
+          throw new StoreUnavailable(answer.text, StoreUnavailable.Kind.SEALED);
+      default -> throw new StoreUnavailable(answer.text);
     };
   }
 
@@ -247,7 +250,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     }
     int shard = ShardTable.shardOf(request);
     ShardReplica replica = shards.replica(shard).orElse(null);
-    if (replica == null || !replica.isLeader()) {
+    if (replica == null || !LeaderWait.leads(replica, System.nanoTime() + LIMIT.toNanos())) {
       return ShardLeaders.misdirected(shards, shard);
     }
     Answer answer = take(replica, transaction);

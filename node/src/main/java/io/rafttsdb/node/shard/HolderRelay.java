@@ -53,7 +53,7 @@ public record HolderRelay(ShardTable table, PeerTransport peers) {
         }
         failures.add(holder.name() + ": status " + answer.statusCode());
       } catch (IOException e) {
-        failures.add(holder.name() + ": " + e);
+        failures.add(holder.name() + ": " + PeerTransport.reason(e));
       }
     }
     return HttpReply.unavailable(

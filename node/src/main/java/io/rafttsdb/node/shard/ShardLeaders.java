@@ -1,19 +1,24 @@
 package io.rafttsdb.node.shard;
 
+import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
-import java.util.function.Function;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Calls the leader of a shard, whether or not this node has a replica of it. Thread-safe. */
+/**
+ * Takes every request but a sender's write to the leader of a shard, whether or not this node has a
+ * replica of it, and follows a change of leader. Thread-safe.
+ */
 public record ShardLeaders(ShardTable table, PeerTransport peers) {
 
   /** The status with which a node says that it does not lead a shard, and has done nothing. */
@@ -22,73 +27,137 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   /** The status with which a leader tells another node that its shard is sealed or released. */
   public static final int SEALED = 423;
 
-  /**
-   * A request for a leader.
-   *
-   * @param target the path with any query; the shard is added to it
-   * @param limit for each member that is asked
-   */
-  @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-  public record Request(
-      String method, String target, Map<String, String> headers, byte[] body, Duration limit) {
-
-    public static Request post(String target, Duration limit) {
-      return new Request("POST", target, Map.of(), new byte[0], limit);
-    }
-
-    private PeerRequest to(PeerAddress leader, int shard, PeerRequest.Watch watch) {
-      String query = (target.contains("?") ? "&" : "?") + ShardTable.SHARD_PARAMETER + "=" + shard;
-      return new PeerRequest(leader, method, target + query, headers, body, limit, watch);
-    }
-  }
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** The work of a request, for when this node is the leader. */
   @FunctionalInterface
-  public interface Local<T, E extends Exception> {
-    T run(ShardReplica leader) throws E, InterruptedException;
+  public interface Local<E extends Exception> {
+    /** Null leaves the request to the next leader. */
+    @Nullable HttpReply run(ShardReplica leader) throws E, InterruptedException;
   }
 
-  /** Does the work here if this node leads the shard, and otherwise {@linkplain #send sends} it. */
-  public <T, E extends Exception> T call(
-      int shard, Local<T, E> local, Request request, Function<PeerReply, T> reader)
-      throws E, StoreUnavailable, InterruptedException {
-    ShardReplica replica = table.current().replica(shard).orElse(null);
-    return replica != null && replica.isLeader()
-        ? local.run(replica)
-        : reader.apply(send(shard, request));
+  /** Whether a replica has lost its leadership, or is handing it over. */
+  public static boolean isOutgoing(ShardReplica leader) {
+    return leader.membership().isTransferring() || !leader.isLeader();
   }
 
   /**
-   * Sends a request to the member that leads the shard, going past those that answer 421 or refuse
-   * the connection. It does not wait for an election, and the request is executed at most once.
+   * Does the work here if this node leads the shard, and otherwise returns the leader's answer.
    *
-   * @throws StoreUnavailable if no leader was found, or it did not answer
+   * @throws StoreUnavailable if no leader was found in time, or it did not answer
    */
-  public PeerReply send(int shard, Request request) throws StoreUnavailable, InterruptedException {
-    ShardMap shards = table.current();
-    if (shards.isEmpty()) {
-      throw new StoreUnavailable(table.refusal());
-    }
-    LeaderSearch search = new LeaderSearch(shards, shard);
-    for (Member asked = search.next(); asked != null; asked = search.next()) {
-      PeerAddress address = search.addressOf(asked);
+  public <E extends Exception> HttpReply call(LeaderRequest request, Local<E> local)
+      throws E, StoreUnavailable, InterruptedException {
+    long deadlineNanos = System.nanoTime() + request.limit().toNanos();
+    long waitLeftNanos = request.electionWait().toNanos();
+    while (true) {
+      ShardMap shards = table.current();
+      if (shards.isEmpty()) {
+        throw new StoreUnavailable(table.refusal());
+      }
+      long beginNanos = System.nanoTime();
+      ShardReplica replica = shards.replica(request.shard()).orElse(null);
       try {
-        PeerReply reply = peers.call(request.to(address, shard, search.whileLeading(asked)));
-        if (!search.continuesAfter(asked, reply)) {
+        HttpReply reply =
+            replica != null && LeaderWait.leads(replica, deadlineNanos)
+                ? local.run(replica)
+                : send(shards, request, deadlineNanos);
+        if (reply != null) {
           return reply;
         }
+        if (isOver(deadlineNanos)) {
+          throw new StoreUnavailable("the leader changed, and no time was left to ask the next");
+        }
+      } catch (NotFound e) {
+        // A leader that dies at work has not used up the wait for its successor.
+        waitLeftNanos -= RETRY_PAUSE.toNanos() + (e.wasSent ? 0 : System.nanoTime() - beginNanos);
+        if (waitLeftNanos < 0 || isOver(deadlineNanos)) {
+          throw new StoreUnavailable(String.valueOf(e.getMessage()));
+        }
+      }
+      Pause.of(RETRY_PAUSE);
+    }
+  }
+
+  private static boolean isOver(long deadlineNanos) {
+    return deadlineNanos - System.nanoTime() <= RETRY_PAUSE.toNanos();
+  }
+
+  /** A search has ended without an answer, and another may be started. */
+  private static final class NotFound extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    private final boolean wasSent;
+
+    NotFound(String reason, boolean wasSent) {
+      super(reason, null, false, false);
+      this.wasSent = wasSent;
+    }
+  }
+
+  /** One search. Null if a new leader is known, and may be asked. */
+  private @Nullable HttpReply send(ShardMap shards, LeaderRequest request, long deadlineNanos)
+      throws NotFound, StoreUnavailable, InterruptedException {
+    if (request.goesBack()) {
+      return misdirected(shards, request.shard());
+    }
+    if (request.hasTooManyHops()) {
+      throw new StoreUnavailable("the leader is changing");
+    }
+    LeaderSearch search = new LeaderSearch(shards, request.shard());
+    boolean wasSent = false;
+    for (Member asked = search.next(); asked != null; asked = search.next()) {
+      try {
+        PeerReply reply = ask(search, asked, request, deadlineNanos);
+        if (!search.continuesAfter(asked, reply)) {
+          return reply.relayed(List.of("Retry-After"));
+        }
       } catch (IOException e) {
-        if (!search.continuesAfter(asked, e)) {
-          throw new StoreUnavailable(
-              "the leader of shard " + shard + ", " + asked.name() + ", did not answer: " + e);
+        if (e instanceof LeaderChanged && request.repeat() == Repeat.SAFE) {
+          return null;
+        }
+        search.failed(asked, e);
+        wasSent |= !PeerTransport.isUndelivered(e);
+        if (wasSent && (request.repeat() == Repeat.NEVER || isOver(deadlineNanos))) {
+          throw unanswered(request, asked, e);
+        }
+        if (request.shard() == Placement.HOME_SHARD || !shards.hasStoredPlacement()) {
+          break; // the local replica learns of the next leader as soon as any other
         }
       }
     }
-    throw new StoreUnavailable(noLeader(shards, shard));
+    if (shards.replica(request.shard()).filter(ShardReplica::isLeader).isPresent()) {
+      return null;
+    }
+    throw new NotFound(search.obstacle(), wasSent);
   }
 
-  /** Why a search has found nobody. */
-  public static String noLeader(ShardMap shards, int shard) {
+  private PeerReply ask(
+      LeaderSearch search, Member member, LeaderRequest request, long deadlineNanos)
+      throws IOException, InterruptedException {
+    PeerAddress address = search.addressOf(member);
+    PeerRequest.Watch watch =
+        switch (request.repeat()) {
+          case SAFE -> search.whileLeading(member);
+          case NEVER -> new FormerLeaderWatch(search.whileLeading(member), peers, address);
+        };
+    Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+    return peers.call(request.to(address, left, watch));
+  }
+
+  private static StoreUnavailable unanswered(
+      LeaderRequest request, Member leader, IOException failure) {
+    return new StoreUnavailable(
+        "the leader of shard "
+            + request.shard()
+            + ", "
+            + leader.name()
+            + ", did not answer, and may have carried out the request: "
+            + PeerTransport.reason(failure),
+        StoreUnavailable.Kind.UNANSWERED);
+  }
+
+  static String noLeader(ShardMap shards, int shard) {
     return "no leader is known" + (shards.hasStoredPlacement() ? " for shard " + shard : "");
   }
 

@@ -7,19 +7,30 @@ package io.rafttsdb.node.shard;
 public final class StoreUnavailable extends Exception {
   private static final long serialVersionUID = 1L;
 
-  private final boolean isSealed;
-
-  public StoreUnavailable(String reason) {
-    this(reason, false);
+  enum Kind {
+    SEALED,
+    UNANSWERED,
+    OTHER
   }
 
-  StoreUnavailable(String reason, boolean isSealed) {
+  private final Kind kind;
+
+  public StoreUnavailable(String reason) {
+    this(reason, Kind.OTHER);
+  }
+
+  StoreUnavailable(String reason, Kind kind) {
     super(reason, null, false, false);
-    this.isSealed = isSealed;
+    this.kind = kind;
   }
 
   /** Whether a split has closed the shard to samples. Nothing was committed then. */
   public boolean isSealed() {
-    return isSealed;
+    return kind == Kind.SEALED;
+  }
+
+  /** Whether a leader may have executed the request, and its answer is missing. */
+  public boolean isUnanswered() {
+    return kind == Kind.UNANSWERED;
   }
 }
