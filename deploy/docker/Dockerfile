@@ -18,7 +18,7 @@ WORKDIR /var/lib/raft-tsdb
 VOLUME /var/lib/raft-tsdb
 # HTTP (writes, queries, /metrics, the nodes' forwarding) and Raft.
 EXPOSE 9090 10090
-# A stop takes a snapshot first; give it more than Docker's 10 s (compose.yaml has stop_grace_period).
+# A stop hands over and takes a snapshot, in up to 25 s; give it more than Docker's 10 s (compose.yaml has stop_grace_period).
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s CMD ["/opt/raft-tsdb/ready"]
 ENTRYPOINT ["/opt/raft-tsdb/raft-tsdb"]

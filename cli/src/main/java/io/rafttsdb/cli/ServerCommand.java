@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.cluster.Resignation;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigError;
@@ -72,7 +73,7 @@ final class ServerCommand implements Callable<Integer> {
   private static final String PATIENCE = "30s";
 
   /** After this the process exits even if the node has not stopped; its data is crash-safe. */
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
+  private static final Duration STOP_LIMIT = Resignation.LIMIT.plusSeconds(20);
 
   @Option(
       names = "--config",
@@ -386,7 +387,7 @@ final class ServerCommand implements Callable<Integer> {
         .daemon()
         .name("close")
         .start(() -> {
-          node.close();
+          node.handOverAndClose();
           afterwards.run();
           closed.countDown();
         });

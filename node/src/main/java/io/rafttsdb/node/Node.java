@@ -24,6 +24,7 @@ import io.rafttsdb.node.cluster.MembersEndpoints;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerMonitor;
 import io.rafttsdb.node.cluster.PlannerLoop;
+import io.rafttsdb.node.cluster.Resignation;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.cluster.ShardMembershipReconciler;
 import io.rafttsdb.node.cluster.SnapshotEndpoints;
@@ -531,9 +532,21 @@ public final class Node implements AutoCloseable {
     return server.address();
   }
 
-  /** Stops accepting requests, takes a snapshot and closes the log. Idempotent. */
+  /** A planned stop: like {@link #close}, after other nodes have taken over its shards. */
+  public void handOverAndClose() {
+    closeAfter(new Resignation(table, peers)::run);
+  }
+
+  /**
+   * Stops accepting requests, takes a snapshot and closes the log. The shards that this node leads
+   * need an election, as after its death. Idempotent.
+   */
   @Override
   public void close() {
+    closeAfter(() -> {});
+  }
+
+  private void closeAfter(Runnable handOver) {
     synchronized (this) {
       if (closed) {
         return;
@@ -541,10 +554,11 @@ public final class Node implements AutoCloseable {
       closed = true;
     }
     // An interrupt of the caller would close the storage under Ratis's apply thread.
-    CompletableFuture.runAsync(this::stop, Thread.ofPlatform().name("node-stop")::start).join();
+    CompletableFuture.runAsync(() -> stop(handOver), Thread.ofPlatform().name("node-stop")::start).join();
   }
 
-  private void stop() {
+  private void stop(Runnable handOver) {
+    table.stopping(); // so that nodes that stop together do not hand over to each other
     readyWatch.close();
     raft.interrupt();
     backupSchedule.close();
@@ -561,6 +575,7 @@ public final class Node implements AutoCloseable {
     if (self != null) {
       self.close();
     }
+    handOver.run(); // after the jobs that move leaders, and while writes can still be redirected
     server.close(HTTP_CLOSE_LIMIT);
     transport.close();
     tracker.close();

@@ -190,6 +190,13 @@ public final class NodesInProcess implements AutoCloseable {
     return host + ":" + ports.get(2 * node + 1);
   }
 
+  /** As at SIGTERM. */
+  public void handOverAndStop(int node) {
+    Objects.requireNonNull(nodes[node], "not running").handOverAndClose();
+    nodes[node] = null;
+  }
+
+  /** To the other nodes this is a death: no shard is handed over. */
   public void stop(int node) {
     Node running = nodes[node];
     if (running != null) {

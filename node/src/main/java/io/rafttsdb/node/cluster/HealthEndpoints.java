@@ -17,10 +17,7 @@ public record HealthEndpoints(ShardTable table) {
   /** States that a Ratis division never leaves. */
   private static final Set<String> DEAD = Set.of("CLOSING", "CLOSED", "EXCEPTION");
 
-  /**
-   * Prometheus's header for why it is not ready. Always false here: a stopping node no longer
-   * answers.
-   */
+  /** Prometheus's header for why it is not ready. */
   private static final String STOPPING_HEADER = "X-Prometheus-Stopping";
 
   public void register(Router.Builder router) {
@@ -54,6 +51,6 @@ public record HealthEndpoints(ShardTable table) {
     return reason.isEmpty()
         ? HttpReply.text(200, "raft-tsdb is Ready.")
         : HttpReply.text(503, "raft-tsdb is not ready: " + reason)
-            .withHeader(STOPPING_HEADER, "false");
+            .withHeader(STOPPING_HEADER, Boolean.toString(table.isStopping()));
   }
 }

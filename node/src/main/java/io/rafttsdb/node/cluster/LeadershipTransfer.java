@@ -1,13 +1,20 @@
 package io.rafttsdb.node.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.RaftGroupAdmin.Contact;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,6 +29,12 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
   private static final Logger log = LoggerFactory.getLogger(LeadershipTransfer.class);
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final Duration TRANSFER_LIMIT = Duration.ofSeconds(3);
+
+  /** A voter that has missed heartbeats for so long would only let a question time out. */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
+
+  private static final Comparator<NodeState> BY_FITNESS =
+      Comparator.comparing(NodeState::hasRoom).thenComparingInt(NodeState::priority);
 
   /** The other voters, or only the one that has this name. */
   List<Member> others(@Nullable String name) {
@@ -66,6 +79,45 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
     } catch (ReplicaFailure e) {
       log.info(
           "transferring the leadership of shard {} failed: {}", replica.shard(), e.getMessage());
+    }
+  }
+
+  /**
+   * For a node that stops. Returns once another node leads, or no other voter is ready; the caller
+   * limits the time by an interrupt.
+   */
+  void resign() throws InterruptedException {
+    long committed = replica.status().commitIndex();
+    Map<String, Contact> contacts = replica.membership().contacts();
+    List<Member> candidates = new ArrayList<>(others(null));
+    candidates.removeIf(each ->
+        !(contacts.get(each.id()) instanceof Contact contact)
+            || contact.silentMs() > SILENCE_MAX.toMillis());
+    Collections.rotate(candidates, replica.shard()); // spreads the shards over equal voters
+    while (replica.isLeader()) {
+      Map<Member, NodeState> states =
+          peers.states(replica.clusterId(), candidates, replica.shard(), _ -> {});
+      states.values().removeIf(state -> !state.isReady() || !state.runs());
+      candidates.retainAll(states.keySet());
+      if (candidates.isEmpty()) {
+        return;
+      }
+      states.values().removeIf(state -> state.appliedIndex() < committed);
+      Optional<Member> best =
+          candidates.stream()
+              .filter(states::containsKey)
+              .max(Comparator.comparing(each -> requireNonNull(states.get(each)), BY_FITNESS));
+      if (best.isPresent()) {
+        try {
+          replica.membership().transfer(best.get(), TRANSFER_LIMIT);
+          log.info("shard {}: {} leads now", replica.shard(), best.get().name());
+          return;
+        } catch (ReplicaFailure e) {
+          log.info("shard {}: {}", replica.shard(), e.getMessage());
+          Collections.rotate(candidates, 1);
+        }
+      }
+      Pause.of(PAUSE);
     }
   }
 

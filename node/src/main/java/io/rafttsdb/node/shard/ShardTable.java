@@ -34,6 +34,7 @@ public final class ShardTable {
   private final LeaderHints hints = new LeaderHints();
   private volatile String waitingFor = "starting";
   private volatile ShardMap shards = ShardMap.EMPTY;
+  private volatile boolean isStopping;
 
   /** When a shard was last seen to have a leader. */
   private volatile long ledNanos;
@@ -50,6 +51,15 @@ public final class ShardTable {
   public synchronized void waiting(String reason) {
     waitingFor = reason;
     shards = ShardMap.EMPTY;
+  }
+
+  /** The node still serves, but is not ready any more. */
+  public void stopping() {
+    isStopping = true;
+  }
+
+  public boolean isStopping() {
+    return isStopping;
   }
 
   public void running(RaftNode started) {
@@ -179,6 +189,9 @@ public final class ShardTable {
    * the other nodes too; {@link #LEADERLESS_MAX} without any leader is.
    */
   public String notReadyReason() {
+    if (isStopping) {
+      return "it is stopping";
+    }
     ShardMap present = current();
     if (present.isEmpty()) {
       return waitingFor;

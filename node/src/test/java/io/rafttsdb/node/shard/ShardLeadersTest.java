@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.cluster.ShardPeers;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PlainServer;
@@ -37,6 +38,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -178,6 +180,23 @@ final class ShardLeadersTest {
     assertThat(call(Repeat.NEVER)).isEqualTo("successor");
   }
 
+  /** The node that passed it on may have had it done by the next leader long ago. */
+  @Test
+  void aFormerLeaderDoesNotPassOnWhatItWasPassed() throws Exception {
+    List<HttpRequest> received = new CopyOnWriteArrayList<>();
+    firstLeader =
+        request -> {
+          received.add(request);
+          return HttpReply.noContent();
+        };
+    var _ = call(Repeat.SAFE); // stands for a client's request
+    var _ = call(2, LeaderRequest.passed(0, received.getLast(), Repeat.SAFE, LIMIT));
+    elect(1);
+    assertThat(call(0, LeaderRequest.passed(0, received.getLast(), Repeat.SAFE, LIMIT)))
+        .contains("no longer the leader");
+    assertThat(asked).containsOnly(0);
+  }
+
   private HttpReply freeze() throws InterruptedException {
     CountDownLatch frozen = new CountDownLatch(1);
     thawed = frozen;
@@ -187,11 +206,13 @@ final class ShardLeadersTest {
   }
 
   private String call(Repeat repeat) throws Exception {
+    return call(2, LeaderRequest.post(0, "/work", Map.of(), repeat, LIMIT));
+  }
+
+  private String call(int node, LeaderRequest request) throws Exception {
     ShardTable table = new ShardTable();
-    table.running(nodes.getLast());
-    return new ShardLeaders(table, transport)
-        .call(LeaderRequest.post(0, "/work", Map.of(), repeat, LIMIT), _ -> HttpReply.noContent())
-        .bodyText();
+    table.running(nodes.get(node));
+    return new ShardLeaders(table, transport).call(request, _ -> HttpReply.noContent()).bodyText();
   }
 
   private void elect(int node) {
