@@ -26,7 +26,6 @@ import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.testing.FreePorts;
-import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +48,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real Raft group of three, whose HTTP answers the test makes up. */
-@Integration
+@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ShardLeadersTest {
 
@@ -71,7 +70,7 @@ final class ShardLeadersTest {
       int node = members.size();
       servers.add(PlainServer.start(router(node)));
       String http = "127.0.0.1:" + servers.getLast().address().getPort();
-      members.add(new Member("n" + node, "abc", http, "127.0.0.1:" + port));
+      members.add(new Member("n" + node, "abc", "127.0.0.1:" + port, http));
     }
     for (Member self : members) {
       nodes.add(startRaft(self, members, directory.resolve(self.name())));
@@ -157,7 +156,6 @@ final class ShardLeadersTest {
   }
 
   @Test
-  @Slow
   void aRequestThatMovesTheLeadershipGetsItsAnswer() throws Exception {
     firstLeader =
         _ -> {
