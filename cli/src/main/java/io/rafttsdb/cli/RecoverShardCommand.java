@@ -95,7 +95,8 @@ final class RecoverShardCommand implements Callable<Integer> {
         ? List.of(survivor.text("node"), "not running", "-", "-")
         : List.of(
             survivor.text("node"),
-            Long.toString(survivor.number(survivor.has("lastIndex") ? "lastIndex" : "appliedIndex")),
+            Long.toString(
+                survivor.number(survivor.has("lastIndex") ? "lastIndex" : "appliedIndex")),
             Long.toString(survivor.number("series")),
             Long.toString(survivor.number("missingBlocks")));
   }

@@ -1,9 +1,5 @@
 package io.rafttsdb.node;
 
-import io.rafttsdb.node.Bans;
-import io.rafttsdb.raft.RaftGroupAdmin;
-import io.rafttsdb.raft.Membership;
-import io.rafttsdb.node.NodeBoundaries;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -22,6 +18,8 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.RaftGroupAdmin;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -157,10 +155,21 @@ final class ArchitectureTest {
   }
 
   @ArchTest
-static final ArchRule oneClassChangesVoters = noClasses().that().doNotHaveSimpleName("VoterChange").should()
-  .callMethod(RaftGroupAdmin.class, "change", Membership.class, List.class, List.class, RaftGroupAdmin.WaitPolicy.class).because("VoterRules must judge every change");
+  static final ArchRule oneClassChangesVoters =
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("VoterChange")
+          .should()
+          .callMethod(
+              RaftGroupAdmin.class,
+              "change",
+              Membership.class,
+              List.class,
+              List.class,
+              RaftGroupAdmin.WaitPolicy.class)
+          .because("VoterRules must judge every change");
 
-@ArchTest
+  @ArchTest
   static final ArchRule noModuleReachesPastTheShardAndTheDataModel =
       noClasses()
           .that()

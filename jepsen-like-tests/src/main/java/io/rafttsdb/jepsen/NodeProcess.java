@@ -90,7 +90,8 @@ public final class NodeProcess extends ServerProcess {
 
   /** Its name and addresses, for the request that adds it to a cluster. */
   public String asParameters() {
-    return "name=%s&http=%s&raft=%s:%d".formatted(name(), http.getAuthority(), http.getHost(), raftPort);
+    return "name=%s&http=%s&raft=%s:%d"
+        .formatted(name(), http.getAuthority(), http.getHost(), raftPort);
   }
 
   /** Waits until /-/ready answers 200. */

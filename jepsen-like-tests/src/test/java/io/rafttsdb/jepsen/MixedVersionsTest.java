@@ -226,7 +226,8 @@ class MixedVersionsTest {
     List<? extends Config> blocks = ask(node, "blocks?shard=" + shard).getConfigList("blocks");
     Path directory = node.data().resolve("shard-" + shard).resolve("blocks");
     return !blocks.isEmpty()
-        && blocks.stream().allMatch(each -> Files.exists(directory.resolve(each.getString("ulid"))));
+        && blocks.stream()
+            .allMatch(each -> Files.exists(directory.resolve(each.getString("ulid"))));
   }
 
   private static List<String> forkHashes(NodeProcess node) {

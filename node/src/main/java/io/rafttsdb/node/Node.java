@@ -554,7 +554,8 @@ public final class Node implements AutoCloseable {
       closed = true;
     }
     // An interrupt of the caller would close the storage under Ratis's apply thread.
-    CompletableFuture.runAsync(() -> stop(handOver), Thread.ofPlatform().name("node-stop")::start).join();
+    CompletableFuture.runAsync(() -> stop(handOver), Thread.ofPlatform().name("node-stop")::start)
+        .join();
   }
 
   private void stop(Runnable handOver) {

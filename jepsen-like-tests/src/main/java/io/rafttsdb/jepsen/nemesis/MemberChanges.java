@@ -121,7 +121,8 @@ public final class MemberChanges {
         RepeatedCommand command = new RepeatedCommand(others, "POST", path)) {
       disturbCopy(node, command, link, bytes);
       Set<String> later = command.isDone() ? Set.of() : blocks().keySet();
-      if (hasSeats(others, before::equals)) { // it is not even a listener, so these precede its vote
+      if (hasSeats(
+          others, before::equals)) { // it is not even a listener, so these precede its vote
         due.addAll(later);
       }
       // Merges replace the one-minute blocks so often that a slow copy might never end.
@@ -194,7 +195,10 @@ public final class MemberChanges {
     List<NodeProcess> others = scene.cluster().others(node);
     boolean isInTime =
         awaitUnlessDone(
-            command, scene.cluster().nodes(), STEP_POLL_MS, () -> hasSeats(others, step.isReached()));
+            command,
+            scene.cluster().nodes(),
+            STEP_POLL_MS,
+            () -> hasSeats(others, step.isReached()));
     crash(node, isInTime ? step.text() : "after the answer");
   }
 

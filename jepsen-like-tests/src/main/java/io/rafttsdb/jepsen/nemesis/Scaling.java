@@ -120,10 +120,12 @@ public enum Scaling {
   /** Changes the members, and crashes a node during the first move that follows. */
   private static void changeWithCrash(
       Scene scene, RandomGenerator random, Victim victim, String method, String path) {
-    List<? extends Config> before = Scene.found("the table is read", STEP_MAX, () -> Optional.of(rows(scene)));
+    List<? extends Config> before =
+        Scene.found("the table is read", STEP_MAX, () -> Optional.of(rows(scene)));
     Move move =
         Scene.found(
-            "a shard is being copied after " + path, STEP_MAX,
+            "a shard is being copied after " + path,
+            STEP_MAX,
             () -> {
               boolean _ = isDone(scene, method, path);
               return move(scene, before);
@@ -217,6 +219,8 @@ public enum Scaling {
 
   private static NodeProcess first(Scene scene, String what, Predicate<NodeProcess> condition) {
     return Scene.found(
-        "a node " + what, STEP_MAX, () -> scene.cluster().nodes().stream().filter(condition).findFirst());
+        "a node " + what,
+        STEP_MAX,
+        () -> scene.cluster().nodes().stream().filter(condition).findFirst());
   }
 }

@@ -186,7 +186,13 @@ final class Session implements Callable<Integer> {
       if (changesMembers) {
         Schedule changes = schedule(machine, MemberChanges.NODES, own);
         Site site = new Site(machine, network, started);
-        run(name, own, MemberChanges.NODES, 1, site, run -> run.changeMembers(changes, lastRoundNs(endNs)));
+        run(
+            name,
+            own,
+            MemberChanges.NODES,
+            1,
+            site,
+            run -> run.changeMembers(changes, lastRoundNs(endNs)));
         continue;
       }
       int size = nodes != null ? nodes : mode == Mode.QUICK || runs.size() % 2 == 1 ? 3 : 5;
@@ -206,7 +212,8 @@ final class Session implements Callable<Integer> {
       run("expiry", seeds.nextLong(), Expiry.NODES, 1, site, Expiry::execute);
     }
     if (!isPlain) {
-      skipped.put("lying-disks", "the control run is left to sessions without --scale or --members");
+      skipped.put(
+          "lying-disks", "the control run is left to sessions without --scale or --members");
     } else if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
       Site site = new Site(machine, network, started.with(Machine.lyingDisk().orElseThrow()));
       run("lying-disks", seeds.nextLong(), LyingDisks.NODES, 1, site, LyingDisks::execute);

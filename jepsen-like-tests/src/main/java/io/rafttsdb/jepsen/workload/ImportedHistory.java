@@ -27,8 +27,7 @@ final class ImportedHistory {
   private ImportedHistory() {}
 
   /** The nodes must be able to read the directory. */
-  static void store(Client client, Path directory)
-      throws IOException, InterruptedException {
+  static void store(Client client, Path directory) throws IOException, InterruptedException {
     long startMs = client.clock().millis() - AGE.toMillis();
     Path blocks = Files.createDirectories(directory.resolve("blocks")).toAbsolutePath();
     Path scratch = Files.createDirectories(directory.resolve("samples"));

@@ -205,7 +205,10 @@ public final class Workloads implements AutoCloseable {
     }
     Client reader = client("history reader");
     List<BatchSeries> small =
-        IntStream.range(0, WRITERS).mapToObj(BatchSeries::new).filter(each -> each.count() == 1).toList();
+        IntStream.range(0, WRITERS)
+            .mapToObj(BatchSeries::new)
+            .filter(each -> each.count() == 1)
+            .toList();
     for (NodeClient node : nodes) {
       reader.demandRead(node, READABLE_MAX, () -> ImportedHistory.read(node));
       for (BatchSeries series : small) {

@@ -183,7 +183,7 @@ public final class ShardJobs {
     try {
       return List.of(work.run(holder));
     } catch (IOException e) {
-      failed.put(holder.node(), holder.node().name() + ": " + e);
+      failed.put(holder.node(), holder.node().name() + ": " + PeerTransport.reason(e));
     } catch (BackupFailure e) {
       if (e.kind() == Kind.REFUSED) {
         throw e;

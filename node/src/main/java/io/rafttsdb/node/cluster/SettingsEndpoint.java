@@ -244,9 +244,10 @@ public record SettingsEndpoint(
   /** Makes the change if this node leads, and otherwise forwards the request to the leader. */
   public HttpReply change(HttpRequest request, SettingsChange change)
       throws IOException, InterruptedException {
+    // A second attempt could undo what another client has set since the first.
     try {
       return leaders.call(
-          LeaderRequest.passed(Placement.HOME_SHARD, request, Repeat.SAFE, CHANGE_LIMIT),
+          LeaderRequest.passed(Placement.HOME_SHARD, request, Repeat.NEVER, CHANGE_LIMIT),
           leader -> configure(leader, change));
     } catch (StoreUnavailable e) {
       return askAgain(String.valueOf(e.getMessage()));
@@ -267,7 +268,12 @@ public record SettingsEndpoint(
           ? HttpReply.unavailable(reason)
           : present(replica.storage());
     } catch (ReplicaFailure e) {
-      return ShardLeaders.isOutgoing(replica) ? null : askAgain(String.valueOf(e.getMessage()));
+      boolean isUndone =
+          e instanceof ReplicaFailure.Unavailable failure
+              && failure.outcome() == ReplicaFailure.Outcome.NOT_STORED;
+      return isUndone && ShardLeaders.isOutgoing(replica)
+          ? null
+          : askAgain(String.valueOf(e.getMessage()));
     } catch (TimeoutException e) {
       return askAgain("the settings change timed out after " + CHANGE_LIMIT.toSeconds() + " s");
     }

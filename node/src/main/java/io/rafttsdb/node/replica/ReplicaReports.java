@@ -56,7 +56,12 @@ public final class ReplicaReports implements MetricSource {
   private record Round(long revision, List<Entry> entries) {}
 
   record Entry(
-      int shard, State state, String forkHash, String problem, Path temporary, @Nullable Log held) {}
+      int shard,
+      State state,
+      String forkHash,
+      String problem,
+      Path temporary,
+      @Nullable Log held) {}
 
   public ReplicaReports(ShardTable table, DiskGauge disk, HeadGauge head, String zone) {
     this.table = table;
@@ -82,7 +87,9 @@ public final class ReplicaReports implements MetricSource {
       return HttpReply.unavailable(table.refusal());
     }
     List<ReplicaReport> replicas =
-        round.entries.stream().map(entry -> report(entry, shards).withLog(log(entry, shards))).toList();
+        round.entries.stream()
+            .map(entry -> report(entry, shards).withLog(log(entry, shards)))
+            .toList();
     return HttpReply.json(
         new NodeReport(
                 shards.self().id(),

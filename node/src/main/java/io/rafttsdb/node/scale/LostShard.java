@@ -51,7 +51,9 @@ record LostShard(ClusterView view, ShardRow row) {
     }
     List<String> voters = voters();
     List<String> left = voters.stream().filter(this::mayVote).toList();
-    if (!row.awaitsSuccessor() && left.size() > voters.size() / 2 && !(isUpgraded() && electsNobody())) {
+    if (!row.awaitsSuccessor()
+        && left.size() > voters.size() / 2
+        && !(isUpgraded() && electsNobody())) {
       return Refusal.because(
           "shard "
               + shard

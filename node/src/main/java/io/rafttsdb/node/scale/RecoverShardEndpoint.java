@@ -113,8 +113,7 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
     Placement ordered = lost.ordered(survivor.orElse(self), acceptsLoss, seeksNewest);
     return store.update(ordered)
         ? recovering(
-            view,
-            Objects.requireNonNull(ordered.row(lost.row().shard()).orElseThrow().rebuild()))
+            view, Objects.requireNonNull(ordered.row(lost.row().shard()).orElseThrow().rebuild()))
         : HttpReply.unavailable("the placement table has just changed; try again");
   }
 

@@ -39,8 +39,8 @@ public record LeaderRequest(
   private static final int HOPS_MAX = 3;
 
   /**
-   * Asks a node that does not lead to turn the request away. Otherwise a frozen leader would pass it
-   * on when it wakes up, long after the client had its answer. Release 0.2.0 does not know it.
+   * Asks a node that does not lead to turn the request away. Otherwise a frozen leader would pass
+   * it on when it wakes up, long after the client had its answer. Release 0.2.0 does not know it.
    */
   private static final String LEADER_ONLY_HEADER = "X-Raft-Tsdb-Leader-Only";
 
@@ -60,7 +60,15 @@ public record LeaderRequest(
     parameters.forEach((name, value) -> all.put(name, List.of(value)));
     all.put(ShardTable.SHARD_PARAMETER, List.of(Integer.toString(shard)));
     return new LeaderRequest(
-        shard, "POST", path + query(all), Map.of(), new byte[0], repeat, limit, Duration.ZERO, false);
+        shard,
+        "POST",
+        path + query(all),
+        Map.of(),
+        new byte[0],
+        repeat,
+        limit,
+        Duration.ZERO,
+        false);
   }
 
   /** A client's request, with its parameters as they are. */
@@ -70,7 +78,11 @@ public record LeaderRequest(
         shard,
         request.method(),
         request.path() + query(request.parameters()),
-        Map.of(HOPS_HEADER, Integer.toString(hops(request.header(HOPS_HEADER)) + 1), LEADER_ONLY_HEADER, "true"),
+        Map.of(
+            HOPS_HEADER,
+            Integer.toString(hops(request.header(HOPS_HEADER)) + 1),
+            LEADER_ONLY_HEADER,
+            "true"),
         new byte[0],
         repeat,
         limit,
@@ -90,7 +102,8 @@ public record LeaderRequest(
   LeaderRequest withBody(byte[] binary) {
     Map<String, String> typed = new TreeMap<>(headers);
     typed.put("Content-Type", HttpReply.BINARY);
-    return new LeaderRequest(shard, method, target, typed, binary, repeat, limit, electionWait, goesBack);
+    return new LeaderRequest(
+        shard, method, target, typed, binary, repeat, limit, electionWait, goesBack);
   }
 
   boolean hasTooManyHops() {

@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request's search for the leader of a shard among the other members. A member is asked
- * once, and once more if another names it, as it may have taken over since. So the search ends. For
- * one thread at a time.
+ * One request's search for the leader of a shard among the other members. A member is asked once,
+ * and once more if another names it, as it may have taken over since. So the search ends. For one
+ * thread at a time.
  */
 public final class LeaderSearch {
 

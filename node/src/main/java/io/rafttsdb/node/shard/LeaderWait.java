@@ -79,7 +79,8 @@ public final class LeaderWait {
    * A new leader is ready once it has applied the earlier entries of the log, and a majority has
    * confirmed its state.
    */
-  public static void awaitReady(ShardReplica replica, long deadlineNanos) throws InterruptedException {
+  public static void awaitReady(ShardReplica replica, long deadlineNanos)
+      throws InterruptedException {
     pauseWhile(() -> !replica.takesWrites() && replica.isLeader(), READY_WAIT, deadlineNanos);
   }
 

@@ -22,18 +22,30 @@ public record ReplicaReport(
     String problem,
     Group group,
     Size size,
-    ReplicaCondition condition, @Nullable Log log) {
+    ReplicaCondition condition,
+    @Nullable Log log) {
 
   /** As release 0.2.0 reports it. */
-public ReplicaReport(
+  public ReplicaReport(
       int shard, State state, String forkHash, String problem, Group group, Size size) {
-    this(shard, state, forkHash, problem, group, size, new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), 0, false), null);
+    this(
+        shard,
+        state,
+        forkHash,
+        problem,
+        group,
+        size,
+        new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), 0, false),
+        null);
   }
 
   public ReplicaReport withLog(@Nullable Log known) {
-    return new ReplicaReport(shard, state, forkHash, problem, group, size, condition, known); }
+    return new ReplicaReport(shard, state, forkHash, problem, group, size, condition, known);
+  }
 
-public ReplicaReport with(ReplicaCondition changed) { return new ReplicaReport(shard, state, forkHash, problem, group, size, changed, log); }
+  public ReplicaReport with(ReplicaCondition changed) {
+    return new ReplicaReport(shard, state, forkHash, problem, group, size, changed, log);
+  }
 
   /** The log's last entry, and for how long a running replica has heard from no leader. */
   public record Log(long term, long index, long leaderSilenceMs) {
@@ -146,25 +158,30 @@ public ReplicaReport with(ReplicaCondition changed) { return new ReplicaReport(s
   }
 
   public static ReplicaReport of(JsonObject json) throws IOException {
-    ReplicaReport report = new ReplicaReport((int) json.number("shard"),
-        State.valueOf(json.text("state").toUpperCase(Locale.ROOT)),
-        json.text("forkHash"),
-        json.text("problem"),
-        new Group(
-            json.bool("leader"),
-            json.bool("ready"),
-            json.bool("sealed"),
-            json.number("appliedIndex"),
-            json.texts("voters"),
-            json.bool("settled")),
-        new Size(
-            json.number("series"),
-            json.number("headBytes"),
-            json.number("blockBytes"),
-            json.number("largestBlockBytes"),
-            json.number("inheritedBlocks"),
-            json.number("missingBlocks"),
-            json.number("ownBlockBytes"))).withLog(json.has("log") ? Log.of(json.object("log")) : null);
-return json.has("condition") ? report.with(ReplicaCondition.of(json.object("condition"))) : report;
+    ReplicaReport report =
+        new ReplicaReport(
+                (int) json.number("shard"),
+                State.valueOf(json.text("state").toUpperCase(Locale.ROOT)),
+                json.text("forkHash"),
+                json.text("problem"),
+                new Group(
+                    json.bool("leader"),
+                    json.bool("ready"),
+                    json.bool("sealed"),
+                    json.number("appliedIndex"),
+                    json.texts("voters"),
+                    json.bool("settled")),
+                new Size(
+                    json.number("series"),
+                    json.number("headBytes"),
+                    json.number("blockBytes"),
+                    json.number("largestBlockBytes"),
+                    json.number("inheritedBlocks"),
+                    json.number("missingBlocks"),
+                    json.number("ownBlockBytes")))
+            .withLog(json.has("log") ? Log.of(json.object("log")) : null);
+    return json.has("condition")
+        ? report.with(ReplicaCondition.of(json.object("condition")))
+        : report;
   }
 }

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * elect nobody. In Raft only the candidate's configuration counts (dissertation, section 4.1).
  *
  * <p>The usual rules hold: one vote in a term, on disk before the reply, and only for a log that is
- * at least as new. The last one also keeps a copied replica from voting for a candidate that
- * still counts on the node's earlier replica. All other requests are left to Ratis.
+ * at least as new. The last one also keeps a copied replica from voting for a candidate that still
+ * counts on the node's earlier replica. All other requests are left to Ratis.
  *
  * @param divisions this node's replica of a group, if it has one
  */

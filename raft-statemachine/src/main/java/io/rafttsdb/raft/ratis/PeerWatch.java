@@ -203,7 +203,8 @@ public final class PeerWatch {
     }
     return appenders.stream()
         .filter(each -> !each.isOfNewcomer())
-        .filter(each -> members.stream().map(RaftPeer::getId).noneMatch(each.getFollowerId()::equals))
+        .filter(
+            each -> members.stream().map(RaftPeer::getId).noneMatch(each.getFollowerId()::equals))
         .map(each -> each.getFollower().getPeer())
         .findFirst();
   }

@@ -91,8 +91,7 @@ public final class RatisServer {
       return server;
     } catch (ExitUtils.ExitException e) {
       server.close();
-      throw new IOException(
-          "can't listen on " + listenAddress + " for the other members", e);
+      throw new IOException("can't listen on " + listenAddress + " for the other members", e);
     } catch (IOException | RuntimeException | Error e) {
       server.close();
       throw e;

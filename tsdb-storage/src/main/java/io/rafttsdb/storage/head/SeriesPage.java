@@ -172,9 +172,7 @@ final class SeriesPage {
     NEWEST_MS.setRelease(newestMs, slot, timestampMs);
   }
 
-  /**
-   * Whether a log entry may use this ref. Exact on the apply thread, possibly stale on others.
-   */
+  /** Whether a log entry may use this ref. Exact on the apply thread, possibly stale on others. */
   boolean isLive(long ref) {
     return live(ref) != null;
   }
