@@ -21,7 +21,7 @@ import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups, conversions and restores of a cluster with three dense blocks and a Head. */
-@Slow
+@Nightly
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class DenseBackupTest {
 

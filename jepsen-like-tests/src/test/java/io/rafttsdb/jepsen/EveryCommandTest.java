@@ -3,7 +3,7 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.Consistency;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Every command that ends by itself, once, by the launcher and on one cluster; {@link
  * CommandLineTest} has those that do not.
  */
-@Slow
+@Nightly
 class EveryCommandTest {
 
   private static final int NOT_DONE = 5;

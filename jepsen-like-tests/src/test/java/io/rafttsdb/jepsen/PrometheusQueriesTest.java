@@ -67,6 +67,7 @@ class PrometheusQueriesTest {
   }
 
   @Test
+  @Nightly
   void nodesThatReadOnlyRemoteShardsAnswerAlikeWithEqualBits() throws Exception {
     URI theirs = startPrometheus();
     List<NodeProcess> nodes =

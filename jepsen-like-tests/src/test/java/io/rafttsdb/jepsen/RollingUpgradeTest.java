@@ -22,7 +22,6 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Seeds;
-import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -48,7 +47,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * pair, and start in a state in which a restart without those steps makes them diverge. As long as
  * one old node is left, all apply each entry as it does.
  */
-@Slow
+@Nightly
 class RollingUpgradeTest {
 
   private static final String EARLIER = "0.1.0";
@@ -138,7 +137,6 @@ class RollingUpgradeTest {
   }
 
   @Test
-  @Nightly
   void applicationsMayBeUpgradedBeforeTheNodes() throws Exception {
     Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
     LinkedGround ground = new LinkedGround(workshop.ports(), earlier);
@@ -159,7 +157,6 @@ class RollingUpgradeTest {
   }
 
   @Test
-  @Nightly
   void applicationsMayBeUpgradedAfterTheNodes() throws Exception {
     Path libraries =
         new EarlierProgram(workshop, EARLIER).launcher().resolveSibling("node/target/lib/*");

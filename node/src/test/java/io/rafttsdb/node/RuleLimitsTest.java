@@ -8,7 +8,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.storage.api.Transaction.Outcome;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Groups that exceed a limit show that in their health, and their alerts are still sent. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@Nightly
 final class RuleLimitsTest {
 
   private static final String NAMESPACE = "/config/v1/rules/ns";

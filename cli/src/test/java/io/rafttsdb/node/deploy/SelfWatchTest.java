@@ -9,8 +9,8 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Scope;
-import io.rafttsdb.testing.Slow;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes evaluate the bundled alerts on their own metrics, without those of the host. */
-@Slow
+@Nightly
 final class SelfWatchTest {
 
   /** Waits until alerts would fire. Otherwise it is enough that they are pending, or are not. */

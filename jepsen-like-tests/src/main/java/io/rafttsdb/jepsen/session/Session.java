@@ -206,14 +206,15 @@ final class Session implements Callable<Integer> {
           new Site(machine, network, started),
           run -> run.execute(planned, time));
     } while (runs.size() < repeat || (mode != Mode.QUICK && System.nanoTime() - lastRunNs < 0));
-    boolean isPlain = scaling == null && !changesMembers;
+    boolean isPlain = mode != Mode.QUICK && scaling == null && !changesMembers;
     if (faults.isEmpty() && isPlain) {
       Site site = new Site(machine, network, started);
       run("expiry", seeds.nextLong(), Expiry.NODES, 1, site, Expiry::execute);
     }
     if (!isPlain) {
       skipped.put(
-          "lying-disks", "the control run is left to sessions without --scale or --members");
+          "lying-disks",
+          "the control run is left to nightly sessions without --scale or --members");
     } else if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
       Site site = new Site(machine, network, started.with(Machine.lyingDisk().orElseThrow()));
       run("lying-disks", seeds.nextLong(), LyingDisks.NODES, 1, site, LyingDisks::execute);

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 final class LargeClusterTest {
   private static final int NODES = 48;
 
-  @SeededTest(4)
+  @SeededTest(value = 1, all = 12)
   void convergesAndRemovesNoCopyBeforeItsSuccessorVotes(long seed) {
     int replicas = seed % 3 == 2 ? 5 : 3;
     String zones = List.of("abc", "a", "aabbccd", "aaabb").get((int) (seed % 4));

@@ -11,6 +11,7 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -75,6 +76,7 @@ final class PlacedMembersTest {
   }
 
   @Test
+  @Nightly
   void threeCopiesSpreadOverVotersAndListeners() throws Exception {
     add(1);
     add(2);

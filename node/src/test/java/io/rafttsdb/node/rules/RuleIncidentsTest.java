@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
 import io.rafttsdb.node.RecordingAlertmanager.Sent;
-import io.rafttsdb.testing.Slow;
+import io.rafttsdb.testing.Nightly;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rules through outages, storms and renames. An outage is a jump of the only node's clock. */
-@Slow
+@Nightly
 final class RuleIncidentsTest {
 
   private static final String NAMESPACE = "/config/v1/rules/ns";
