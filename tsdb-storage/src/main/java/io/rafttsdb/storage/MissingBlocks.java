@@ -67,15 +67,11 @@ final class MissingBlocks {
   }
 
   private boolean isMissing(ManifestPart part) {
-    boolean isRebuildable =
-        !part.parents().isEmpty()
-            && part.parents().stream().allMatch(parent -> isHere(parent.ulid()));
-    return part.isBuilt() && !isRebuildable && !isHere(part.ulid());
+    return state.isMissing(part, store::has);
   }
 
   private boolean isHere(Ulid ulid) {
-    return state.published().parts().stream().anyMatch(head -> head.range().ulid().equals(ulid))
-        || store.has(ulid);
+    return state.hasImmutableHead(ulid) || store.has(ulid);
   }
 
   /**

@@ -16,6 +16,7 @@ import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -180,6 +181,31 @@ class InstallTest {
       install(follower);
       assertThat(stats(follower).pulledWrong()).isEqualTo(2);
       assertInstalled(follower);
+    }
+  }
+
+  @Test
+  void onlyANewReplicaTakesASnapshotThatLacksABlock() throws Exception {
+    byte[] incomplete =
+        snapshot
+            .withBlocks(
+                snapshot.blocks().stream().filter(each -> !each.ulid().equals(ulid(9))).toList())
+            .encode();
+    RemoteShard lacking =
+        (RemoteShard)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {RemoteShard.class},
+                (_, method, arguments) ->
+                    method.getReturnType() == byte[].class
+                        ? incomplete
+                        : method.invoke(remoteLeader(), arguments));
+    try (BlockShard behind = shard("behind", 9);
+        BlockShard empty = follower()) {
+      assertThatThrownBy(() -> behind.install(lacking, both()))
+          .hasMessageContaining("lacks block " + ulid(9));
+      empty.install(lacking, both());
+      assertThat(empty.tsdb().files().missingBlocks()).containsExactly(ulid(9));
     }
   }
 

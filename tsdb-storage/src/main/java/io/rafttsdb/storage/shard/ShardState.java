@@ -10,11 +10,14 @@ import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.ImageReader;
 import io.rafttsdb.storage.head.Sealing;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +114,19 @@ public final class ShardState implements Closeable {
   /** As of the last published entry. */
   public Manifest manifest() {
     return published().state().manifest();
+  }
+
+  /** Whether a built part can be neither read nor rebuilt from this Head and these blocks. */
+  public boolean isMissing(ManifestPart part, Predicate<Ulid> hasBlock) {
+    Predicate<Ulid> isHere = ulid -> hasImmutableHead(ulid) || hasBlock.test(ulid);
+    boolean isRebuildable =
+        !part.parents().isEmpty()
+            && part.parents().stream().allMatch(parent -> isHere.test(parent.ulid()));
+    return part.isBuilt() && !isRebuildable && !isHere.test(part.ulid());
+  }
+
+  public boolean hasImmutableHead(Ulid ulid) {
+    return published().parts().stream().anyMatch(each -> each.range().ulid().equals(ulid));
   }
 
   public Disk disk() {

@@ -144,20 +144,17 @@ public final class SnapshotPull {
     return loaded;
   }
 
-  /**
-   * False if a new replica starts without the block, because the leader has lost it too. Any other
-   * replica must wait, since the state that it would give up may have the block's samples.
-   */
+  /** False if the block is left out, because the leader has lost it too. */
   private boolean fetch(SnapshotBlock block, RemoteShard leader, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     try {
       blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       return true;
     } catch (IOException e) {
-      if (state.published().publishedIndex() >= 0 || !leader.hasLost(block.ulid())) {
+      if (!leader.hasLost(block.ulid())) {
         throw e;
       }
-      LOG.warn("starting without block {}, which {} has lost", block.ulid(), leader.name());
+      LOG.warn("leaving out block {}, which {} has lost", block.ulid(), leader.name());
       return false;
     }
   }
@@ -269,6 +266,7 @@ public final class SnapshotPull {
     LoadedSnapshot loaded = LoadedSnapshot.load(temporary, manifest, store, chunks);
     try {
       requireHash(manifest, loaded);
+      requireNothingGivenUp(manifest, loaded.state());
       SnapshotManifest adopted = adopt(manifest, missing, loaded.state());
       try (PartStore.Hold held = store.hold()) {
         linkBlocks(adopted, held, temporary);
@@ -340,6 +338,32 @@ public final class SnapshotPull {
       block.check(temporary);
     }
     disk.forceDirectory(directory);
+  }
+
+  /**
+   * A snapshot may lack a block that its source has lost. This replica may still have the samples,
+   * in its Head or in older blocks, unless it is empty or has lost that block too.
+   */
+  private void requireNothingGivenUp(SnapshotManifest manifest, ShardState pulled)
+      throws IOException {
+    if (state.published().stats().seriesCount() == 0 && state.manifest().parts().isEmpty()) {
+      return;
+    }
+    for (ManifestPart part : pulled.manifest().parts()) {
+      if (pulled.isMissing(part, ulid -> store.has(ulid) || manifest.block(ulid).isPresent())
+          && state
+              .manifest()
+              .part(part.ulid())
+              .filter(own -> state.isMissing(own, store::has))
+              .isEmpty()) {
+        throw new IOException(
+            "snapshot "
+                + manifest.name()
+                + " lacks block "
+                + part.ulid()
+                + ", whose samples this node may still have; import or drop that block (raft-tsdb drop-block)");
+      }
+    }
   }
 
   private static void requireHash(SnapshotManifest manifest, LoadedSnapshot loaded)
