@@ -4,6 +4,7 @@ import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.MembersReport.Line;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -74,7 +75,10 @@ final class StatusCommand implements Callable<Integer> {
     if (!report.change().isEmpty()) {
       out.println(report.change());
     }
-    allServe &= printCopies(out, own.containsKey("scaledOut"));
+    // Nodes of earlier cluster versions report no copies.
+    if (Integer.parseInt(own.getOrDefault("clusterVersion", "0")) >= ClusterVersions.SCALE_OUT) {
+      allServe &= printCopies(out, own.containsKey("scaledOut"));
+    }
     if (report.members().size() == 1) {
       out.flush();
       command
@@ -98,7 +102,7 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns false if a running copy is unhealthy. Scripts read the table, so the rest goes to
+   * Returns whether all running copies are healthy. Scripts read the table, so the rest goes to
    * standard error.
    */
   private boolean printCopies(PrintWriter out, boolean isScaledOut) throws InterruptedException {
@@ -115,7 +119,7 @@ final class StatusCommand implements Callable<Integer> {
       return unhealthy.isEmpty();
     } catch (IOException e) {
       (isScaledOut ? out : err).println("Failed to get the state of the shards: " + e.getMessage());
-      return true;
+      return false;
     }
   }
 

@@ -116,9 +116,12 @@ record OfflineReplica(
         .orElse(-1);
   }
 
-  /** What an election would compare. */
+  /** The last entry that can be replayed. A later term beyond a gap does not make the log newer. */
   LogPosition end() {
-    return new LogPosition(lastEntryTerm(), endIndex());
+    LogPosition start = storage.start().position();
+    return endIndex() == start.index()
+        ? start
+        : new LogPosition(log.termAt(endIndex()), endIndex());
   }
 
   /** Without relying on a damaged snapshot, which may turn out to be unreadable. */

@@ -123,8 +123,7 @@ public final class LostBlocks {
       awaitReadable(shard);
       List<Ulid> missing = shard.files().missingBlocks();
       requireNotReleased(shard);
-      List<Report> reports =
-          missing.isEmpty() ? List.of() : reports(peers, shard, members(shard), null);
+      List<Report> reports = missing.isEmpty() ? List.of() : reports(peers, shard, null);
       for (Ulid ulid : missing) {
         if (holders(reports, ulid).isEmpty()) {
           List<String> silent = silent(reports).stream().map(Report::node).toList();
@@ -206,7 +205,7 @@ public final class LostBlocks {
     if (!part.isBuilt()) {
       throw new ApiError(ApiError.Type.EXECUTION, "block " + ulid + " has not been built yet");
     }
-    List<Report> reports = reports(peers, shard, members(shard), ulid);
+    List<Report> reports = reports(peers, shard, ulid);
     List<String> holders = holders(reports, ulid);
     if (!holders.isEmpty()) {
       throw new ApiError(
@@ -263,7 +262,11 @@ public final class LostBlocks {
   }
 
   /** The blocks that a member lacks, or why it did not tell. */
-  private record Report(String node, List<String> missing, @Nullable String failure) {}
+  private record Report(Member member, List<String> missing, @Nullable String failure) {
+    String node() {
+      return member.name();
+    }
+  }
 
   private static List<String> holders(List<Report> reports, Ulid ulid) {
     return reports.stream()
@@ -272,36 +275,33 @@ public final class LostBlocks {
         .toList();
   }
 
-  private static List<Report> silent(List<Report> reports) {
-    return reports.stream().filter(report -> report.failure() != null).toList();
+  /** Without nodes that the operator has given up and removed, on which a shard may still count. */
+  private List<Report> silent(List<Report> reports) {
+    Optional<Membership> cluster = table.members().filter(Membership::settled);
+    return reports.stream()
+        .filter(report -> report.failure() != null)
+        .filter(report -> cluster.map(all -> all.contains(report.member().id())).orElse(true))
+        .toList();
   }
 
   /** The members that have a block, among those that answer. */
   static List<String> holders(PeerClient peers, ShardReplica shard, Ulid ulid)
       throws InterruptedException {
-    return holders(reports(peers, shard, shard.membership().present().all(), null), ulid);
+    return holders(reports(peers, shard, null), ulid);
   }
 
-  /** A shard may still count on a node that the operator has given up and removed. */
-  private List<Member> members(ShardReplica shard) {
-    Membership group = shard.membership().present();
-    Membership cluster = table.members().filter(Membership::settled).orElse(group);
-    return group.all().stream().filter(member -> cluster.contains(member.id())).toList();
-  }
-
-  private static List<Report> reports(
-      PeerClient peers, ShardReplica shard, List<Member> members, @Nullable Ulid searched)
+  private static List<Report> reports(PeerClient peers, ShardReplica shard, @Nullable Ulid searched)
       throws InterruptedException {
     List<Report> reports = new ArrayList<>();
-    for (Member member : members) {
+    for (Member member : shard.membership().present().all()) {
       try {
         List<String> missing =
             member.id().equals(shard.self().id())
                 ? missingHere(shard, searched)
                 : missingOn(peers, member, shard, searched);
-        reports.add(new Report(member.name(), missing, null));
+        reports.add(new Report(member, missing, null));
       } catch (IOException | ReplicaFailure.Unavailable e) {
-        reports.add(new Report(member.name(), List.of(), reason(e)));
+        reports.add(new Report(member, List.of(), reason(e)));
       }
     }
     return reports;

@@ -6,6 +6,7 @@ import io.rafttsdb.node.placement.GroupView.State;
 import io.rafttsdb.node.placement.Ids;
 import io.rafttsdb.node.placement.VoterRules;
 import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ReplicaCondition;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.Member;
@@ -13,7 +14,6 @@ import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -56,16 +57,23 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
 
   /** Asks the group and the newcomers. The blocks are those of the replica that is furthest. */
   GroupView view(int shard, Membership group, List<Member> newcomers) throws InterruptedException {
-    List<GroupView> following = new ArrayList<>();
-    if (shard == Placement.HOME_SHARD && !shards.hasStoredPlacement()) {
-      for (int other = 1; other < shards.shardCount(); other++) {
-        following.add(
-            view(
-                other,
-                shards.replica(other).map(each -> each.membership().present()).orElse(group),
-                newcomers));
-      }
-    }
+    List<Integer> followers =
+        shard == Placement.HOME_SHARD && !shards.hasStoredPlacement()
+            ? IntStream.range(1, shards.shardCount()).boxed().toList()
+            : List.of();
+    List<GroupView> following =
+        List.copyOf(
+            PeerClient.askAll(
+                    followers,
+                    other ->
+                        view(
+                            other,
+                            shards
+                                .replica(other)
+                                .map(each -> each.membership().present())
+                                .orElse(group),
+                            newcomers))
+                .values());
     long commitIndex = shards.replica(shard).map(each -> each.status().commitIndex()).orElse(0L);
     List<Member> asked =
         Stream.concat(
@@ -101,7 +109,8 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
 
   private Answer ask(Member member, int shard, long commitIndex, Duration patience)
       throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + patience.toNanos();
+    long startNanos = System.nanoTime();
+    long firstApplied = Long.MAX_VALUE;
     while (true) {
       NodeState node =
           peers
@@ -109,7 +118,10 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
               .orElseThrow(() -> new IOException("no answer"));
       State running = node.appliedIndex() >= commitIndex ? State.CAUGHT_UP : State.BEHIND;
       State state = node.runs() ? running : State.STARTED;
-      if (state != State.BEHIND || System.nanoTime() - deadline >= 0) {
+      firstApplied = Math.min(firstApplied, node.appliedIndex());
+      // Under load, a healthy member may always be some seconds behind.
+      Duration limit = node.appliedIndex() > firstApplied ? ReplicaCondition.LAG_MAX : patience;
+      if (state != State.BEHIND || System.nanoTime() - startNanos >= limit.toNanos()) {
         return new Answer(
             state, node.appliedIndex(), peers.blocks(shards.clusterId(), member, shard));
       }
@@ -119,17 +131,24 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
 
   /** Names the blocks of all shards that only this member may have; empty if there are none. */
   Optional<String> blocksOnlyOn(String member) throws InterruptedException {
-    List<String> found = new ArrayList<>();
-    for (ShardRow row : shards.placement().rows()) {
-      if (row.holders().contains(member)) {
-        Membership holders =
-            new Membership(Membership.NO_ENTRY, true, shards.holders(row.shard()), List.of());
-        List<String> blocks = view(row.shard(), holders, List.of()).blocksOnlyOn(member);
-        if (!blocks.isEmpty()) {
-          found.add(VoterRules.describe(blocks, row.shard()));
-        }
-      }
+    List<ShardRow> held =
+        shards.placement().rows().stream().filter(row -> row.holders().contains(member)).toList();
+    return PeerClient.askAll(held, row -> blocksOnlyOn(member, row)).values().stream()
+        .flatMap(Optional::stream)
+        .reduce((first, next) -> first + ", and " + next);
+  }
+
+  private Optional<String> blocksOnlyOn(String member, ShardRow row) throws InterruptedException {
+    Membership holders =
+        new Membership(Membership.NO_ENTRY, true, shards.holders(row.shard()), List.of());
+    GroupView view = view(row.shard(), holders, List.of());
+    List<String> blocks = view.blocksOnlyOn(member);
+    if (!blocks.isEmpty()) {
+      return Optional.of(VoterRules.describe(blocks, row.shard()));
     }
-    return found.isEmpty() ? Optional.empty() : Optional.of(String.join(", and ", found));
+    // A minority may not even know of the newest blocks.
+    return view.state(member) == State.SILENT && 2 * view.copies().size() < row.wanted().size()
+        ? Optional.of("the newest data of shard " + row.shard())
+        : Optional.empty();
   }
 }

@@ -90,9 +90,10 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
     long committed = replica.status().commitIndex();
     Map<String, Contact> contacts = replica.membership().contacts();
     List<Member> candidates = new ArrayList<>(others(null));
-    candidates.removeIf(each ->
-        !(contacts.get(each.id()) instanceof Contact contact)
-            || contact.silentMs() > SILENCE_MAX.toMillis());
+    candidates.removeIf(each -> {
+      Contact contact = contacts.get(each.id());
+      return contact == null || contact.silentMs() > SILENCE_MAX.toMillis();
+    });
     Collections.rotate(candidates, replica.shard()); // spreads the shards over equal voters
     while (replica.isLeader()) {
       Map<Member, NodeState> states =

@@ -387,9 +387,18 @@ final class MembershipChanges implements AutoCloseable {
       GroupStep step;
       try {
         step = change.take(GroupGoal.removing(change.group(), leaving, forced), view, _ -> false);
-      } catch (Unavailable e) {
-        if (!shards.home().isLeader() || System.nanoTime() - deadline > 0) {
+      } catch (NotLeader | Unavailable e) {
+        if (!shards.home().isLeader() && shards.members().equals(change.group())) {
           throw e;
+        }
+        // Ratis says "not the leader" even of a change that is in the log.
+        if (!shards.home().isLeader() || System.nanoTime() - deadline > 0) {
+          return new ChangeResult.NotNow(
+              "the removal of "
+                  + leaving.name()
+                  + " may still take effect: "
+                  + e.getMessage()
+                  + losses);
         }
         step = new GroupStep.Wait(String.valueOf(e.getMessage())); // another change came first
       }

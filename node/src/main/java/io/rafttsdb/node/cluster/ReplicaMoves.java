@@ -138,6 +138,9 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     if (!survey.reports().containsKey(node.id())) {
       return Optional.of("it does not answer");
     }
+    if (!survey.members().settled()) {
+      return Optional.of("the voters of shard 0 are changing"); // and nothing is planned meanwhile
+    }
     for (ShardRow row : survey.table().rowsWithHome(survey.members())) {
       if (survey.isFaulty(node.id(), row.shard())) {
         return Optional.of(

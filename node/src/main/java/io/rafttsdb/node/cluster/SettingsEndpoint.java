@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -155,7 +156,7 @@ public record SettingsEndpoint(
       if (change.equals(SettingsChange.NONE)) {
         return present(request);
       }
-      HttpReply reply = change(request.withParameters(others), change);
+      HttpReply reply = change(request.withParameters(others), () -> change);
       if (reply.status() == 200) {
         markExplicit(change);
       }
@@ -242,13 +243,13 @@ public record SettingsEndpoint(
   }
 
   /** Makes the change if this node leads, and otherwise forwards the request to the leader. */
-  public HttpReply change(HttpRequest request, SettingsChange change)
+  public HttpReply change(HttpRequest request, Supplier<SettingsChange> change)
       throws IOException, InterruptedException {
     // A second attempt could undo what another client has set since the first.
     try {
       return leaders.call(
           LeaderRequest.passed(Placement.HOME_SHARD, request, Repeat.NEVER, CHANGE_LIMIT),
-          leader -> configure(leader, change));
+          leader -> configure(leader, change.get()));
     } catch (StoreUnavailable e) {
       return askAgain(String.valueOf(e.getMessage()));
     }
@@ -269,8 +270,8 @@ public record SettingsEndpoint(
           : present(replica.storage());
     } catch (ReplicaFailure e) {
       boolean isUndone =
-          e instanceof ReplicaFailure.Unavailable failure
-              && failure.outcome() == ReplicaFailure.Outcome.NOT_STORED;
+          !(e instanceof ReplicaFailure.Unavailable failure)
+              || failure.outcome() == ReplicaFailure.Outcome.NOT_STORED;
       return isUndone && ShardLeaders.isOutgoing(replica)
           ? null
           : askAgain(String.valueOf(e.getMessage()));

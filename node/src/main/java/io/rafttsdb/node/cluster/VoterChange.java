@@ -44,6 +44,8 @@ final class VoterChange {
   /** By id. The group may still have nodes that have left the cluster. */
   private final Map<String, Member> known = new HashMap<>();
 
+  private List<ShardReplica> local = List.of();
+
   VoterChange(ShardReplica replica, PeerClient peers) {
     this.replica = replica;
     this.peers = peers;
@@ -76,6 +78,7 @@ final class VoterChange {
     Stream.of(shards.members().all(), newcomers, group.all())
         .flatMap(List::stream)
         .forEach(member -> known.put(member.id(), member));
+    local = shards.localReplicas();
     return GroupPoll.by(replica, shards, peers).view(replica.shard(), group, newcomers);
   }
 
@@ -98,8 +101,8 @@ final class VoterChange {
     if (step instanceof GroupStep.HandOver(List<String> successors)) {
       new LeadershipTransfer(replica, peers).tryHandOver(members(successors), HAND_OVER_LIMIT);
     } else if (step instanceof GroupStep.Change(List<String> voters, List<String> listeners)) {
-      if (!Set.copyOf(view.blocks()).containsAll(HeldBlocks.builtIn(replica))) {
-        return new GroupStep.Wait("shard " + replica.shard() + " has just got a new block");
+      if (hasNewBlocks(view)) {
+        return new GroupStep.Wait("checking a block that has just been added");
       }
       replica
           .membership()
@@ -114,6 +117,14 @@ final class VoterChange {
   GroupStep take(GroupGoal goal, ShardMap shards)
       throws NotLeader, Unavailable, InterruptedException {
     return take(goal, look(shards, List.of()), _ -> false);
+  }
+
+  private boolean hasNewBlocks(GroupView view) {
+    return local.stream()
+            .anyMatch(each ->
+                each.shard() == view.shard()
+                    && !Set.copyOf(view.blocks()).containsAll(HeldBlocks.builtIn(each)))
+        || view.following().stream().anyMatch(this::hasNewBlocks);
   }
 
   private List<Member> members(List<String> ids) {

@@ -30,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -188,24 +189,30 @@ public final class HaEndpoint implements MetricSource {
     if (present == null) {
       return HttpReply.text(503, "this node is not ready: " + table.notReadyReason());
     }
+    HaSender sender = new HaSender(cluster, name);
+    // This node may become the leader while the request waits, and has newer settings then.
+    return settings.change(
+        request,
+        () -> preferring(sender, length, Objects.requireNonNullElse(table.settings(), present)));
+  }
+
+  private SettingsChange preferring(HaSender sender, Duration length, Settings present) {
     long now = clock.millis();
     List<Preference> preferences = new ArrayList<>();
     for (Preference each : present.ingest().preferences()) {
-      if (each.untilMs() > now && !each.haSender().cluster().equals(cluster)) {
+      if (each.untilMs() > now && !each.haSender().cluster().equals(sender.cluster())) {
         preferences.add(each);
       }
     }
     if (!length.isZero()) {
-      preferences.add(new Preference(new HaSender(cluster, name), now + length.toMillis()));
+      preferences.add(new Preference(sender, now + length.toMillis()));
     }
-    return settings.change(
-        request,
-        new SettingsChange(
-            null,
-            null,
-            null,
-            null,
-            Map.of(IngestSettings.PREFERENCES, IngestSettings.text(preferences))));
+    return new SettingsChange(
+        null,
+        null,
+        null,
+        null,
+        Map.of(IngestSettings.PREFERENCES, IngestSettings.text(preferences)));
   }
 
   @Override

@@ -139,9 +139,9 @@ public final class PeerTransport implements AutoCloseable {
   /** Why a request failed, for users. A wrapping exception has a class name in its message. */
   public static String reason(IOException failure) {
     Throwable cause = failure;
-    while (cause.getCause() instanceof Throwable inner
-        && String.valueOf(cause.getMessage()).contains(inner.getClass().getName())) {
-      cause = inner;
+    while (cause.getCause() != null
+        && String.valueOf(cause.getMessage()).contains(cause.getCause().getClass().getName())) {
+      cause = cause.getCause();
     }
     return Objects.requireNonNullElse(
         cause.getMessage(),

@@ -605,7 +605,9 @@ public final class ShardWriter {
       return false;
     }
     return leaderWait.awaitSuccessor(replica, write.deadlineNanos)
-        || (replica.leader() instanceof Member leader && !search.hasAsked(leader));
+        || Optional.ofNullable(replica.leader())
+            .filter(leader -> !search.hasAsked(leader))
+            .isPresent();
   }
 
   /** After a member has turned the write away, perhaps because it has handed over to this node. */

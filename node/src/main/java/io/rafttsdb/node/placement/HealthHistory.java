@@ -22,11 +22,12 @@ public final class HealthHistory {
       boolean isCopying = replica.state() == ReplicaReport.State.COPYING;
       long applied = replica.group().appliedIndex();
       long fetched = replica.condition().fetchedBytes();
+      boolean isFetching = fetched > fetchedBytes || fetched < 0; // release 0.2.0 does not tell
       // The highest index counts, since a node that keeps crashing replays the same entries.
       boolean isCatchingUp =
           switch (health) {
-            case BEHIND, CUT_OFF -> applied > appliedIndex || fetched > fetchedBytes;
-            case LACKS_BLOCKS -> fetched > fetchedBytes;
+            case BEHIND, CUT_OFF -> applied > appliedIndex || isFetching;
+            case LACKS_BLOCKS -> isFetching;
             case STOPPED -> isCopying;
             case HEALTHY, NO_LEADER, DOWN, DISK_FULL -> false;
           };

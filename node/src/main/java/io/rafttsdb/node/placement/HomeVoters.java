@@ -100,8 +100,7 @@ public final class HomeVoters {
             .sorted(Comparator.comparing(this::claim).reversed())
             .toList();
     List<String> next = new ArrayList<>(voters);
-    if (going.isEmpty()
-        || (!coming.isEmpty() && voters.size() < WANTED && isReady(going.getFirst()))) {
+    if (going.isEmpty() || (!coming.isEmpty() && isNeededUntilPromotion(going.getFirst()))) {
       coming.stream().limit(1).forEach(next::add);
       return next;
     }
@@ -117,6 +116,14 @@ public final class HomeVoters {
         : voters;
   }
 
+  private boolean isNeededUntilPromotion(String going) {
+    List<String> rest = Ids.without(voters, List.of(going));
+    return isReady(going)
+        && (voters.size() < WANTED
+            || Ids.only(rest, node -> !survey.isFaulty(node, Placement.HOME_SHARD)).size()
+                <= rest.size() / 2);
+  }
+
   private List<String> target() {
     List<String> candidates =
         Stream.concat(voters.stream(), survey.eligible().stream().filter(this::isReady))
@@ -126,7 +133,7 @@ public final class HomeVoters {
     if (fit.size() < VOTERS_MIN) {
       return choose(candidates, VOTERS_MIN, VOTERS_MIN);
     }
-    int most = Math.min(fit.size(), Math.max(WANTED, voters.size()));
+    int most = Math.min(fit.size(), Math.max(WANTED, Ids.only(voters, fit::contains).size()));
     for (int size = most; size >= ZONES_MIN; size--) {
       List<String> spread = choose(fit, size, (size - 1) / 2);
       if (spread.size() == size) {

@@ -141,10 +141,18 @@ public final class VoterRules {
                   + Member.nameOf(leaving)
                   + " has"));
     }
-    return blocks.isEmpty() || isGivenUp
-        ? Optional.empty()
-        : Optional.of(
-            new Wait(Obstacle.LAST_COPY, lastCopyAdvice(leaving, describe(blocks, group.shard()))));
+    if (blocks.isEmpty() || isGivenUp) {
+      return Optional.empty();
+    }
+    String named = describe(blocks, group.shard());
+    return Optional.of(
+        group.runs(leaving)
+            ? new Wait(
+                "waiting for "
+                    + Member.nameOf(leaving)
+                    + " to catch up, since it may have "
+                    + named)
+            : new Wait(Obstacle.LAST_COPY, lastCopyAdvice(leaving, named)));
   }
 
   private static boolean isMajority(List<String> some, List<String> voters) {

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one admin request on the leaders of all pieces concurrently. What a shard does before its
@@ -147,16 +146,9 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
     }
   }
 
-  private @Nullable HttpReply run(ShardReplica leader) throws ApiError, InterruptedException {
-    try {
-      return !leader.storage().isSealedOrReleased() && work.run(leader)
-          ? HttpReply.noContent()
-          : HttpReply.text(ShardLeaders.SEALED, "shard " + leader.shard() + " is being split");
-    } catch (ApiError e) {
-      if (e.type() == ApiError.Type.UNAVAILABLE && ShardLeaders.isOutgoing(leader)) {
-        return null;
-      }
-      throw e;
-    }
+  private HttpReply run(ShardReplica leader) throws ApiError, InterruptedException {
+    return !leader.storage().isSealedOrReleased() && work.run(leader)
+        ? HttpReply.noContent()
+        : HttpReply.text(ShardLeaders.SEALED, "shard " + leader.shard() + " is being split");
   }
 }

@@ -93,7 +93,9 @@ final class Copies {
       }
       Pause.of(RETRY_PAUSE);
     }
-    throw new IOException("timed out waiting for the leader to take a snapshot");
+    throw new IOException(
+        "timed out waiting for the leader to take a snapshot. It takes none while its disk is low,"
+            + " or a block is lost (raft-tsdb drop-block)");
   }
 
   private void pull(ShardSetup target, CopyEndpoint.Answer answer)

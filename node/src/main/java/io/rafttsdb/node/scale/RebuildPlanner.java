@@ -34,7 +34,8 @@ final class RebuildPlanner {
     }
     Optional<String> newer = lost.newerSurvivor(rebuild);
     if (newer.isPresent()) {
-      return lost.hasNumberLeft() ? lost.ordered(newer.get(), rebuild.acceptsLoss(), true) : table;
+      // The operator has accepted the losses of another node's replica, not of this one.
+      return lost.hasNumberLeft() ? lost.ordered(newer.get(), false, true) : table;
     }
     List<String> first = List.of(rebuild.survivor());
     ShardRow successor =

@@ -11,7 +11,7 @@ import java.util.List;
  * @param dueIndex what it had applied {@link #LAG_MAX} ago, and expects of its followers
  * @param unreadableBlocks how many blocks it can neither read nor rebuild
  * @param unreadable the ULIDs of the first {@link #NAMED_MAX} of them
- * @param fetchedBytes grows while it downloads or verifies a snapshot or a block
+ * @param fetchedBytes grows while it downloads or verifies a snapshot or a block; -1 if unknown
  */
 public record ReplicaCondition(
     long dueIndex,

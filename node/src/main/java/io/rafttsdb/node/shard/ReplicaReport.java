@@ -35,7 +35,7 @@ public record ReplicaReport(
         problem,
         group,
         size,
-        new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), 0, false),
+        new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), -1, false),
         null);
   }
 

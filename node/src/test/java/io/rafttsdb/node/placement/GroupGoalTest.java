@@ -159,6 +159,8 @@ final class GroupGoalTest {
   void aLastCopyIsGivenUpOnlyOnRequest() {
     set("abde", State.CAUGHT_UP);
     assertWaits(next("abc", "ab"), Obstacle.IN_PROGRESS, "which only c has");
+    set("c", State.BEHIND);
+    assertWaits(next("abc", "ab"), Obstacle.IN_PROGRESS, "c to catch up");
     set("c", State.SILENT);
     assertWaits(next("ab+c", "ab"), Obstacle.LAST_COPY, BLOCK);
     assertWaits(goal("abd", "c").next(view("abc+d")), Obstacle.LAST_COPY, BLOCK);

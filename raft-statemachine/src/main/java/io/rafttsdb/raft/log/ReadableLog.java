@@ -104,6 +104,12 @@ public final class ReadableLog {
     return terms.isEmpty() ? 0 : terms.lastEntry().getValue();
   }
 
+  /** Of the last readable entry up to an index; 0 if there is none. */
+  public long termAt(long index) {
+    Map.Entry<Long, Long> since = terms.floorEntry(index);
+    return since == null ? 0 : since.getValue();
+  }
+
   /** The last readable configuration entry. */
   public Optional<LogEntryProto> members() {
     return Optional.ofNullable(members);
