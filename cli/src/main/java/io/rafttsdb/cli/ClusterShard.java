@@ -2,8 +2,8 @@ package io.rafttsdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.scale.PlacementEndpoint;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.KeyValue;
 import java.io.IOException;

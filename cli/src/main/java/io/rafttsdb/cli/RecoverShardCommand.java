@@ -1,7 +1,7 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.scale.RecoverShardEndpoint;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ReplicaConfig;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpResponse;

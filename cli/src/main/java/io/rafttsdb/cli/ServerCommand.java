@@ -2,7 +2,6 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodeEnd;
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.Resignation;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.node.config.Address;
@@ -10,6 +9,7 @@ import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryOwner;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;

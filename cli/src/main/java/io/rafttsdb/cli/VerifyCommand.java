@@ -2,7 +2,7 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.cluster.MembersReport;
-import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;

@@ -122,7 +122,7 @@ public final class Bans {
                       // These wait for other processes, which can't signal this one, or for a
                       // lease of one to be over.
                       || (calls(access, TimeUnit.class, "sleep")
-                          && !isIn(access, "io.rafttsdb.node.cluster.Pause")
+                          && !isIn(access, "io.rafttsdb.node.schedule.Pause")
                           && !isIn(access, "io.rafttsdb.raft.RaftNode")
                           && !isIn(access, "io.rafttsdb.raft.ShardReplica")))
           .because("wait, with a limit, for the thing itself: a latch, a condition, a future");

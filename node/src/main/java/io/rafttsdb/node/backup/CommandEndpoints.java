@@ -1,10 +1,10 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.ShardTable.ShardHandler;
 import io.rafttsdb.raft.Member;

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;

@@ -2,10 +2,10 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.ShardLeaders;

@@ -5,6 +5,7 @@ import io.rafttsdb.node.placement.GroupView.Copy;
 import io.rafttsdb.node.placement.GroupView.State;
 import io.rafttsdb.node.placement.Ids;
 import io.rafttsdb.node.placement.VoterRules;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaCondition;
 import io.rafttsdb.node.shard.ShardMap;

@@ -12,6 +12,7 @@ import io.rafttsdb.node.placement.GroupStep;
 import io.rafttsdb.node.placement.GroupView;
 import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.VoterRules;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;

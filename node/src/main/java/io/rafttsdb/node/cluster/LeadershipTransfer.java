@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin.Contact;

@@ -8,6 +8,7 @@ import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.MoveForecast;
 import io.rafttsdb.node.placement.Planner;
 import io.rafttsdb.node.placement.Survey;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;

@@ -2,9 +2,9 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadyShards;
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.ShardLeaders;

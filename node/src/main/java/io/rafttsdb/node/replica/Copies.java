@@ -1,6 +1,6 @@
 package io.rafttsdb.node.replica;
 
-import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;

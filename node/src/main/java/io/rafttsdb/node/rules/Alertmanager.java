@@ -1,9 +1,9 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.rules.AlertmanagerClient.Answer;
+import io.rafttsdb.node.schedule.Pause;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.shard;
 
-import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.rafttsdb.node.cluster;
+package io.rafttsdb.node.schedule;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
