@@ -218,7 +218,7 @@ final class MembersCommand implements Callable<Integer> {
                 + " port + 1000).")
     private @Nullable String raft;
 
-    @Option(names = "--force", description = "Give up blocks that only the lost member may have.")
+    @Option(names = "--force", description = "Give up data that only the lost member may have.")
     private boolean force;
 
     @Mixin private ClusterOptions cluster;

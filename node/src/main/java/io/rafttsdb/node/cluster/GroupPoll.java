@@ -43,6 +43,10 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
   private record Answer(State state, long appliedIndex, HeldBlocks blocks) {}
 
   static GroupPoll by(ShardReplica leader, ShardMap shards, PeerClient peers) {
+    return new GroupPoll(shards, peers, silentFor(leader));
+  }
+
+  static Set<String> silentFor(ShardReplica leader) {
     Set<String> silent = new HashSet<>();
     Membership group = leader.membership().present();
     leader
@@ -53,7 +57,7 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
             silent.add(id);
           }
         });
-    return new GroupPoll(shards, peers, silent);
+    return silent;
   }
 
   /** Asks the group and the newcomers. The blocks are those of the replica that is furthest. */
@@ -148,7 +152,7 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
       return Optional.of(VoterRules.describe(blocks, row.shard()));
     }
     // A minority may not even know of the newest blocks.
-    return view.state(member) == State.SILENT && 2 * view.copies().size() < row.wanted().size()
+    return view.state(member) == State.SILENT && 2 * view.copies().size() <= row.holders().size()
         ? Optional.of("the newest data of shard " + row.shard())
         : Optional.empty();
   }

@@ -427,7 +427,7 @@ final class MembershipChanges implements AutoCloseable {
   static String givenUp(String blocks) {
     return "; --force gives up "
         + blocks
-        + ", which no other running node has (see raft-tsdb drop-block)";
+        + ", which no other running node has (see raft-tsdb drop-block and recover-shard)";
   }
 
   /** Transfers leadership to the named voter, or to the best one if {@code name} is null. */

@@ -101,9 +101,22 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
           }
           Survey survey = survey(shards);
           Optional<String> left =
-              unfilled(survey, node).or(() -> heldByFormer(node.name(), shards));
+              unfilled(survey, node)
+                  .or(() -> heldByFormer(node.name(), shards))
+                  .map(step -> step + leaderless(survey));
           return left.isPresent() ? left : untaken(survey, node);
         });
+  }
+
+  private static String leaderless(Survey survey) {
+    return survey.table().rows().stream()
+        .filter(row -> !survey.hasLeader(row))
+        .findFirst()
+        .map(row ->
+            "; shard "
+                + row.shard()
+                + " has no leader, and needs recover-shard if its majority is lost")
+        .orElse("");
   }
 
   /** The first shard that lacks a copy which the node could provide, although nothing moves. */

@@ -101,6 +101,10 @@ final class VoterChange {
     if (step instanceof GroupStep.HandOver(List<String> successors)) {
       new LeadershipTransfer(replica, peers).tryHandOver(members(successors), HAND_OVER_LIMIT);
     } else if (step instanceof GroupStep.Change(List<String> voters, List<String> listeners)) {
+      // Waiting for a member that lags may have taken seconds.
+      if (GroupPoll.silentFor(replica).stream().anyMatch(view.copies()::containsKey)) {
+        return new GroupStep.Wait("a member has just fallen silent");
+      }
       if (hasNewBlocks(view)) {
         return new GroupStep.Wait("checking a block that has just been added");
       }

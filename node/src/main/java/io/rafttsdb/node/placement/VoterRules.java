@@ -151,7 +151,8 @@ public final class VoterRules {
                 "waiting for "
                     + Member.nameOf(leaving)
                     + " to catch up, since it may have "
-                    + named)
+                    + named
+                    + ". remove-node --force does not wait")
             : new Wait(Obstacle.LAST_COPY, lastCopyAdvice(leaving, named)));
   }
 

@@ -361,7 +361,8 @@ public final class SnapshotPull {
                 + manifest.name()
                 + " lacks block "
                 + part.ulid()
-                + ", whose samples this node may still have; import or drop that block (raft-tsdb drop-block)");
+                + ", whose samples this node may still have; import that block from a backup, or give"
+                + " it up by replacing this node (raft-tsdb replace-node --force)");
       }
     }
   }
