@@ -470,10 +470,6 @@
     <!-- The formatter, Error Prone and NullAway, on main code and tests. They take several times as long as javac alone. -->
     <profile>
       <id>lint</id>
-      <properties>
-        <!-- The checks take minutes, and the modules wait for each other, so a core is free to optimize them. -->
-        <javac.jit>-XX:+TieredCompilation</javac.jit>
-      </properties>
       <build>
         <plugins>
           <!-- Classes of a build without this profile would count as up to date, and pass unchecked. -->
