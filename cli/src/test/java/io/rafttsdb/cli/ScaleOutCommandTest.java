@@ -92,12 +92,12 @@ final class ScaleOutCommandTest {
     awaitOutput(nodes, ExitCode.OK, "placement --json", "\"shards\":[5,6,7,8]");
 
     nodes.stop(2);
-    awaitOutput(nodes, ExitCode.NOT_DONE, "placement", "Shards 5, 6, 7, 8: 2 of 3 copies");
+    awaitOutput(nodes, ExitCode.NOT_DONE, "placement", "Shards 0, 5, 6, 7, 8: 2 of 3 copies");
     await()
         .atMost(NodesInProcess.LIMIT)
         .untilAsserted(() ->
             assertThat(nodes.get(0, "/metrics").body() + nodes.get(1, "/metrics").body())
-                .contains("placement_missing_copies 4", "placement_missing_copies 0"));
+                .contains("placement_missing_copies 5", "placement_missing_copies 0"));
 
     nodes.stop(1);
     awaitOutput(nodes, ExitCode.NOT_DONE, "placement", "Shards 5, 6, 7, 8: no leader");

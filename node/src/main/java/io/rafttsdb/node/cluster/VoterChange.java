@@ -102,7 +102,7 @@ final class VoterChange {
       new LeadershipTransfer(replica, peers).tryHandOver(members(successors), HAND_OVER_LIMIT);
     } else if (step instanceof GroupStep.Change(List<String> voters, List<String> listeners)) {
       // Waiting for a member that lags may have taken seconds.
-      if (GroupPoll.silentFor(replica).stream().anyMatch(view.copies()::containsKey)) {
+      if (GroupPoll.silentFor(replica).stream().anyMatch(view::runs)) {
         return new GroupStep.Wait("a member has just fallen silent");
       }
       if (hasNewBlocks(view)) {

@@ -56,7 +56,7 @@ public record GroupView(
     return voters.contains(node) || listeners.contains(node);
   }
 
-  boolean runs(String node) {
+  public boolean runs(String node) {
     return state(node) == State.BEHIND || isCaughtUp(node);
   }
 

@@ -25,21 +25,30 @@ import org.junit.jupiter.api.io.TempDir;
 /** A listener comes back after the members have changed. */
 @Slow
 final class ReturningListenerTest {
+  /**
+   * A listener hears of its promotion only after a follower, which must be too few to commit it.
+   */
+  private static final int SIZE = 5;
+
   @TempDir Path directory;
   private NodesInProcess nodes;
   private int leader;
   private int follower;
   private int listener;
+  private int absent;
 
   @BeforeEach
-  void startTwoVotersAndAListener() throws Exception {
-    nodes = new NodesInProcess(directory, 3, "");
+  void startFourVotersAndAListener() throws Exception {
+    nodes = new NodesInProcess(directory, SIZE, "");
     nodes.startAll();
     leader = nodes.leader();
-    follower = (leader + 1) % 3;
-    listener = (leader + 2) % 3;
+    follower = (leader + 1) % SIZE;
+    listener = (leader + 2) % SIZE;
+    absent = (leader + 3) % SIZE;
     write(listener);
-    change(members(leader, follower), members(listener));
+    change(
+        members(IntStream.range(0, SIZE).filter(node -> node != listener).toArray()),
+        members(listener));
     long _ = replica(listener).awaitReadable(LIMIT);
     nodes.stop(listener);
     nodes.start(listener);
@@ -54,7 +63,7 @@ final class ReturningListenerTest {
   @Test
   void itLearnsThatItWasRemoved() throws Exception {
     nodes.stop(listener);
-    change(members(leader, follower), List.of());
+    change(replica(leader).membership().present().voters(), List.of());
 
     nodes.start(listener);
 
@@ -71,6 +80,7 @@ final class ReturningListenerTest {
     nodes.start(follower);
     await().atMost(LIMIT).until(() -> replica(leader).membership().present().settled());
     write(leader);
+    findRoles();
     nodes.stop(leader);
 
     nodes.start(listener);
@@ -85,7 +95,8 @@ final class ReturningListenerTest {
 
   /** On a busy machine the leader may step down before the change begins, so this tries again. */
   private void beginPromotionWithoutTheFollower() throws Exception {
-    List<Member> all = members(0, 1, 2);
+    List<Member> all = members(IntStream.range(0, SIZE).toArray());
+    nodes.stop(absent);
     for (int attempt = 0; attempt < 10; attempt++) {
       nodes.stop(follower);
       assertThatThrownBy(() -> change(all, List.of())).isInstanceOf(ReplicaFailure.class);
@@ -95,10 +106,18 @@ final class ReturningListenerTest {
       }
       nodes.start(follower);
       write(follower);
-      leader = nodes.leader();
-      follower = 3 - leader - listener;
+      findRoles();
     }
     throw new AssertionError("the leader always stepped down before the change began");
+  }
+
+  private void findRoles() {
+    leader = await().atMost(LIMIT).until(nodes::leader, node -> node >= 0);
+    follower =
+        IntStream.range(0, SIZE)
+            .filter(node -> node != leader && node != listener && node != absent)
+            .findFirst()
+            .orElseThrow();
   }
 
   private ShardReplica replica(int node) {
