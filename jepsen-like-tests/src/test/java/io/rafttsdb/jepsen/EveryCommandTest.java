@@ -34,7 +34,11 @@ class EveryCommandTest {
     NodeProcess node = cluster.others(cluster.awaitLeader()).getFirst();
     String url = node.http().toString();
 
-    assertThat(launcher.run(0, "status", "--url", url).lines()).hasSize(4);
+    assertThat(launcher.run(0, "status", "--url", url).lines())
+        .hasSize(5)
+        .last()
+        .asString()
+        .contains("may be stopped now");
     assertThat(launcher.run(0, "placement", "--url", url)).contains("Every shard has a leader");
     assertThat(launcher.run(0, "completion")).contains("replace-node");
     samplesComeAndGo(url);
