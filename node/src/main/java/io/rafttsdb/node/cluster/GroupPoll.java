@@ -15,6 +15,7 @@ import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -100,7 +101,7 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
     List<String> blocks =
         answers.values().stream()
             .max(Comparator.comparingLong(Answer::appliedIndex))
-            .map(answer -> answer.blocks.built())
+            .map(answer -> withoutMerged(answer.blocks, answers.values()))
             .orElse(List.of());
     return new GroupView(
         shard,
@@ -110,6 +111,21 @@ record GroupPoll(ShardMap shards, PeerClient peers, Set<String> silent) {
         blocks,
         copies,
         following);
+  }
+
+  /**
+   * A block that is merged away during the poll would look lost if this replica never fetched it.
+   */
+  private static List<String> withoutMerged(HeldBlocks furthest, Collection<Answer> answers) {
+    Set<String> merged = new HashSet<>();
+    for (Answer other : answers) {
+      if (other.state == State.CAUGHT_UP) {
+        Set<String> listed = Set.copyOf(other.blocks.built());
+        furthest.missing().stream().filter(block -> !listed.contains(block)).forEach(merged::add);
+      }
+    }
+    answers.forEach(answer -> merged.removeAll(answer.blocks.held()));
+    return furthest.built().stream().filter(block -> !merged.contains(block)).toList();
   }
 
   private Answer ask(Member member, int shard, long commitIndex, Duration patience)
