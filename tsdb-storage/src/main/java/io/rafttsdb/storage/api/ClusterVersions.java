@@ -66,8 +66,14 @@ public final class ClusterVersions {
   /** A shard can be {@linkplain Seal sealed} and split, and shard 0 stores the placement table. */
   public static final int SCALE_OUT = 11;
 
+  /**
+   * History begins at one time for all shards, deletes spare the blocks that they do not match,
+   * orders name the second block writer, and shards share the limit on exemplars.
+   */
+  public static final int LONG_HISTORY = 12;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = SCALE_OUT;
+  public static final int KNOWN = LONG_HISTORY;
 
   private ClusterVersions() {}
 }
