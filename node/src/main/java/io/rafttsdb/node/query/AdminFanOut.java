@@ -52,7 +52,7 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
       ShardReplica replica = shards.replica(shard).orElse(null);
       return replica == null || (shards.hasStoredPlacement() && !replica.isLeader())
           ? ShardLeaders.misdirected(shards, shard)
-          : attempt(shard);
+          : once(shard);
     }
     Piece piece = shards.routes().pieceOf(shard).orElseThrow(() -> unknownShard(shards));
     return complete(shard, piece, false);
@@ -97,8 +97,7 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
   }
 
   /** A shard that {@code isNew} may still be electing its first leader. */
-  private HttpReply complete(int shard, Piece piece, boolean isNew)
-      throws ApiError, InterruptedException {
+  HttpReply complete(int shard, Piece piece, boolean isNew) throws ApiError, InterruptedException {
     long deadlineNanos = System.nanoTime() + SPLIT_WAIT.toNanos();
     while (true) {
       String failure;
@@ -114,6 +113,12 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
           throw e;
         }
         failure = e.getMessage();
+      } catch (StoreUnavailable e) {
+        // An unanswered delete may yet arrive, and take samples that were written after our 204.
+        if (e.isUnanswered() || !(isNew || isInSplit(shard))) {
+          throw unavailable(e);
+        }
+        failure = unavailable(e).getMessage();
       }
       Pause.of(RETRY_PAUSE);
       ShardMap shards = ReadyShards.of(leaders.table());
@@ -136,14 +141,21 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
     return shards.routes().pieceOf(shard).isEmpty() || (split != null && split.involves(shard));
   }
 
-  private HttpReply attempt(int shard) throws ApiError, InterruptedException {
-    HttpRequest named = request.with(ShardTable.SHARD_PARAMETER, List.of(Integer.toString(shard)));
+  private HttpReply once(int shard) throws ApiError, InterruptedException {
     try {
-      // An unanswered delete may yet arrive, and take samples that were written after our 204.
-      return leaders.call(LeaderRequest.passed(shard, named, Repeat.NEVER, limit), this::run);
+      return attempt(shard);
     } catch (StoreUnavailable e) {
-      throw ApiError.unavailable(e.getMessage() + "; retrying is safe");
+      throw unavailable(e);
     }
+  }
+
+  private HttpReply attempt(int shard) throws ApiError, StoreUnavailable, InterruptedException {
+    HttpRequest named = request.with(ShardTable.SHARD_PARAMETER, List.of(Integer.toString(shard)));
+    return leaders.call(LeaderRequest.passed(shard, named, Repeat.NEVER, limit), this::run);
+  }
+
+  private static ApiError unavailable(StoreUnavailable cause) {
+    return ApiError.unavailable(cause.getMessage() + "; retrying is safe");
   }
 
   private HttpReply run(ShardReplica leader) throws ApiError, InterruptedException {

@@ -11,6 +11,7 @@ import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.query.AdminRequests;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
@@ -153,6 +154,24 @@ final class ShardLeadersTest {
             "the leader of shard 0, n0, did not answer, and may have carried out the request:"
                 + " another node has become the leader");
     assertThat(asked).containsExactly(0);
+  }
+
+  @Test
+  void anUnansweredDeleteIsNotRepeatedInANewShardEither() throws Exception {
+    List<HttpRequest> received = new CopyOnWriteArrayList<>();
+    firstLeader =
+        request -> {
+          received.add(request);
+          return received.size() == 1 ? HttpReply.noContent() : freeze();
+        };
+    var _ = call(Repeat.SAFE); // stands for a client's request
+    ShardTable table = new ShardTable();
+    table.running(nodes.get(2));
+    assertThatThrownBy(() ->
+            AdminRequests.toNewShard(
+                new ShardLeaders(table, transport), received.getFirst(), LIMIT))
+        .hasMessageContaining("may have carried out the request");
+    assertThat(asked).containsExactly(0, 0);
   }
 
   @Test
