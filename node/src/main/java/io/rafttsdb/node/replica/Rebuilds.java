@@ -9,6 +9,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaRebuild;
 import io.rafttsdb.storage.LogPosition;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Piece;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,7 +51,7 @@ final class Rebuilds {
   }
 
   /** Keeps the stopped replica of a lost shard stopped, and finds where its log ends. */
-  void hold(int shard) {
+  void hold(int shard, int clusterVersion) {
     if (held.add(shard)) {
       setbacks.clear(shard); // why it did not run no longer matters
     }
@@ -58,7 +59,9 @@ final class Rebuilds {
       return;
     }
     try {
-      directories.hold(shard);
+      if (clusterVersion >= ClusterVersions.HELD_REPLICAS) {
+        directories.hold(shard);
+      }
       LogPosition last =
           ReplicaRebuild.lastEntry(directories.of(shard), setups.joined().clusterId(), shard);
       heldLogs.put(shard, new Log(last.term(), last.index(), 0));

@@ -229,7 +229,7 @@ public final class ReplicaKeeper implements AutoCloseable {
       if (raft.replica(shard).isPresent()) {
         stop(shard);
       }
-      rebuilds.hold(shard);
+      rebuilds.hold(shard, table.clusterVersion());
     }
     return plan;
   }

@@ -9,6 +9,7 @@ import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.Comparator;
@@ -29,7 +30,8 @@ record LostShard(ClusterView view, ShardRow row) {
       Comparator.comparingLong(Log::term).thenComparingLong(Log::index).reversed();
 
   /** Why the shard must not be recovered, or not yet. */
-  Optional<Refusal> refusal() {
+  Optional<Refusal> refusal(int clusterVersion) {
+    boolean mayStopMajority = clusterVersion >= ClusterVersions.HELD_REPLICAS && isUpgraded();
     int shard = row.shard();
     ShardSplit split = view.placement().split();
     if (view.replicas(shard).anyMatch(replica -> replica.group().isLeader())) {
@@ -53,7 +55,7 @@ record LostShard(ClusterView view, ShardRow row) {
     List<String> left = voters.stream().filter(this::mayVote).toList();
     if (!row.awaitsSuccessor()
         && left.size() > voters.size() / 2
-        && !(isUpgraded() && electsNobody())) {
+        && !(mayStopMajority && electsNobody())) {
       return Refusal.because(
           "shard "
               + shard
@@ -62,7 +64,7 @@ record LostShard(ClusterView view, ShardRow row) {
               + " voters, it has "
               + names(left)
               + ". Wait for an election, and check their logs and the network between them. "
-              + (isUpgraded()
+              + (mayStopMajority
                   ? "It can be recovered after " + ELECTION_WAIT.toSeconds() + " s without a leader"
                   : "To recover it anyway, upgrade all nodes first"));
     }

@@ -12,6 +12,7 @@ import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.Objects;
@@ -70,7 +71,7 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
 
   private HttpReply recover(LostShard lost, HttpRequest request, String self, boolean starts)
       throws StoreUnavailable, InterruptedException {
-    Optional<Refusal> refusal = lost.refusal();
+    Optional<Refusal> refusal = lost.refusal(store.clusterVersion());
     if (refusal.isPresent()) {
       return HttpReply.text(409, refusal.get().reason());
     }
@@ -100,7 +101,10 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
     if (!starts) {
       return preview(lost, survivor);
     }
-    boolean seeksNewest = from == null && survivor.filter(lost::isPinned).isEmpty();
+    boolean seeksNewest =
+        store.clusterVersion() >= ClusterVersions.HELD_REPLICAS
+            && from == null
+            && survivor.filter(lost::isPinned).isEmpty();
     ShardRebuild present = lost.row().rebuild();
     if (present != null
         && lost.row().awaitsSuccessor()

@@ -59,13 +59,14 @@ public final class PlacementFormat {
   }
 
   private static JsonObject writeRebuild(ShardRebuild rebuild) {
-    return new JsonObject()
-        .with("from", rebuild.from())
-        .with("into", rebuild.into())
-        .with("survivor", rebuild.survivor())
-        .with("keepers", rebuild.keepers())
-        .with("acceptsLoss", rebuild.acceptsLoss())
-        .with("seeksNewest", rebuild.seeksNewest());
+    JsonObject json =
+        new JsonObject()
+            .with("from", rebuild.from())
+            .with("into", rebuild.into())
+            .with("survivor", rebuild.survivor())
+            .with("keepers", rebuild.keepers())
+            .with("acceptsLoss", rebuild.acceptsLoss());
+    return rebuild.seeksNewest() ? json.with("seeksNewest", true) : json;
   }
 
   private static JsonObject writeSplit(ShardSplit split) {

@@ -72,6 +72,9 @@ public final class ClusterVersions {
    */
   public static final int LONG_HISTORY = 12;
 
+  /** The recovery of a shard marks its stopped replicas on disk, and seeks their newest log. */
+  public static final int HELD_REPLICAS = LONG_HISTORY;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
   public static final int KNOWN = LONG_HISTORY;
 
