@@ -19,10 +19,8 @@ public record MoveForecast(long replicas, long bytes, Duration time) {
   /** An allowance for the snapshot and the changes of members. */
   private static final long SECONDS_PER_MOVE = 3;
 
-  /**
-   * A block is downloaded, verified and hashed, one after the other and each at {@code move_rate}.
-   */
-  private static final long PASSES = 3;
+  /** A block is downloaded and then checked, each at {@code move_rate}. */
+  private static final long PASSES = 2;
 
   public static MoveForecast ofDrain(Survey survey, String node) {
     List<ShardRow> rows = rows(survey).filter(row -> row.holders().contains(node)).toList();

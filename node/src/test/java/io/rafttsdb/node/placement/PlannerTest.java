@@ -187,9 +187,9 @@ final class PlannerTest {
     cluster.members.addAll(List.of(id(3), id(4), id(5)));
     cluster.table = cluster.table.withDraining(List.of(id(0)));
     assertThat(MoveForecast.ofDrain(cluster.survey(), id(0)).text())
-        .isEqualTo("12 replicas (7680 MiB) left, about 2m12s");
+        .isEqualTo("12 replicas (7680 MiB) left, about 1m32s");
     assertThat(MoveForecast.ofFill(cluster.survey(), id(3)).text())
-        .isEqualTo("7 replicas (4480 MiB) left, about 3m51s");
+        .isEqualTo("7 replicas (4480 MiB) left, about 2m41s");
   }
 
   @SeededTest(15)

@@ -32,7 +32,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /**
  * An open block, immutable. It stays memory-mapped until it is closed and the last {@link Lease} is
@@ -192,6 +191,14 @@ public final class Block implements BlockReader, Closeable {
     }
   }
 
+  private <T> T unchecked(Reading<T> reading) {
+    try {
+      return reading(reading);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private BlockQuery query() {
     return query(Tombstones.NONE, Piece.WHOLE);
   }
@@ -248,8 +255,8 @@ public final class Block implements BlockReader, Closeable {
 
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
-    BlockTable table = table();
-    return IntStream.range(0, table.count()).mapToObj(table::series).iterator();
+    BlockQuery query = query();
+    return reading(index::streamAll).mapToObj(id -> unchecked(() -> query.series(id))).iterator();
   }
 
   /** Random access to the series. For one thread, which must hold a lease. */
@@ -384,14 +391,6 @@ public final class Block implements BlockReader, Closeable {
     /** The series with its chunks that are not fully deleted; there may be none. */
     public ChunkSeries series(int position) {
       return unchecked(() -> query.series(all.get(position)));
-    }
-
-    private <T> T unchecked(Reading<T> reading) {
-      try {
-        return reading(reading);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
     }
   }
 

@@ -1,23 +1,19 @@
 package io.rafttsdb.storage.block;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.file.ChannelFile;
-import io.rafttsdb.storage.file.ChannelFile.ReadAhead;
 import io.rafttsdb.storage.file.CorruptFile;
+import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile;
-import io.rafttsdb.storage.index.IndexReader;
+import io.rafttsdb.storage.index.IndexVerifier;
 import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
-import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.lang.foreign.Arena;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -25,17 +21,16 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Fully verifies a block on disk. Reads by system calls, which report bad sectors, and at a bounded
- * rate. Throws on the first problem.
+ * Fully verifies a block on disk, in a fixed amount of heap besides its tombstones. It reads along
+ * with one {@link BlockPass}, and looks up what it needs out of turn in mappings, which take no
+ * descriptors. Throws on the first problem.
  *
- * <p>It checks all checksums, the index ({@link IndexReader#verify}), that chunks follow each other
- * in the segments with nothing but their times records between them, the order of samples, each
+ * <p>It checks all checksums, the index ({@link IndexVerifier}), that chunks follow each other in
+ * the segments with nothing but their times records between them, the order of samples, each
  * chunk's first and last timestamp, the time range and counts in meta.json, and the tombstones. It
  * ignores the tombstone count in meta.json, which nothing relies on.
  */
 public final class BlockVerifier {
-
-  private static final int WINDOW_BYTES = 256 << 10;
 
   private final Path directory;
   private final BlockMeta meta;
@@ -50,38 +45,52 @@ public final class BlockVerifier {
   private long offset;
 
   private BlockVerifier(
-      Path directory, BlockMeta meta, List<ReadableFile> files, Tombstones tombstones)
+      Path directory,
+      BlockMeta meta,
+      BlockPass pass,
+      List<ReadableFile> files,
+      Tombstones tombstones)
       throws IOException {
     this.directory = directory;
     this.meta = meta;
     this.files = files;
     this.segments =
         new SegmentReader(
-            directory.resolve(Block.CHUNKS), files.stream().map(ReadAhead::new).toList(), files);
+            directory.resolve(Block.CHUNKS), files.stream().map(pass::along).toList(), files);
     this.tombstoneIds = tombstones.series().toArray();
   }
 
+  /** An intact block's meta and {@link BlockVerifier#checksum}. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Verified(BlockMeta meta, byte[] checksum) {}
+
   /** Returns the block's meta. {@code beforeRead} gets the size of each read and may block. */
   public static BlockMeta verify(Path directory, LongConsumer beforeRead) throws IOException {
-    List<ChannelFile> opened = new ArrayList<>();
-    try {
-      BlockMeta meta = Block.readMeta(directory);
-      ChannelFile tombstones = ChannelFile.open(directory.resolve(Block.TOMBSTONES), beforeRead);
-      opened.add(tombstones);
-      ChannelFile index = ChannelFile.open(directory.resolve(Block.INDEX), beforeRead);
-      opened.add(index);
-      List<ReadableFile> segments = new ArrayList<>();
-      for (Path path : Block.segmentFiles(directory)) {
-        ChannelFile segment = ChannelFile.open(path, beforeRead);
-        opened.add(segment);
-        segments.add(segment);
+    return verifyAndHash(directory, beforeRead).meta();
+  }
+
+  /** As {@link #verify}, with the checksum of the bytes that it read. */
+  public static Verified verifyAndHash(Path directory, LongConsumer beforeRead) throws IOException {
+    BlockMeta meta = Block.readMeta(directory);
+    Tombstones tombstones = tombstones(directory, beforeRead);
+    try (Arena arena = Arena.ofConfined();
+        BlockPass pass = new BlockPass(directory, meta, beforeRead)) {
+      List<ReadableFile> files = new ArrayList<>();
+      for (Path path : pass.paths()) {
+        files.add(MappedFile.map(path, arena));
       }
-      new BlockVerifier(directory, meta, segments, Tombstones.read(tombstones)).verify(index);
-      return meta;
-    } finally {
-      for (ChannelFile file : opened) {
-        file.close();
-      }
+      ReadableFile index = files.removeFirst();
+      BlockVerifier verifier = new BlockVerifier(directory, meta, pass, files, tombstones);
+      verifier.checkEnd(IndexVerifier.verify(pass.along(index), index, verifier::checkSeries));
+      return new Verified(meta, pass.finish());
+    } catch (InternalError e) {
+      throw MappedFile.unreadable(directory, e);
+    }
+  }
+
+  private static Tombstones tombstones(Path directory, LongConsumer beforeRead) throws IOException {
+    try (ChannelFile file = ChannelFile.open(directory.resolve(Block.TOMBSTONES), beforeRead)) {
+      return Tombstones.read(file);
     }
   }
 
@@ -92,37 +101,12 @@ public final class BlockVerifier {
    * it. Tombstones are not part of it.
    */
   public static byte[] checksum(Path directory, LongConsumer beforeRead) throws IOException {
-    MessageDigest digest = Sha256.newDigest();
-    byte[] meta = Block.readMeta(directory).withTombstones(0).toJson();
-    begin(digest, Block.META, meta.length);
-    digest.update(meta);
-    update(digest, Block.INDEX, directory.resolve(Block.INDEX), beforeRead);
-    for (Path segment : Block.segmentFiles(directory)) {
-      update(digest, Block.CHUNKS + "/" + segment.getFileName(), segment, beforeRead);
-    }
-    return digest.digest();
-  }
-
-  private static void begin(MessageDigest digest, String name, long sizeBytes) {
-    digest.update(name.getBytes(UTF_8));
-    digest.update(ByteBuffer.allocate(1 + Long.BYTES).put((byte) 0).putLong(sizeBytes).array());
-  }
-
-  private static void update(MessageDigest digest, String name, Path path, LongConsumer beforeRead)
-      throws IOException {
-    try (ChannelFile file = ChannelFile.open(path, beforeRead)) {
-      begin(digest, name, file.sizeBytes());
-      byte[] window = new byte[WINDOW_BYTES];
-      for (long at = 0; at < file.sizeBytes(); at += WINDOW_BYTES) {
-        int length = (int) Math.min(WINDOW_BYTES, file.sizeBytes() - at);
-        file.read(at, window, 0, length);
-        digest.update(window, 0, length);
-      }
+    try (BlockPass pass = new BlockPass(directory, Block.readMeta(directory), beforeRead)) {
+      return pass.finish();
     }
   }
 
-  private void verify(ReadableFile index) throws IOException {
-    long series = IndexReader.open(index).verify(this::checkSeries);
+  private void checkEnd(long series) throws IOException {
     if (segment + 1 != files.size() || (segment >= 0 && offset != segments.sizeBytes(segment))) {
       throw new CorruptFile(
           directory.resolve(Block.CHUNKS),

@@ -105,6 +105,13 @@ public final class BlockWriter implements Closeable {
     broken = false;
   }
 
+  /** As {@link #symbols(Iterator)}, but writes only those that these series use. */
+  public void symbols(Iterator<String> sorted, Iterator<Labels> series) throws IOException {
+    begin();
+    index.symbols(sorted, series);
+    broken = false;
+  }
+
   /**
    * Adds the next series in label order; one without chunks is skipped. Chunks must be non-empty,
    * in time order and not overlapping.

@@ -47,7 +47,7 @@ final class SegmentReader {
     this(directory, segments, segments);
   }
 
-  /** {@code unbuffered} are the same files, for times records, which are not read in order. */
+  /** {@code unbuffered} are the same files, for headers and times records, read out of order. */
   SegmentReader(
       Path directory,
       List<? extends ReadableFile> segments,
@@ -56,8 +56,9 @@ final class SegmentReader {
     this.directory = directory;
     this.segments = List.copyOf(segments);
     this.unbuffered = List.copyOf(unbuffered);
-    this.encoding = segments.isEmpty() ? BlockEncoding.PROMETHEUS : encodingOf(segments.getFirst());
-    for (ReadableFile segment : segments) {
+    this.encoding =
+        segments.isEmpty() ? BlockEncoding.PROMETHEUS : encodingOf(unbuffered.getFirst());
+    for (ReadableFile segment : unbuffered) {
       new FileScanner(segment, 0, HEADER_BYTES)
           .header(MAGIC, versionOf(encoding), "a chunk segment");
     }

@@ -5,6 +5,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
@@ -30,6 +31,14 @@ public final class MappedFile implements ReadableFile {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       long sizeBytes = channel.size();
       return new MappedFile(path, channel.map(FileChannel.MapMode.READ_ONLY, 0, sizeBytes, arena));
+    } catch (IOException e) {
+      if (e.getCause() instanceof OutOfMemoryError) {
+        // As when it can't be opened, so that nobody takes the file for damaged.
+        IOException refused = new FileSystemException(path.toString(), null, e.getMessage());
+        refused.initCause(e.getCause());
+        throw refused;
+      }
+      throw e;
     }
   }
 

@@ -2,15 +2,14 @@ package io.rafttsdb.storage.index;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.storage.file.ChannelFile.ReadAhead;
-import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileScanner;
+import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
+import io.rafttsdb.storage.index.IndexFormat.Section;
 import io.rafttsdb.storage.index.IndexFormat.Toc;
 import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
-import io.rafttsdb.storage.index.SeriesCursor.SeriesScanner;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * the file is open.
  */
 public final class IndexReader {
-
-  /** Small, because each list gets a window, and a label with many values has short lists. */
-  private static final int POSTINGS_WINDOW_BYTES = 512;
 
   private final ReadableFile file;
   private final Toc toc;
@@ -63,12 +60,32 @@ public final class IndexReader {
   }
 
   public SeriesCursor cursor() {
-    return new SeriesCursor(file, toc, symbols, SeriesCursor.CACHE_SLOTS);
+    return new SeriesCursor(file, toc, symbols);
   }
 
   /** The ids of all series, ascending, which is the order of their labels. */
   public Refs all() throws IOException {
     return postings("", "", BudgetScope.unlimited());
+  }
+
+  /** As {@link #all}, without holding them. Read errors are {@link UncheckedIOException}s. */
+  public LongStream streamAll() throws IOException {
+    long position = table.postings("", "");
+    if (position == PostingsTable.NONE) {
+      return LongStream.empty();
+    }
+    PostingsList list = new PostingsList(file, toc, position);
+    var _ = Section.check(file, position, "postings"); // the caller may stop before the checksum
+    return LongStream.range(0, list.remaining())
+        .map(_ -> {
+          try {
+            return list.next();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          } catch (InternalError e) {
+            throw new UncheckedIOException(MappedFile.unreadable(file.path(), e));
+          }
+        });
   }
 
   public Refs select(List<Matcher> matchers, BudgetScope budget) throws IOException {
@@ -123,23 +140,6 @@ public final class IndexReader {
     boolean accepts(long id) throws IOException;
   }
 
-  public interface SeriesVisitor {
-    void series(SeriesCursor cursor) throws IOException;
-  }
-
-  /**
-   * Checks the whole file: that symbols are sorted and unique, every series entry, their order, the
-   * list of all series, and that the postings match the series' labels exactly. Throws on the first
-   * problem. Needs about twenty bytes per distinct label, eight per series, and what {@link
-   * IndexWriter} needs for postings.
-   *
-   * @param visitor called for each series, in order
-   * @return the number of series
-   */
-  public long verify(SeriesVisitor visitor) throws IOException {
-    return new Verifier().verify(visitor);
-  }
-
   private Refs postings(String name, String value, BudgetScope budget) throws IOException {
     long position = table.postings(name, value);
     return position == PostingsTable.NONE ? Refs.NONE : postings(file, position, budget);
@@ -155,34 +155,13 @@ public final class IndexReader {
   }
 
   private Refs postings(ReadableFile from, long position, BudgetScope budget) throws IOException {
-    if (position < toc.postings() || position >= toc.postingsEnd()) {
-      throw new CorruptFile(
-          file.path(),
-          toc.postingsTable(),
-          "postings between " + toc.postings() + " and " + toc.postingsEnd(),
-          "position " + position);
-    }
-    FileScanner in = new FileScanner(from, position, toc.postingsEnd(), POSTINGS_WINDOW_BYTES);
-    long length = in.uint32();
-    in.startChecksum();
-    long count = in.uint32();
-    long sizeBytes = Integer.BYTES * (count + 1);
-    if (length != sizeBytes || sizeBytes > in.remaining() || count > Integer.MAX_VALUE - 8) {
-      throw in.corrupt(
-          length + " bytes of postings, " + in.remaining() + " being left", count + " postings");
-    }
-    budget.charge(Refs.bytesOf(count));
-    budget.work(count);
-    long[] ids = new long[(int) count];
-    long previous = -1;
+    PostingsList list = new PostingsList(from, toc, position);
+    budget.charge(Refs.bytesOf(list.remaining()));
+    budget.work(list.remaining());
+    long[] ids = new long[list.remaining()];
     for (int i = 0; i < ids.length; i++) {
-      ids[i] = in.uint32();
-      if (ids[i] <= previous) {
-        throw in.corrupt("ascending series ids", ids[i] + " after " + previous);
-      }
-      previous = ids[i];
+      ids[i] = list.next();
     }
-    in.checkChecksum("postings");
     return new Refs(ids, ids.length);
   }
 
@@ -237,99 +216,6 @@ public final class IndexReader {
       ReadInterrupted.check();
       cursor.read(ref);
       return cursor.labels();
-    }
-  }
-
-  /** The state of one {@link IndexReader#verify} pass. */
-  private final class Verifier {
-
-    private static final byte[] EMPTY = {};
-
-    private final LabelPairs pairs = new LabelPairs();
-    private final ReadableFile lists = new ReadAhead(file);
-    private final PostingsTable.Walk entries;
-
-    Verifier() throws IOException {
-      entries = table.new Walk();
-    }
-
-    private long verify(SeriesVisitor visitor) throws IOException {
-      symbols.checkOrder();
-
-      Refs all = postingsOf(EMPTY, EMPTY);
-      int seriesCount = checkSeries(all, visitor);
-      pairs.order();
-      pairs.postings(
-          labels -> SeriesScanner.forEachLabel(file, toc.series(), toc.seriesEnd(), labels),
-          Math.max(IndexWriter.POSTINGS_IDS_MIN, seriesCount),
-          this::checkPostings);
-      if (entries.next()) {
-        throw corrupt(entries.position, "the end of the labels", "an entry of " + entries.entry);
-      }
-      return seriesCount;
-    }
-
-    /** The postings of the next table entry, which must be for the given label. */
-    private Refs postingsOf(byte[] name, byte[] value) throws IOException {
-      boolean isThere = entries.next();
-      if (!isThere || !entries.entry.is(name, value)) {
-        throw corrupt(
-            entries.position,
-            "an entry of " + PostingsTable.text(name, value),
-            isThere ? entries.entry.toString() : "the end");
-      }
-      return postings(lists, entries.entry.postings, BudgetScope.unlimited());
-    }
-
-    private CorruptFile corrupt(long offset, String expected, String found) {
-      return new CorruptFile(file.path(), offset, expected, found);
-    }
-
-    private int checkSeries(Refs all, SeriesVisitor visitor) throws IOException {
-      SeriesScanner scanner = new SeriesScanner(file, toc.series(), toc.seriesEnd());
-      SeriesCursor cursor =
-          new SeriesCursor(new ReadAhead(file), toc, symbols, SeriesCursor.SCAN_CACHE_SLOTS);
-      Labels previous = null;
-      int count = 0;
-      while (scanner.next()) {
-        long id = Integer.toUnsignedLong(scanner.id());
-        if (count == all.count() || all.get(count) != id) {
-          throw corrupt(
-              toc.postings(),
-              "series " + id + " in the list of all series at position " + count,
-              count == all.count() ? "its end" : "series " + all.get(count));
-        }
-        cursor.read(id);
-        Labels labels = cursor.labels();
-        if (previous != null && labels.compareTo(previous) <= 0) {
-          throw corrupt(
-              id * IndexFormat.SERIES_ALIGNMENT, "a series after " + previous, labels.toString());
-        }
-        previous = labels;
-        for (int i = 0; i < cursor.labelCount(); i++) {
-          pairs.add(cursor.nameSymbol(i), cursor.valueSymbol(i));
-        }
-        visitor.series(cursor);
-        count++;
-      }
-      if (count != all.count()) {
-        throw corrupt(toc.seriesEnd(), all.count() + " series", count + " series");
-      }
-      return count;
-    }
-
-    private void checkPostings(int pair, int[] ids, int start, int end) throws IOException {
-      Refs found = postingsOf(symbols.symbol(pairs.name(pair)), symbols.symbol(pairs.value(pair)));
-      boolean isEqual = found.count() == end - start;
-      for (int i = 0; isEqual && i < found.count(); i++) {
-        isEqual = found.get(i) == Integer.toUnsignedLong(ids[start + i]);
-      }
-      if (!isEqual) {
-        throw corrupt(
-            entries.entry.postings,
-            "the " + (end - start) + " series with " + entries.entry,
-            found.count() + " series that do not match");
-      }
     }
   }
 }

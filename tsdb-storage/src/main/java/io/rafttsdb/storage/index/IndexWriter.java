@@ -2,11 +2,12 @@ package io.rafttsdb.storage.index;
 
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.DiskOutput;
+import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile;
+import io.rafttsdb.storage.file.ScratchFile;
+import io.rafttsdb.storage.index.ExternalSort.Groups;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
-import io.rafttsdb.storage.index.SeriesCursor.SeriesScanner;
-import io.rafttsdb.storage.index.SymbolTable.WrittenSymbols;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Uvarint;
 import java.io.Closeable;
@@ -17,25 +18,28 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.zip.CRC32C;
 
 /**
  * Writes an index file in Prometheus's format, version 2, without the obsolete label indices: first
  * the symbols, then the series in order, then the rest in {@link #finish}.
  *
- * <p>Needs four bytes per symbol, about twenty per distinct label and, while writing postings, at
- * most {@link #POSTINGS_IDS_MIN} ids or one per series, whichever is more. Everything else is read
- * back from the file. Not thread-safe.
+ * <p>Needs about 10 MiB of heap at most, and the entry of one series. What grows with the index is
+ * in scratch files beside it, which {@link #close} deletes. Not thread-safe.
  */
 public final class IndexWriter implements Closeable {
 
-  /** The least number of series ids that may be buffered at a time. */
-  static final int POSTINGS_IDS_MIN = 1 << 22;
+  /** The key of the empty name and value, whose list has all series. */
+  private static final long ALL = 0;
 
+  private final Disk disk;
   private final Path path;
   private final DiskOutput out;
   private final Arena arena = Arena.ofShared();
-  private final WrittenSymbols symbols = new WrittenSymbols();
-  private final LabelPairs pairs = new LabelPairs();
+  private final WrittenSymbols symbols;
+
+  /** Series ids by label. A key has the positions of the name and the value among the symbols. */
+  private final ExternalSort postings;
 
   /** The body of the current series entry. */
   private ByteBuffer entry = ByteBuffer.allocate(1 << 10);
@@ -46,7 +50,10 @@ public final class IndexWriter implements Closeable {
   private long previousRef = -1;
 
   public IndexWriter(Disk disk, Path path) throws IOException {
+    this.disk = disk;
     this.path = path;
+    this.symbols = new WrittenSymbols(disk, path.resolveSibling("scratch-symbols"));
+    this.postings = new ExternalSort(disk, path.resolveSibling("scratch-postings"));
     this.out = new DiskOutput(disk.create(path));
     out.putInt(IndexFormat.MAGIC);
     out.putByte(IndexFormat.VERSION);
@@ -57,9 +64,38 @@ public final class IndexWriter implements Closeable {
     if (seriesStart != 0) {
       throw new IllegalStateException(path + ": symbols were already written");
     }
+    out.putInt(0); // the length, the count and the checksum are filled in below
+    long start = out.position();
+    out.putInt(0);
     symbols.write(out, sorted);
-    symbols.checksum(out, MappedFile.map(path, arena));
+    long end = out.position();
+    out.putInt(0);
+    out.flush();
+    overwrite(start - Integer.BYTES, sectionLength(end - start));
+    overwrite(start, symbols.count());
+    ReadableFile written = MappedFile.map(path, arena);
+    overwrite(end, checksum(written, start, end));
+    symbols.open(written);
     seriesStart = out.position();
+  }
+
+  /** As {@link #symbols(Iterator)}, but writes only those that these series use. */
+  public void symbols(Iterator<String> sorted, Iterator<Labels> series) throws IOException {
+    try (UsedSymbols used = new UsedSymbols(disk, path.resolveSibling("scratch-used"))) {
+      symbols(used.among(sorted, series));
+    }
+  }
+
+  private static int checksum(ReadableFile file, long start, long end) throws IOException {
+    CRC32C crc = new CRC32C();
+    for (long at = start; at < end; at += FileScanner.WINDOW_BYTES) {
+      crc.update(file.read(at, (int) Math.min(FileScanner.WINDOW_BYTES, end - at)));
+    }
+    return (int) crc.getValue();
+  }
+
+  private void overwrite(long position, int number) throws IOException {
+    out.overwrite(position, ByteBuffer.allocate(Integer.BYTES).putInt(number).array());
   }
 
   /** The next series in order of labels. Its chunks follow each other, with ascending refs. */
@@ -74,7 +110,7 @@ public final class IndexWriter implements Closeable {
       entry = ByteBuffer.allocate(Math.toIntExact(bytesMax));
     }
     entry.clear();
-    putLabels(labels);
+    putLabels(labels, (int) (out.position() / IndexFormat.SERIES_ALIGNMENT));
     putChunks(chunks);
     if (entry.position() > SeriesCursor.ENTRY_BYTES_MAX) {
       throw new IOException(
@@ -119,28 +155,17 @@ public final class IndexWriter implements Closeable {
     }
   }
 
-  private void putLabels(Labels labels) throws IOException {
+  private void putLabels(Labels labels, int id) throws IOException {
     byte[] canonical = labels.canonical();
     Uvarint.put(entry, labels.count());
-    for (int at = 0; at < canonical.length; ) {
-      int nameEnd = Labels.endOfString(canonical, at);
-      int valueEnd = Labels.endOfString(canonical, nameEnd);
-      int name = ordinal(labels, Labels.startOfString(canonical, at), nameEnd);
-      int value = ordinal(labels, Labels.startOfString(canonical, nameEnd), valueEnd);
-      Uvarint.put(entry, name);
-      Uvarint.put(entry, value);
-      pairs.add(name, value);
-      at = valueEnd;
+    postings.add(ALL, id);
+    for (int at = 0; at < canonical.length; at = labels.endOfLabel(at)) {
+      long name = symbols.find(labels, at);
+      long value = symbols.find(labels, Labels.endOfString(canonical, at));
+      Uvarint.put(entry, WrittenSymbols.ordinal(name));
+      Uvarint.put(entry, WrittenSymbols.ordinal(value));
+      postings.add((WrittenSymbols.position(name) << 32) | WrittenSymbols.position(value), id);
     }
-  }
-
-  private int ordinal(Labels labels, int start, int end) throws IOException {
-    int ordinal = symbols.ordinal(labels.canonical(), start, end);
-    if (ordinal < 0) {
-      throw new IllegalArgumentException(
-          "series " + labels + " has a name or value that is not among the symbols");
-    }
-    return ordinal;
   }
 
   private void putChunks(List<ChunkMeta> chunks) {
@@ -168,62 +193,54 @@ public final class IndexWriter implements Closeable {
 
   /** Writes the postings, their offset table and the table of contents, and forces the file. */
   public void finish() throws IOException {
-    if (seriesStart == 0) {
-      throw new IllegalStateException(path + ": no symbols were written");
+    if (seriesCount == 0) {
+      throw new IllegalStateException(path + ": no series were written");
     }
-    long seriesEnd = out.position();
-    out.flush();
-    pairs.order();
-    try (Arena mapping = Arena.ofShared()) {
-      ReadableFile written = MappedFile.map(path, mapping);
-      out.align(IndexFormat.POSTINGS_ALIGNMENT);
-      long postingsStart = out.position();
-      putAllPostings(written, seriesEnd);
-      pairs.postings(
-          visitor -> SeriesScanner.forEachLabel(written, seriesStart, seriesEnd, visitor),
-          Math.max(POSTINGS_IDS_MIN, seriesCount),
-          (pair, ids, start, end) -> putPostings(ids, start, end));
+    symbols.close(); // each scratch file goes as early as it can, to leave room for the index
+    out.align(IndexFormat.POSTINGS_ALIGNMENT);
+    long postingsStart = out.position();
+    try (ScratchFile lists = new ScratchFile(disk, path.resolveSibling("scratch-lists"))) {
+      int listCount = putPostings(lists.out());
+      postings.close();
       long tableStart = out.position();
-      putPostingsTable(postingsStart);
+      putPostingsTable(lists.written(), listCount, postingsStart);
       putToc(postingsStart, tableStart);
     }
     out.force();
   }
 
-  private void putAllPostings(ReadableFile written, long seriesEnd) throws IOException {
-    startPostings(seriesCount);
-    SeriesScanner scanner = new SeriesScanner(written, seriesStart, seriesEnd);
-    while (scanner.next()) {
-      out.putInt(scanner.id());
+  /** Notes each list's key and length for the table, and returns the number of lists. */
+  private int putPostings(DiskOutput lists) throws IOException {
+    Groups labels = postings.sorted();
+    int listCount = 0;
+    for (long key = 0; labels.nextKey(); key = labels.key()) {
+      out.putInt(sectionLength(Integer.BYTES * (labels.count() + 1)));
+      out.startChecksum();
+      out.putInt((int) labels.count());
+      for (long left = labels.count(); left > 0; left--) {
+        out.putInt(labels.nextValue());
+      }
+      out.putChecksum();
+      lists.putUvarint(labels.key() - key);
+      lists.putUvarint(labels.count());
+      listCount++;
     }
-    out.putChecksum();
+    return listCount;
   }
 
-  private void putPostings(int[] ids, int start, int end) throws IOException {
-    startPostings(end - start);
-    for (int i = start; i < end; i++) {
-      out.putInt(ids[i]);
-    }
-    out.putChecksum();
-  }
-
-  private void startPostings(long count) throws IOException {
-    out.putInt(sectionLength(Integer.BYTES * (count + 1)));
-    out.startChecksum();
-    out.putInt((int) count);
-  }
-
-  private void putPostingsTable(long postingsStart) throws IOException {
+  private void putPostingsTable(ReadableFile lists, int listCount, long postingsStart)
+      throws IOException {
     long start = out.position();
     out.putInt(0);
     out.startChecksum();
-    out.putInt(pairs.size() + 1);
+    out.putInt(listCount);
     long position = postingsStart;
-    putTableEntry(new byte[0], new byte[0], position);
-    position += IndexFormat.POSTINGS_EXTRA_BYTES + Integer.BYTES * seriesCount;
-    for (int pair = 0; pair < pairs.size(); pair++) {
-      putTableEntry(symbols.symbol(pairs.name(pair)), symbols.symbol(pairs.value(pair)), position);
-      position += IndexFormat.POSTINGS_EXTRA_BYTES + (long) Integer.BYTES * pairs.count(pair);
+    FileScanner in = new FileScanner(lists, 0, lists.sizeBytes());
+    long key = 0;
+    while (in.remaining() > 0) {
+      key += in.uvarint();
+      putTableEntry(symbols.textAt(key >>> 32), symbols.textAt(key & 0xffffffffL), position);
+      position += IndexFormat.POSTINGS_EXTRA_BYTES + Integer.BYTES * in.uvarint();
     }
     if (position != start) {
       throw new IllegalStateException(
@@ -235,7 +252,7 @@ public final class IndexWriter implements Closeable {
     }
     out.putChecksum();
     out.flush();
-    out.overwrite(start, WrittenSymbols.bigEndian(sectionLength(end - start - Integer.BYTES)));
+    overwrite(start, sectionLength(end - start - Integer.BYTES));
   }
 
   private void putTableEntry(byte[] name, byte[] value, long position) throws IOException {
@@ -265,9 +282,12 @@ public final class IndexWriter implements Closeable {
 
   @Override
   public void close() throws IOException {
-    if (arena.scope().isAlive()) {
-      arena.close();
+    try (out;
+        symbols;
+        postings) {
+      if (arena.scope().isAlive()) {
+        arena.close();
+      }
     }
-    out.close();
   }
 }

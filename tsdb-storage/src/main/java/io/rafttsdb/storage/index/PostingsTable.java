@@ -38,8 +38,8 @@ record PostingsTable(
   }
 
   static final class Entry {
-    private byte[] name = EMPTY;
-    private byte[] value = EMPTY;
+    byte[] name = EMPTY;
+    byte[] value = EMPTY;
     long postings;
 
     void read(FileScanner in) throws IOException {
@@ -118,24 +118,6 @@ record PostingsTable(
 
   static String text(byte[] name, byte[] value) {
     return new String(name, UTF_8) + "=\"" + new String(value, UTF_8) + "\"";
-  }
-
-  /** Iterates over all entries in order. Not thread-safe. */
-  final class Walk {
-    private final FileScanner in = new FileScanner(file, start, end);
-    final Entry entry = new Entry();
-    long position;
-
-    Walk() throws IOException {}
-
-    boolean next() throws IOException {
-      position = in.position();
-      if (in.remaining() == 0) {
-        return false;
-      }
-      entry.read(in);
-      return true;
-    }
   }
 
   int valueCount(String name) {

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.index;
 
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
-import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.index.IndexFormat.Toc;
 import io.rafttsdb.storage.model.Labels;
@@ -17,13 +16,7 @@ public final class SeriesCursor {
   /** Longer entries are rejected, so that a damaged length can't exhaust the memory. */
   static final int ENTRY_BYTES_MAX = 64 << 20;
 
-  static final int CACHE_SLOTS = 1 << 10;
-
-  /** For a pass over all series, in which the values of every target recur with each metric. */
-  static final int SCAN_CACHE_SLOTS = 1 << 16;
-
-  /** Limit on all cached symbols together. */
-  private static final int CACHE_BYTES_MAX = 1 << 20;
+  private static final int CACHE_SLOTS = 1 << 10;
 
   /** Longer symbols are not cached, which bounds the memory of a cursor. */
   private static final int CACHED_BYTES_MAX = 512;
@@ -31,13 +24,11 @@ public final class SeriesCursor {
   private final ReadableFile file;
   private final Toc toc;
   private final SymbolTable symbols;
-  private final int cacheSlots; // a power of two
 
   /** A direct-mapped cache of symbols by ordinal, allocated on first use. */
   private byte[][] cachedSymbols = {};
 
   private int[] cachedOrdinals = {};
-  private int cachedBytes;
   private byte[] bytes = new byte[1 << 8];
   private long id;
   private int labelCount;
@@ -45,8 +36,7 @@ public final class SeriesCursor {
   private int chunkCount;
   private long[] chunks = new long[0];
 
-  SeriesCursor(ReadableFile file, Toc toc, SymbolTable symbols, int cacheSlots) {
-    this.cacheSlots = cacheSlots;
+  SeriesCursor(ReadableFile file, Toc toc, SymbolTable symbols) {
     this.file = file;
     this.toc = toc;
     this.symbols = symbols;
@@ -161,18 +151,16 @@ public final class SeriesCursor {
   /** A symbol with its length prefix, which is also its form in a label set. */
   private byte[] symbol(int ordinal) throws IOException {
     if (cachedSymbols.length == 0) {
-      cachedSymbols = new byte[Math.min(cacheSlots, symbols.count())][];
+      cachedSymbols = new byte[Math.min(CACHE_SLOTS, symbols.count())][];
       cachedOrdinals = new int[cachedSymbols.length];
     }
-    int slot = ordinal & (cacheSlots - 1);
+    int slot = ordinal & (CACHE_SLOTS - 1);
     byte[] cached = cachedSymbols[slot];
     if (cached != null && cachedOrdinals[slot] == ordinal) {
       return cached;
     }
     byte[] symbol = symbols.entry(ordinal);
-    int bytesWithIt = cachedBytes + symbol.length - (cached == null ? 0 : cached.length);
-    if (symbol.length <= CACHED_BYTES_MAX && bytesWithIt <= CACHE_BYTES_MAX) {
-      cachedBytes = bytesWithIt;
+    if (symbol.length <= CACHED_BYTES_MAX) {
       cachedSymbols[slot] = symbol;
       cachedOrdinals[slot] = ordinal;
     }
@@ -217,60 +205,6 @@ public final class SeriesCursor {
       }
     }
     return found;
-  }
-
-  /** Scans all series entries of an index, verifying their checksums. Not thread-safe. */
-  static final class SeriesScanner {
-
-    private final FileScanner in;
-    private int id;
-    private int labelCount;
-    private int[] symbols = new int[64];
-
-    SeriesScanner(ReadableFile file, long start, long end) throws IOException {
-      in = new FileScanner(file, start, end);
-    }
-
-    static void forEachLabel(
-        ReadableFile file, long start, long end, LabelPairs.SeriesVisitor visitor)
-        throws IOException {
-      SeriesScanner scanner = new SeriesScanner(file, start, end);
-      while (scanner.next()) {
-        for (int i = 0; i < scanner.labelCount; i++) {
-          visitor.label(scanner.id, scanner.symbols[2 * i], scanner.symbols[2 * i + 1]);
-        }
-      }
-    }
-
-    boolean next() throws IOException {
-      long padding = -in.position() & (IndexFormat.SERIES_ALIGNMENT - 1);
-      if (padding >= in.remaining()) {
-        return false;
-      }
-      in.skip(padding);
-      id = (int) (in.position() / IndexFormat.SERIES_ALIGNMENT);
-      int length = in.length("a series entry");
-      in.startChecksum();
-      long end = in.position() + length;
-      long count = in.uvarint();
-      if (count < 0 || count > length / 2) {
-        throw in.corrupt("labels in " + length + " bytes", Long.toUnsignedString(count));
-      }
-      labelCount = (int) count;
-      if (symbols.length < 2 * labelCount) {
-        symbols = Arrays.copyOf(symbols, 2 * labelCount);
-      }
-      for (int i = 0; i < 2 * labelCount; i++) {
-        symbols[i] = (int) in.uvarint();
-      }
-      in.skip(end - in.position());
-      in.checkChecksum("a series entry");
-      return true;
-    }
-
-    int id() {
-      return id;
-    }
   }
 
   /**

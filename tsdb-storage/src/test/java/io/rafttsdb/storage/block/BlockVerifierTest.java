@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.block;
 
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,16 +14,21 @@ import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.SeededTest;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the scrubber finds: damage, and files that are whole but do not belong together. */
@@ -189,6 +195,46 @@ class BlockVerifierTest {
       }
     }
     assertThat(found).isGreaterThan(10);
+  }
+
+  /** Series and postings state everything twice, so no change of one place goes unnoticed. */
+  @Test
+  void findsEveryChangedByteOfAnIndexWhoseChecksumsAreRight() throws IOException {
+    Path block = RandomSeries.write(directory, ULID, new RandomSeries(2).exactly(4));
+    Path file = block.resolve("index");
+    byte[] good = Files.readAllBytes(file);
+    List<Damage.Checked> parts = Damage.indexParts(good);
+    for (Damage.Checked part : parts.subList(0, parts.size() - 1)) {
+      for (int at = part.start(); at < part.end(); at++) {
+        byte[] bad = good.clone();
+        bad[at] ^= 1;
+        Files.write(file, Damage.withChecksum(bad, part), StandardOpenOption.WRITE);
+        assertThat(catchThrowable(() -> BlockVerifier.verify(block, _ -> {}))).as("byte %d in %s", at, part).isInstanceOf(CorruptFile.class);
+      }
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void hasOneFileOpenAtATime() throws IOException {
+    Path block =
+        RandomSeries.write(
+                new ForgetfulDisk(), directory, ULID, new RandomSeries(8).exactly(20), 2_000)
+            .toRealPath();
+    assertThat(Block.segmentFiles(block)).hasSizeGreaterThan(3);
+    BlockVerifier.verify(block, _ -> assertThat(openFilesIn(block)).isOne());
+  }
+
+  private static int openFilesIn(Path block) {
+    int count = 0;
+    for (File descriptor : Objects.requireNonNull(new File("/proc/self/fd").listFiles())) {
+      try {
+        count += Files.readSymbolicLink(descriptor.toPath()).startsWith(block) ? 1 : 0;
+      } catch (IOException _) {
+        // It was closed meanwhile, like that of the listing.
+      }
+    }
+    return count;
   }
 
   @Test

@@ -9,7 +9,10 @@ import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.BlockWriter;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
+import io.rafttsdb.storage.block.merge.SeriesMerge.SortedMerge;
 import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.MappedFile;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import java.io.IOException;
@@ -40,6 +43,13 @@ public final class Compactor {
   private final Path blocks;
   private final BlockEncoding encoding;
   private final long blockRangeMs;
+  private final Symbols symbols;
+
+  /** Which symbols a block gets. */
+  private enum Symbols {
+    OF_SOURCES,
+    ONLY_USED
+  }
 
   /** Writes Prometheus's encoding, whatever the sources have. */
   public Compactor(Disk disk, Path blocks, Pace pace) {
@@ -47,14 +57,17 @@ public final class Compactor {
         new PacedDisk(disk, pace),
         blocks,
         BlockEncoding.PROMETHEUS,
-        Settings.BLOCK_RANGE_DEFAULT_MS);
+        Settings.BLOCK_RANGE_DEFAULT_MS,
+        Symbols.OF_SOURCES);
   }
 
-  private Compactor(PacedDisk disk, Path blocks, BlockEncoding encoding, long blockRangeMs) {
+  private Compactor(
+      PacedDisk disk, Path blocks, BlockEncoding encoding, long blockRangeMs, Symbols symbols) {
     this.disk = disk;
     this.blocks = blocks;
     this.encoding = encoding;
     this.blockRangeMs = blockRangeMs;
+    this.symbols = symbols;
   }
 
   /**
@@ -62,13 +75,25 @@ public final class Compactor {
    * range.
    */
   public Compactor writing(BlockEncoding encoding, long blockRangeMs) {
-    return new Compactor(disk, blocks, encoding, blockRangeMs);
+    return new Compactor(disk, blocks, encoding, blockRangeMs, symbols);
+  }
+
+  /**
+   * A compactor that writes exactly the symbols of the series that are left, at the cost of a
+   * second pass over the sources' indexes. Its blocks have other bytes, so replicas must agree on
+   * its use.
+   */
+  public Compactor withOnlyUsedSymbols() {
+    return new Compactor(disk, blocks, encoding, blockRangeMs, Symbols.ONLY_USED);
   }
 
   /** A block to be merged, on which the caller has a lease. */
   public record Source(BlockMeta meta, BlockReader chunks) {
 
-    /** Without the symbols of deleted series, at the cost of a second pass over the index. */
+    /**
+     * Without most symbols of deleted series, at the cost of 1 MiB and a second pass over the
+     * index. To be rid of all, use {@link Compactor#withOnlyUsedSymbols}.
+     */
     public Source withoutUnusedSymbols() {
       return new Source(meta, new TimeSlice(chunks, meta.minMs(), meta.endMs()));
     }
@@ -79,7 +104,7 @@ public final class Compactor {
       Ulid ulid, BlockReader part, long minMs, long endMs, List<String> hints)
       throws IOException, InterruptedException {
     Compaction compaction = new Compaction(1, List.of(ulid), List.of(), false, false, hints);
-    return write(ulid, new SeriesMerge(List.of(part), minMs, endMs), minMs, endMs, compaction);
+    return write(ulid, List.of(part), minMs, endMs, compaction);
   }
 
   /**
@@ -99,7 +124,7 @@ public final class Compactor {
       parts.add(source.chunks);
     }
     List<BlockMeta> metas = sources.stream().map(Source::meta).toList();
-    return write(ulid, new SeriesMerge(parts, minMs, endMs), minMs, endMs, mergedFrom(metas));
+    return write(ulid, parts, minMs, endMs, mergedFrom(metas));
   }
 
   /**
@@ -115,7 +140,8 @@ public final class Compactor {
   public Optional<BlockMeta> piece(
       Ulid ulid, BlockReader part, long minMs, long endMs, List<String> hints)
       throws IOException, InterruptedException {
-    return build(ulid, new TimeSlice(part, minMs, endMs), minMs, endMs, hints);
+    BlockReader slice = symbols == Symbols.ONLY_USED ? part : new TimeSlice(part, minMs, endMs);
+    return build(ulid, slice, minMs, endMs, hints);
   }
 
   /**
@@ -124,8 +150,8 @@ public final class Compactor {
    */
   public Optional<BlockMeta> copy(Source source) throws IOException, InterruptedException {
     BlockMeta meta = source.meta;
-    SeriesMerge samples = new SeriesMerge(List.of(source.chunks), meta.minMs(), meta.endMs());
-    return write(meta.ulid(), samples, meta.minMs(), meta.endMs(), meta.compaction());
+    return write(
+        meta.ulid(), List.of(source.chunks), meta.minMs(), meta.endMs(), meta.compaction());
   }
 
   /** Prometheus's rules (tsdb/compact.go, CompactBlockMetas); hints common to all are kept. */
@@ -144,20 +170,43 @@ public final class Compactor {
   }
 
   private Optional<BlockMeta> write(
-      Ulid ulid, SeriesMerge merge, long minMs, long endMs, Compaction compaction)
+      Ulid ulid, List<BlockReader> parts, long minMs, long endMs, Compaction compaction)
       throws IOException, InterruptedException {
+    SeriesMerge merge = new SeriesMerge(parts, minMs, endMs);
     try (BlockWriter writer =
         new BlockWriter(disk, blocks, ulid, encoding, BlockWriter.SEGMENT_BYTES_MAX)) {
       try {
+        switch (symbols) {
+          case OF_SOURCES -> writer.symbols(merge.symbols());
+          case ONLY_USED -> writer.symbols(merge.symbols(), labelsIn(parts, minMs, endMs));
+        }
         fill(writer, merge);
         BlockMeta meta = writer.finish(minMs, endMs, compaction);
         return meta.compaction().deletable() ? Optional.empty() : Optional.of(meta);
       } catch (InterruptedIOException | ClosedByInterruptException e) {
         throw ended(ulid, e);
       } catch (UncheckedIOException e) {
+        if (e.getCause() instanceof InterruptedIOException interrupt) {
+          throw ended(ulid, interrupt);
+        }
         throw e.getCause();
+      } catch (InternalError e) {
+        throw MappedFile.unreadable(blocks.resolve(ulid.toString()), e);
       }
     }
+  }
+
+  /** The series that a merge will write, without merging their samples. */
+  private static Iterator<Labels> labelsIn(List<BlockReader> parts, long minMs, long endMs)
+      throws IOException {
+    List<Iterator<ChunkSeries>> series = new ArrayList<>();
+    for (BlockReader part : parts) {
+      series.add(new TimeSlice(part, minMs, endMs).series());
+    }
+    return BlockReader.stream(
+            new SortedMerge<ChunkSeries, Labels>(series, ChunkSeries::labels, Labels::compareTo))
+        .map(same -> same.getFirst().labels())
+        .iterator();
   }
 
   /** Clears the interrupt, so that what is left behind can be deleted. */
@@ -175,7 +224,6 @@ public final class Compactor {
 
   private void fill(BlockWriter writer, SeriesMerge merge) throws IOException {
     ChunkConverter converter = new ChunkConverter(encoding, blockRangeMs, disk);
-    writer.symbols(merge.symbols());
     for (Iterator<ChunkSeries> all = merge.series(); all.hasNext(); ) {
       ChunkSeries series = all.next();
       writer.series(series.labels(), converter.convert(series));

@@ -4,6 +4,7 @@ import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.util.BitSet;
 import java.util.Iterator;
@@ -44,6 +45,9 @@ record TimeSlice(BlockReader block, long minMs, long endMs) implements BlockRead
 
   /** Reads a chunk only if the bounds do not tell: it may span the range, or be deleted. */
   private boolean isWithin(ChunkSeries series) {
+    if (Thread.currentThread().isInterrupted()) { // no write may come for minutes
+      throw new UncheckedIOException(new InterruptedIOException("interrupted while reading"));
+    }
     if (series.chunks().stream().noneMatch(c -> c.minMs() < endMs && minMs <= c.maxMs())) {
       return false;
     }

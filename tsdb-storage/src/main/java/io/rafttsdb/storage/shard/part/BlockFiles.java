@@ -172,16 +172,17 @@ public final class BlockFiles {
 
   /** Checks every byte of a completed block. {@code beforeRead} may make each read wait. */
   public static BlockFacts verify(Path directory, LongConsumer beforeRead) throws IOException {
-    BlockMeta meta = BlockVerifier.verify(directory, beforeRead);
+    BlockVerifier.Verified found = BlockVerifier.verifyAndHash(directory, beforeRead);
+    BlockMeta meta = found.meta();
     return new BlockFacts(
-        checksum(directory, beforeRead),
+        Digest.of(found.checksum()),
         countedBytes(of(directory)),
         meta.stats().series(),
         meta.stats().chunks(),
         meta.stats().samples());
   }
 
-  /** The {@link BlockFacts} checksum of a block as it is on disk, without verifying the block. */
+  /** The {@link BlockFacts} checksum of a block as it is on disk, without verifying the block. That is enough for a certified one, whose bytes a majority has verified. */
   public static Digest checksum(Path directory, LongConsumer beforeRead) throws IOException {
     return Digest.of(BlockVerifier.checksum(directory, beforeRead));
   }

@@ -1,0 +1,57 @@
+package io.rafttsdb.storage.index;
+
+import io.rafttsdb.storage.file.CorruptFile;
+import io.rafttsdb.storage.file.FileScanner;
+import io.rafttsdb.storage.file.ReadableFile;
+import io.rafttsdb.storage.index.IndexFormat.Toc;
+import java.io.IOException;
+
+/** Reads the series ids of one label in order, and its checksum with the last. Not thread-safe. */
+final class PostingsList {
+
+  /** Small, because each list gets a window, and a label with many values has short lists. */
+  private static final int WINDOW_BYTES = 512;
+
+  private final FileScanner in;
+  private int remaining;
+  private long previous = -1;
+
+  PostingsList(ReadableFile file, Toc toc, long position) throws IOException {
+    if (position < toc.postings() || position >= toc.postingsEnd()) {
+      throw new CorruptFile(
+          file.path(),
+          toc.postingsTable(),
+          "postings between " + toc.postings() + " and " + toc.postingsEnd(),
+          "position " + position);
+    }
+    in = new FileScanner(file, position, toc.postingsEnd(), WINDOW_BYTES);
+    long length = in.uint32();
+    in.startChecksum();
+    long count = in.uint32();
+    long sizeBytes = Integer.BYTES * (count + 1);
+    if (length != sizeBytes || sizeBytes > in.remaining()) {
+      throw in.corrupt(
+          length + " bytes of postings, " + in.remaining() + " being left", count + " postings");
+    }
+    remaining = (int) count;
+    if (remaining == 0) {
+      in.checkChecksum("postings");
+    }
+  }
+
+  int remaining() {
+    return remaining;
+  }
+
+  long next() throws IOException {
+    long id = in.uint32();
+    if (id <= previous) {
+      throw in.corrupt("ascending series ids", id + " after " + previous);
+    }
+    previous = id;
+    if (--remaining == 0) {
+      in.checkChecksum("postings");
+    }
+    return id;
+  }
+}
