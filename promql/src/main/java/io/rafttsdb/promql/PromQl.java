@@ -182,6 +182,16 @@ public final class PromQl {
     return plan.selections().stream().mapToLong(Selection::maxMs).max().orElse(Long.MIN_VALUE);
   }
 
+  /** What a query that has been evaluated selects. An instant query has a step of 0. */
+  public List<Selection> selections(
+      Expr expr, long startMs, long endMs, long stepMs, QueryLimits within) {
+    Grid grid =
+        stepMs == 0
+            ? Grid.at(startMs)
+            : new Grid(startMs, stepMs, (int) ((endMs - startMs) / stepMs + 1));
+    return new Plan(expr, grid, endMs, stepMs, within.lookback()).selections();
+  }
+
   private static void checkTime(long timeMs) {
     if (Math.abs(timeMs) > TIME_MAX_MS) {
       throw new EvaluationError("time of " + timeMs + " ms is out of bounds");

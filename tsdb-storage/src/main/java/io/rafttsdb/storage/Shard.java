@@ -325,7 +325,7 @@ public final class Shard implements ShardReader, Closeable {
     if (change instanceof Accepted) {
       head.delete(matchers, minMs, maxMs);
     }
-    return applySampleChange(change);
+    return applySampleChange(change, minMs, maxMs);
   }
 
   /** Carries out one step of a retention filter, with the effect of a {@link #delete}. */
@@ -338,7 +338,7 @@ public final class Shard implements ShardReader, Closeable {
     if (change instanceof Accepted) {
       head.delete(expiry.filter().matchers(), expiry.fromMs(), expiry.upToMs() - 1);
     }
-    return applySampleChange(change);
+    return applySampleChange(change, expiry.fromMs(), expiry.upToMs() - 1);
   }
 
   /** Records that a majority of the nodes has built a planned block with identical results. */
@@ -379,7 +379,14 @@ public final class Shard implements ShardReader, Closeable {
   }
 
   public ManifestChange drop(List<Ulid> ulids) {
-    return applySampleChange(state.head().manifest().drop(ulids));
+    Manifest manifest = state.head().manifest();
+    long maxMs =
+        ulids.stream()
+            .flatMap(ulid -> manifest.part(ulid).stream())
+            .mapToLong(part -> part.endMs() - 1)
+            .max()
+            .orElse(Long.MAX_VALUE);
+    return applySampleChange(manifest.drop(ulids), Long.MIN_VALUE, maxMs);
   }
 
   /**
@@ -392,7 +399,9 @@ public final class Shard implements ShardReader, Closeable {
   public ManifestChange importBlock(
       Ulid ulid, long minMs, long endMs, BlockFacts facts, BlockEncoding encoding) {
     return applySampleChange(
-        ifReadable(encoding, state.head().manifest().enter(ulid, minMs, endMs, facts, encoding)));
+        ifReadable(encoding, state.head().manifest().enter(ulid, minMs, endMs, facts, encoding)),
+        minMs,
+        endMs - 1);
   }
 
   /** Adds an external block in Prometheus's encoding. */
@@ -456,8 +465,9 @@ public final class Shard implements ShardReader, Closeable {
     return isSealedOrReleased() ? Optional.empty() : Refusal.because("it is not sealed");
   }
 
-  private ManifestChange applySampleChange(ManifestChange change) {
-    return applyChange(change, state.head()::setManifest);
+  /** Applies a change that affects no sample outside [minMs, maxMs]. */
+  private ManifestChange applySampleChange(ManifestChange change, long minMs, long maxMs) {
+    return applyChange(change, manifest -> state.head().setManifest(manifest, minMs, maxMs));
   }
 
   /** Applies a change that affects no sample, so that cached query results stay valid. */
@@ -633,6 +643,11 @@ public final class Shard implements ShardReader, Closeable {
   @Override
   public long changedFromMs(SampleChanges.Mark since) {
     return state.published().changedFromMs(since);
+  }
+
+  @Override
+  public SampleChanges.Unchanged unchangedSince(SampleChanges.Mark since) {
+    return state.published().unchangedSince(since);
   }
 
   @Override

@@ -62,11 +62,14 @@ public interface ShardReader {
 
   /**
    * Returns the time before which {@link #select} gives the same samples as at the mark: {@link
-   * Long#MAX_VALUE} if nothing changed, {@link Long#MIN_VALUE} if anything may have. Stored samples
-   * are tracked exactly, cuts and merges change nothing, and deletes, imports and all other entries
-   * count as changing everything.
+   * Long#MAX_VALUE} if nothing changed, {@link Long#MIN_VALUE} if anything may have. Writes,
+   * deletes and imports count from their earliest time on, cuts and merges change nothing, and all
+   * other entries count as changing everything.
    */
   long changedFromMs(SampleChanges.Mark since);
+
+  /** The same, except that retention changes only the times that it removes. */
+  SampleChanges.Unchanged unchangedSince(SampleChanges.Mark since);
 
   @Nullable Settings settings();
 

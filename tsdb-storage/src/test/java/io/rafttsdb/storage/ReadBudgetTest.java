@@ -163,4 +163,15 @@ final class ReadBudgetTest {
     BudgetScope lookup = new BudgetScope(new Budget(Long.MAX_VALUE, checks));
     assertThatThrownBy(() -> tsdb.labelNames(place.times(1), lookup)).isInstanceOf(Refused.class);
   }
+
+  @ParameterizedTest
+  @EnumSource
+  void aLimitSparesTheMemoryOfTheRest(Place place) {
+    List<Selection> ten = List.of(new Selection(List.of(), place.minMs, place.maxMs, 10));
+    Budget budget = new Budget(2 << 20, Integer.MAX_VALUE);
+    try (SelectedSeries selected = tsdb.select(ten, SERIES, budget)) {
+      assertThat(selected.series().getFirst()).hasSize(10);
+    }
+    assertThat(tsdb.labelValues("i", ten, new BudgetScope(budget))).hasSize(10);
+  }
 }

@@ -9,6 +9,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
+import io.rafttsdb.storage.api.SampleChanges.Unchanged;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Intervals.Interval;
@@ -465,19 +466,18 @@ final class ShardModelTest {
 
     /** How many samples the shard says to be as they were; checks that they are. */
     int held(Earlier now, Shard shard) {
-      long changedMs = shard.changedFromMs(mark);
-      Map<Labels, Map<Long, Long>> before = before(changedMs);
-      assertThat(now.before(changedMs)).as("before %s", changedMs).isEqualTo(before);
-      return changedMs == Long.MAX_VALUE ? 0 : before.size();
+      Unchanged range = shard.unchangedSince(mark);
+      Map<Labels, Map<Long, Long>> before = within(range);
+      assertThat(now.within(range)).as("%s", range).isEqualTo(before);
+      return range.equals(Unchanged.ALL) ? 0 : before.size();
     }
 
-    private Map<Labels, Map<Long, Long>> before(long timeMs) {
+    private Map<Labels, Map<Long, Long>> within(Unchanged range) {
       Map<Labels, Map<Long, Long>> before = new TreeMap<>();
-      samples.forEach((labels, all) -> {
-        if (!all.headMap(timeMs, false).isEmpty()) {
-          before.put(labels, all.headMap(timeMs, false));
-        }
-      });
+      long afterMs = Math.min(range.afterMs(), range.beforeMs());
+      samples.forEach(
+          (labels, all) -> before.put(labels, all.subMap(afterMs, false, range.beforeMs(), false)));
+      before.values().removeIf(Map::isEmpty);
       return before;
     }
   }

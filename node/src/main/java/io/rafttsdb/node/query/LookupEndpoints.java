@@ -183,6 +183,11 @@ record LookupEndpoints(PromQl engine, Reads reads) {
         json -> json::string);
   }
 
+  /** One more than is sent shows whether the answer is truncated. */
+  private static List<Selection> withLimit(List<Selection> selections, int limit) {
+    return limit == Selection.UNLIMITED ? selections : Selection.limited(selections, limit + 1);
+  }
+
   private <T> HttpReply answer(
       HttpRequest request, Lookup<T> lookup, Function<JsonOutput, JsonOutput.Fragment<T>> writer)
       throws ApiError, InterruptedException {
@@ -199,7 +204,10 @@ record LookupEndpoints(PromQl engine, Reads reads) {
           return read -> {
             List<T> found = List.of();
             if (startMs <= endMs) {
-              found = lookup.in(read, ReadParameters.selections(matcherSets, startMs, endMs));
+              found =
+                  lookup.in(
+                      read,
+                      withLimit(ReadParameters.selections(matcherSets, startMs, endMs), limit));
             }
             return read.mark(reply(found, limit, writer), read.storage().indexes());
           };

@@ -20,12 +20,10 @@ import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
-import io.rafttsdb.promql.value.QueryResult;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -234,17 +232,17 @@ record QueryEndpoint(
   private RangeCache.Answer evaluateFrom(
       SeriesSource source, Query query, boolean isCached, Read read, Querier series) {
     PooledBudget budget = read.budget();
-    LongFunction<QueryResult> evaluation =
-        startMs -> {
-          series.close(); // releases the selection of a discarded partial evaluation
+    RangeCache.Evaluation evaluation =
+        (startMs, endMs) -> {
+          series.close(); // releases the selection of an earlier partial evaluation
           QueryLimits left = query.within.withTimeout(read.left());
           return query.stepMs == 0
               ? engine.instant(query.expr, startMs, source, left, budget)
-              : engine.range(query.expr, startMs, query.endMs, query.stepMs, source, left, budget);
+              : engine.range(query.expr, startMs, endMs, query.stepMs, source, left, budget);
         };
     return isCached
         ? cache.evaluate(query, read.storage(), budget, evaluation)
-        : RangeCache.Answer.of(evaluation.apply(query.startMs));
+        : RangeCache.Answer.of(evaluation.of(query.startMs, query.endMs));
   }
 
   /** The engine says it in Prometheus's words, which name neither the flag nor its value. */

@@ -13,16 +13,17 @@ import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value.Matrix;
 import io.rafttsdb.promql.value.Value.Points;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
+import io.rafttsdb.storage.api.SampleChanges.Unchanged;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Selection;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,9 @@ final class RangeCache implements MetricSource {
   /** A result unused for this long may be evicted to make room for serialized JSON. */
   private static final Duration IDLE_MAX = Duration.ofMinutes(10);
 
+  /** From this step on, a panel shows about a week or more. */
+  private static final Duration COARSE_STEP_MIN = Duration.ofMinutes(10);
+
   /** Memory of a result, excluding its series, query text and annotations. */
   private static final long RESULT_BYTES = 1 << 10;
 
@@ -58,9 +62,8 @@ final class RangeCache implements MetricSource {
   private final ReentrantLock lock = new ReentrantLock();
 
   // Guarded by lock.
-  private final SequencedMap<Key, Cached> results =
-      new LinkedHashMap<>(16, 0.75f, true); // LRU order
-  private long bytes;
+  private final Shelf fine = new Shelf();
+  private final Shelf coarse = new Shelf();
 
   private final LongAdder hits = new LongAdder();
   private final LongAdder partialHits = new LongAdder();
@@ -70,6 +73,28 @@ final class RangeCache implements MetricSource {
   RangeCache(PromQl engine, long bytesMax) {
     this.engine = engine;
     this.bytesMax = bytesMax;
+  }
+
+  /** Results in LRU order. */
+  private static final class Shelf {
+    private final SequencedMap<Key, Cached> results = new LinkedHashMap<>(16, 0.75f, true);
+    private long bytes;
+
+    void evict() {
+      bytes -= results.pollFirstEntry().getValue().bytesWithPrinted();
+    }
+  }
+
+  private Shelf shelfOf(Key key) {
+    return key.stepMs < COARSE_STEP_MIN.toMillis() ? fine : coarse;
+  }
+
+  /**
+   * Results are evicted from here, so each kind is sure of half the cache. In one LRU order, a day
+   * of short panels would displace the long ones, which are asked for least and cost most.
+   */
+  private Shelf fullerShelf() {
+    return coarse.bytes > fine.bytes ? coarse : fine;
   }
 
   /** Shared by queries that differ only in their time range. Push-down rounds sums differently. */
@@ -140,14 +165,16 @@ final class RangeCache implements MetricSource {
     }
   }
 
-  /** {@code evaluation} evaluates from a given step's time on, each time on a fresh selection. */
+  /** Evaluates the query's steps in a range, each time on a fresh selection. */
+  @FunctionalInterface
+  interface Evaluation {
+    QueryResult of(long startMs, long endMs);
+  }
+
   Answer evaluate(
-      Query query,
-      ShardedStorage storage,
-      RequestBudget memory,
-      LongFunction<QueryResult> evaluation) {
+      Query query, ShardedStorage storage, RequestBudget memory, Evaluation evaluation) {
     if (bytesMax == 0 || !engine.isDivisible(query.expr(), query.stepMs())) {
-      return Answer.of(evaluation.apply(query.startMs()));
+      return Answer.of(evaluation.of(query.startMs(), query.endMs()));
     }
     Key key =
         new Key(
@@ -171,7 +198,7 @@ final class RangeCache implements MetricSource {
         cached == null ? null : continued(cached, query, storage, memory, evaluation);
     if (result == null) {
       misses.increment();
-      result = evaluation.apply(query.startMs());
+      result = evaluation.of(query.startMs(), query.endMs());
     }
     keep(key, query, result, storage.marks()); // of the replicas that the evaluation read
     return Answer.of(result);
@@ -206,10 +233,11 @@ final class RangeCache implements MetricSource {
     printed = ResultJson.print(cached.matrix, memory);
     lock.lock();
     try {
-      boolean isThere = cached.equals(results.get(key)); // there may be a newer one, or none
+      Shelf shelf = shelfOf(key);
+      boolean isThere = cached.equals(shelf.results.get(key)); // there may be a newer one, or none
       if (isThere && cached.printed == null && hasRoom(printed.length)) {
         cached.printed = printed;
-        bytes += printed.length;
+        shelf.bytes += printed.length;
       }
     } finally {
       lock.unlock();
@@ -220,16 +248,14 @@ final class RangeCache implements MetricSource {
   /** Tries to make room by evicting only long unused results. The caller holds the lock. */
   private boolean hasRoom(long wanted) {
     long now = System.nanoTime();
-    Iterator<Cached> oldest = results.values().iterator();
-    while (bytes + wanted > bytesMax && oldest.hasNext()) {
-      Cached next = oldest.next();
-      if (now - next.usedNanos < IDLE_MAX.toNanos()) {
-        break;
+    while (bytes() + wanted > bytesMax) {
+      Map.Entry<Key, Cached> oldest = fullerShelf().results.firstEntry();
+      if (oldest == null || now - oldest.getValue().usedNanos < IDLE_MAX.toNanos()) {
+        return false;
       }
-      bytes -= next.bytesWithPrinted();
-      oldest.remove();
+      fullerShelf().evict();
     }
-    return bytes + wanted <= bytesMax;
+    return true;
   }
 
   /** Joins the cached steps that are still valid with newly evaluated ones; null if impossible. */
@@ -238,41 +264,76 @@ final class RangeCache implements MetricSource {
       Query query,
       ShardedStorage storage,
       RequestBudget memory,
-      LongFunction<QueryResult> evaluation) {
-    long steps = validSteps(cached, query, storage.changedFromMs());
-    if (steps == 0) {
+      Evaluation evaluation) {
+    // After retention at the old end no step counts as unchanged, until the shards are asked more.
+    Unchanged known =
+        storage.changedFromMs() == Long.MIN_VALUE
+            ? storage.unchangedSince(cached.marks, memory)
+            : Unchanged.ALL;
+    long end = validSteps(cached, query, Math.min(known.beforeMs(), storage.changedFromMs()));
+    long first = stepsReading(query, known.afterMs());
+    if (first >= end) {
       return null;
     }
-    long laterMs = query.timeMs(steps);
-    QueryResult later = evaluation.apply(laterMs);
+    // Late samples may arrive before an evaluation selects its series, or another replica answer.
+    long newestMs = newestSampleMs(query, end - 1);
+    QueryResult earlier =
+        first == 0 ? null : evaluation.of(query.startMs(), query.timeMs(first - 1));
+    boolean isValid = newestMs < storage.changedFromMs();
+    QueryResult later = evaluation.of(query.timeMs(end), query.endMs());
+    isValid &= newestMs < storage.changedFromMs();
+    long evaluatedBytes =
+        later.stats().resultBytes() + (earlier == null ? 0 : earlier.stats().resultBytes());
+    long copiedBytes = (earlier == null ? 1 : 2) * (cached.bytes + evaluatedBytes); // by each join
+    memory.charge(copiedBytes);
+    QueryResult all =
+        isValid
+            ? join(cached.result(cached.bytes), query.timeMs(first), later, query.timeMs(end))
+            : null;
+    if (all != null && earlier != null) {
+      all = join(earlier, query.startMs(), all, query.timeMs(first));
+    }
+    if (all == null) {
+      memory.release(evaluatedBytes + copiedBytes);
+    } else {
+      (end - first + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
+    }
+    return all;
+  }
+
+  /** One result's steps in [startMs, laterMs), and another's from then on; null if impossible. */
+  private static @Nullable QueryResult join(
+      QueryResult earlier, long startMs, QueryResult later, long laterMs) {
     List<Annotation> warnings =
-        Annotations.join(cached.warnings, query.startMs(), later.warnings(), laterMs);
-    List<Annotation> infos =
-        Annotations.join(cached.infos, query.startMs(), later.infos(), laterMs);
-    // Late samples may have arrived before the evaluation selected its series.
-    if (newestSampleMs(query, steps - 1) >= storage.changedFromMs()
-        || warnings == null
-        || infos == null
-        || hasHistograms(later)) {
-      memory.release(later.stats().resultBytes());
+        Annotations.join(earlier.warnings(), startMs, later.warnings(), laterMs);
+    List<Annotation> infos = Annotations.join(earlier.infos(), startMs, later.infos(), laterMs);
+    if (warnings == null || infos == null || hasHistograms(earlier) || hasHistograms(later)) {
       return null;
     }
-    (steps + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
-    memory.charge(cached.bytes + later.stats().resultBytes()); // the join copies both
-    Matrix joined =
-        JoinedRanges.join(cached.matrix, query.startMs(), (Matrix) later.value(), laterMs);
-    QueryStats stats = later.stats();
+    QueryStats one = earlier.stats();
+    QueryStats other = later.stats();
     return new QueryResult(
-        joined,
+        JoinedRanges.join((Matrix) earlier.value(), startMs, (Matrix) later.value(), laterMs),
         warnings,
         infos,
         new QueryStats(
-            stats.samplesPerStep(),
-            stats.series(),
-            stats.peakSamples(),
-            stats.resultBytes() + cached.bytes,
-            stats.preparationNanos(),
-            stats.evaluationNanos()));
+            new long[] {
+              one.samples() + other.samples()
+            }, // a query that shows each step's is not cached
+            other.series(),
+            Math.max(one.peakSamples(), other.peakSamples()),
+            one.resultBytes() + other.resultBytes(),
+            one.preparationNanos() + other.preparationNanos(),
+            one.evaluationNanos() + other.evaluationNanos()));
+  }
+
+  /** How many leading steps to evaluate again if the samples up to a time have changed. */
+  private long stepsReading(Query query, long changedMaxMs) {
+    long steps =
+        changedMaxMs == Long.MIN_VALUE
+            ? 0
+            : leading(query.steps(), step -> oldestSampleMs(query, step) <= changedMaxMs);
+    return steps == 0 ? 0 : Math.max(steps, NEW_STEPS_MIN);
   }
 
   /** How many leading steps are cached and read no sample at or after {@code changedFromMs}. */
@@ -281,20 +342,34 @@ final class RangeCache implements MetricSource {
         || (query.startMs() - cached.startMs) % query.stepMs() != 0) {
       return 0;
     }
-    long held = 0;
     long end =
         Math.min(
             Math.floorDiv(cached.lastMs - query.startMs(), query.stepMs()) + 1,
             query.steps() - NEW_STEPS_MIN);
+    return leading(end, step -> newestSampleMs(query, step) < changedFromMs);
+  }
+
+  /** How many of the steps pass a test that no step passes after one has failed it. */
+  private static long leading(long steps, LongPredicate test) {
+    long held = 0;
+    long end = steps;
     while (held < end) {
       long step = held + (end - held) / 2;
-      if (newestSampleMs(query, step) < changedFromMs) {
+      if (test.test(step)) {
         held = step + 1;
       } else {
         end = step;
       }
     }
     return held;
+  }
+
+  private long oldestSampleMs(Query query, long step) {
+    long timeMs = query.timeMs(step);
+    return engine.selections(query.expr(), timeMs, timeMs, query.stepMs(), query.within()).stream()
+        .mapToLong(Selection::minMs)
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   private long newestSampleMs(Query query, long step) {
@@ -308,7 +383,7 @@ final class RangeCache implements MetricSource {
   private @Nullable Cached find(Key key) {
     lock.lock();
     try {
-      Cached found = results.get(key);
+      Cached found = shelfOf(key).results.get(key);
       if (found != null) {
         found.usedNanos = System.nanoTime();
       }
@@ -326,10 +401,12 @@ final class RangeCache implements MetricSource {
             && !hasHistograms(result);
     lock.lock();
     try {
-      Cached before = isCacheable ? results.put(key, made) : results.remove(key);
-      bytes += (isCacheable ? made.bytes : 0) - (before == null ? 0 : before.bytesWithPrinted());
-      while (bytes > bytesMax) {
-        bytes -= results.pollFirstEntry().getValue().bytesWithPrinted();
+      Shelf shelf = shelfOf(key);
+      Cached before = isCacheable ? shelf.results.put(key, made) : shelf.results.remove(key);
+      shelf.bytes +=
+          (isCacheable ? made.bytes : 0) - (before == null ? 0 : before.bytesWithPrinted());
+      while (bytes() > bytesMax) {
+        fullerShelf().evict();
       }
     } finally {
       lock.unlock();
@@ -339,7 +416,7 @@ final class RangeCache implements MetricSource {
   long bytes() {
     lock.lock();
     try {
-      return bytes;
+      return fine.bytes + coarse.bytes;
     } finally {
       lock.unlock();
     }

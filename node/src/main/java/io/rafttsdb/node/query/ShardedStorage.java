@@ -2,7 +2,9 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.read.FindFirst;
 import io.rafttsdb.node.read.FindLabels;
+import io.rafttsdb.node.read.FindUnchanged;
 import io.rafttsdb.node.read.SelectSeries;
 import io.rafttsdb.node.read.SeriesMerge;
 import io.rafttsdb.node.read.ShardAnswer;
@@ -13,6 +15,7 @@ import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
+import io.rafttsdb.storage.api.SampleChanges.Unchanged;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
@@ -175,9 +178,10 @@ final class ShardedStorage {
 
   private List<String> union(FindLabels lookup, BudgetScope budget) {
     List<List<String>> ofOnlyShard = new ArrayList<>(1);
-    ChargedStrings found = new ChargedStrings(budget);
+    int limit = Selection.limitOf(lookup.selections());
+    ChargedStrings found = new ChargedStrings(limit, budget);
     shards.ask(
-        lookup,
+        FindFirst.of(limit, lookup, shards),
         only,
         budget.request(),
         answer -> {
@@ -210,6 +214,11 @@ final class ShardedStorage {
   /** See {@link ShardSet#changedFromMs}. */
   long changedFromMs() {
     return shards.changedFromMs();
+  }
+
+  /** See {@link FindUnchanged#since}. */
+  Unchanged unchangedSince(Map<Integer, Mark> marks, RequestBudget budget) {
+    return FindUnchanged.since(marks, shards, budget);
   }
 
   /** Selects the series of one query within its budget, and records each shard's log index. */
@@ -251,8 +260,9 @@ final class ShardedStorage {
           distinct.add(selections.get(k));
         }
       }
+      SelectSeries select = new SelectSeries(distinct, seriesMax, withChunks);
       List<SelectedSeries> ofShards =
-          ask(new SelectSeries(distinct, seriesMax, withChunks), ShardedStorage::count);
+          ask(FindFirst.of(Selection.limitOf(distinct), select, shards), ShardedStorage::count);
       // A shard makes views on each access but charges them once, so repeats must share them.
       boolean hasRepeats = distinct.size() < selections.size();
       List<List<SeriesView>> found =

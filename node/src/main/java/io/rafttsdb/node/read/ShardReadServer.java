@@ -95,6 +95,8 @@ public final class ShardReadServer {
     this.nextEngineId = firstEngineId;
     decoders.put(Probe.NAME, _ -> new Probe());
     decoders.put(SelectSeries.NAME, SelectSeries::readRequest);
+    decoders.put(FindFirst.NAME, FindFirst::readRequest);
+    decoders.put(FindUnchanged.NAME, FindUnchanged::readRequest);
     decoders.put(FindLabels.NAME, FindLabels::readRequest);
     decoders.put(FindExemplars.NAME, FindExemplars::readRequest);
     decoders.putAll(operations);

@@ -88,6 +88,11 @@ public final class ShardSet {
     return home.placement();
   }
 
+  /** Says which operations other nodes understand. */
+  public int clusterVersion() {
+    return sources.getFirst().clusterVersion();
+  }
+
   public SelectedMetadata metadata() {
     return awaitHome().metadata();
   }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.read;
 
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -41,6 +42,11 @@ public final class ShardView {
     return shard.exemplars(selectors.stream().map(this::visibleBy).toList(), minMs, maxMs, budget);
   }
 
+  /** The asker must check that the index is of this replica's present engine. */
+  SampleChanges.Unchanged unchangedSince(long index) {
+    return shard.unchangedSince(new SampleChanges.Mark(shard.mark().engine(), index));
+  }
+
   /** For statistics over all series; throws on a restricted view. */
   public ShardReader unrestricted() {
     if (only != null) {
@@ -52,9 +58,7 @@ public final class ShardView {
   private List<Selection> visible(List<Selection> selections) {
     return only == null
         ? selections
-        : selections.stream()
-            .map(each -> new Selection(visibleBy(each.matchers()), each.minMs(), each.maxMs()))
-            .toList();
+        : selections.stream().map(each -> each.withMatchers(visibleBy(each.matchers()))).toList();
   }
 
   private List<Matcher> visibleBy(List<Matcher> matchers) {

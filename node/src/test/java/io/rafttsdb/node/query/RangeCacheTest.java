@@ -219,7 +219,11 @@ class RangeCacheTest {
   private void delete(SplittableRandom random) {
     Matcher matcher = new Matcher(Matcher.Type.EQUAL, "n", "n" + random.nextInt(TARGETS));
     long minMs = nowMs - random.nextLong(2 * R);
-    var _ = shard.delete(List.of(matcher), minMs, minMs + random.nextLong(R));
+    var _ =
+        shard.delete(
+            List.of(matcher),
+            random.nextBoolean() ? minMs : Long.MIN_VALUE,
+            minMs + random.nextLong(R));
   }
 
   /** What is old becomes a block, which is read in place of the memory. */
@@ -291,9 +295,9 @@ class RangeCacheTest {
           query,
           storage,
           RequestBudget.UNLIMITED,
-          startMs -> {
+          (startMs, endMs) -> {
             series.close();
-            return engine.range(query.expr(), startMs, query.endMs(), STEP_MS, source);
+            return engine.range(query.expr(), startMs, endMs, query.stepMs(), source);
           });
     }
   }
@@ -301,7 +305,7 @@ class RangeCacheTest {
   private QueryResult anew(Query query) throws InterruptedException {
     ShardedStorage storage = new ShardedStorage(List.of(shard, other));
     try (Querier series = storage.querier(RequestBudget.UNLIMITED)) {
-      return engine.range(query.expr(), query.startMs(), query.endMs(), STEP_MS, series);
+      return engine.range(query.expr(), query.startMs(), query.endMs(), query.stepMs(), series);
     }
   }
 
@@ -363,6 +367,8 @@ class RangeCacheTest {
       nowMs += STEP_MS;
       scrape(random, 0);
     }
+    Query coarse = new Query("g", engine.parse("g"), START_MS, nowMs, R, QueryLimits.DEFAULT, null);
+    var _ = ask(coarse, () -> {}, false);
     List<Query> asked = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       String text = "g + " + i;
@@ -375,5 +381,7 @@ class RangeCacheTest {
     assertThat(queries("hit")).isEqualTo(1);
     var _ = ask(asked.getFirst(), () -> {}, false);
     assertThat(queries("hit")).isEqualTo(1);
+    var _ = ask(coarse, () -> {}, false);
+    assertThat(queries("hit")).as("short panels do not displace a long one").isEqualTo(2);
   }
 }

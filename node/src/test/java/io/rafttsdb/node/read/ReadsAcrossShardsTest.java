@@ -94,6 +94,8 @@ final class ReadsAcrossShardsTest {
           RANGE + encode("resets(h[5m])"),
           "/api/v1/series?match[]=m&match[]=h",
           "/api/v1/series?match[]=" + STORED,
+          "/api/v1/series?match[]=m&match[]=h&limit=5",
+          "/api/v1/label/id/values?limit=3",
           "/api/v1/labels",
           "/api/v1/label/id/values",
           "/api/v1/search/label_values?label=id",

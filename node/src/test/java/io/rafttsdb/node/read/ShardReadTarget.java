@@ -25,6 +25,8 @@ public final class ShardReadTarget implements FuzzTarget {
           new Probe(),
           ServedShard.SELECT,
           new FindLabels("id", ServedShard.ALL),
+          new FindFirst<>(2, ServedShard.SELECT),
+          new FindUnchanged(List.of(1L)),
           new FindExemplars(List.of(ServedShard.ALL.getFirst().matchers()), 0, 1));
 
   private final ServedShard served = new ServedShard(3, 5, (_, work) -> runChecked(work));

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.index.IndexReader;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
@@ -31,7 +32,6 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 
 /**
  * An open block, immutable. It stays memory-mapped until it is closed and the last {@link Lease} is
@@ -57,6 +57,7 @@ public final class Block implements BlockReader, Closeable {
   private final Tombstones tombstones;
   final IndexReader index;
   final SegmentReader segments;
+  final ValueTimes.ByLabel valueTimes = new ValueTimes.ByLabel();
   private final Arena arena;
   private final Executor unmapper;
   private final Leases leases = new Leases(this::unmap);
@@ -212,10 +213,19 @@ public final class Block implements BlockReader, Closeable {
    * sorted by labels. Throws {@link LimitExceeded} above the limit. Here and in the methods below,
    * {@code hidden} counts as deleted, and so do the series outside {@code kept}.
    */
-  public SelectedBlockSeries select(
+  public List<BlockSeries> select(
       Selection selection, int seriesMax, Tombstones hidden, Piece kept, BudgetScope budget)
       throws IOException {
-    return reading(() -> query(hidden, kept).select(selection, seriesMax, budget));
+    try (BudgetScope scanning = budget.nested()) {
+      return scan(selection, hidden, kept, 1, scanning).keepAll(seriesMax, budget);
+    }
+  }
+
+  /** The same series one by one. The scans that are open together share the room for symbols. */
+  public BlockScan scan(
+      Selection selection, Tombstones hidden, Piece kept, int openScans, BudgetScope budget)
+      throws IOException {
+    return reading(() -> new BlockScan(this, query(hidden, kept), selection, openScans, budget));
   }
 
   /** Reads the chunk list of a series that {@link #select} found, for the same time range. */
@@ -223,27 +233,27 @@ public final class Block implements BlockReader, Closeable {
     return reading(() -> query().read(series, minMs, maxMs));
   }
 
-  /** Hands on the label names of the selected series, in order. */
+  /** Adds the label names of the selected series. The caller releases the budget afterwards. */
   public void labelNames(
-      Selection selection, Tombstones hidden, Piece kept, BudgetScope budget, Consumer<String> to)
+      Selection selection, Tombstones hidden, Piece kept, BudgetScope budget, ChargedStrings to)
       throws IOException {
     reading(() -> {
-      query(hidden, kept).labelNames(selection, budget, to);
+      new LabelLookup(this, query(hidden, kept), selection, budget, to).addNames();
       return to;
     });
   }
 
-  /** Hands on the values of a label in the selected series, in order. */
+  /** The same for the values of a label. */
   public void labelValues(
       String name,
       Selection selection,
       Tombstones hidden,
       Piece kept,
       BudgetScope budget,
-      Consumer<String> to)
+      ChargedStrings to)
       throws IOException {
     reading(() -> {
-      query(hidden, kept).labelValues(name, selection, budget, to);
+      new LabelLookup(this, query(hidden, kept), selection, budget, to).addValues(name);
       return to;
     });
   }

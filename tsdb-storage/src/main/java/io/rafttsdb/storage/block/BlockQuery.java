@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.block;
 
 import io.rafttsdb.storage.api.Piece;
-import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals.Interval;
@@ -26,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 
 /** One query of one block, using the tombstones as of its start. Not thread-safe. */
 final class BlockQuery {
@@ -34,13 +32,12 @@ final class BlockQuery {
   private static final Intervals ALWAYS = Intervals.NONE.with(Long.MIN_VALUE, Long.MAX_VALUE);
 
   private final Path directory;
-  private final BlockMeta meta;
-  private final IndexReader index;
+  final IndexReader index;
   private final SegmentReader segments;
   private final Tombstones tombstones;
   private final Tombstones hidden;
   private final Piece kept;
-  private final SeriesCursor cursor;
+  final SeriesCursor cursor;
 
   /**
    * What is {@code hidden} or outside {@code kept} counts as deleted, like the block's own
@@ -48,7 +45,6 @@ final class BlockQuery {
    */
   BlockQuery(Block block, Tombstones hidden, Piece kept) {
     this.directory = block.directory();
-    this.meta = block.meta();
     this.index = block.index;
     this.segments = block.segments;
     this.tombstones = block.tombstones();
@@ -76,7 +72,7 @@ final class BlockQuery {
   }
 
   /** Puts the cursor on a series and returns its deleted intervals. */
-  private Intervals moveTo(long series, BudgetScope budget) throws IOException {
+  Intervals moveTo(long series, BudgetScope budget) throws IOException {
     ReadInterrupted.check();
     cursor.read(series);
     budget.work(1L + cursor.chunkCount());
@@ -88,31 +84,9 @@ final class BlockQuery {
     return kept.count() == 1 || kept.contains(cursor.labels());
   }
 
-  static Intervals deletedOf(long series, Tombstones tombstones, Tombstones hidden) {
+  private static Intervals deletedOf(long series, Tombstones tombstones, Tombstones hidden) {
     Intervals own = tombstones.of(series);
     return own.isEmpty() ? hidden.of(series) : own.with(hidden.of(series));
-  }
-
-  SelectedBlockSeries select(Selection selection, int seriesMax, BudgetScope budget)
-      throws IOException {
-    try (BudgetScope postings = budget.nested()) {
-      Refs found = index.select(selection.matchers(), postings);
-      SelectedBlockSeries result =
-          new SelectedBlockSeries(found.count(), tombstones, hidden, budget);
-      forEach(
-          found,
-          postings,
-          deleted -> {
-            int chunkCount = visibleCount(deleted, selection);
-            if (chunkCount > 0) {
-              if (result.size() == seriesMax) {
-                throw new LimitExceeded(seriesMax);
-              }
-              result.append(cursor, deleted, chunkCount);
-            }
-          });
-      return result;
-    }
   }
 
   ChunkSeries read(BlockSeries series, long minMs, long maxMs) throws IOException {
@@ -138,7 +112,7 @@ final class BlockQuery {
     return startMs <= maxMs && minMs <= lastMs && !deleted.covers(startMs, lastMs);
   }
 
-  private boolean isVisible(Intervals deleted, Selection selection) {
+  boolean isVisible(Intervals deleted, Selection selection) {
     for (int i = 0; i < cursor.chunkCount(); i++) {
       if (isVisible(i, deleted, selection.minMs(), selection.maxMs())) {
         return true;
@@ -147,7 +121,7 @@ final class BlockQuery {
     return false;
   }
 
-  private int visibleCount(Intervals deleted, Selection selection) {
+  int visibleCount(Intervals deleted, Selection selection) {
     int count = 0;
     for (int i = 0; i < cursor.chunkCount() && cursor.chunkMinMs(i) <= selection.maxMs(); i++) {
       count += isVisible(i, deleted, selection.minMs(), selection.maxMs()) ? 1 : 0;
@@ -155,14 +129,9 @@ final class BlockQuery {
     return count;
   }
 
-  /** Whether the selection covers every sample, so that the postings table alone can answer. */
-  private boolean selectsEverything(Selection selection) {
-    return selection.matchers().isEmpty()
-        && tombstones.isEmpty()
-        && hidden.isEmpty()
-        && kept.count() == 1
-        && selection.minMs() <= meta.minMs()
-        && selection.maxMs() >= meta.endMs() - 1;
+  /** Whether any of the block's samples may count as deleted. */
+  boolean hasDeletes() {
+    return !tombstones.isEmpty() || !hidden.isEmpty() || kept.count() > 1;
   }
 
   Labels labels(long series) throws IOException {
@@ -174,84 +143,6 @@ final class BlockQuery {
     Labels labels = labels(series);
     Intervals deleted = deletedOf(series, tombstones, hidden);
     return new ChunkSeries(labels, chunks(deleted, Long.MIN_VALUE, Long.MAX_VALUE), deleted);
-  }
-
-  void labelNames(Selection selection, BudgetScope budget, Consumer<String> to) throws IOException {
-    if (selectsEverything(selection)) {
-      index.labelNames(to);
-      return;
-    }
-    symbols(
-        selection,
-        budget,
-        to,
-        symbols -> {
-          for (int i = 0; i < cursor.labelCount(); i++) {
-            symbols.set(cursor.nameSymbol(i));
-          }
-        });
-  }
-
-  void labelValues(String name, Selection selection, BudgetScope budget, Consumer<String> to)
-      throws IOException {
-    if (selectsEverything(selection)) {
-      index.labelValues(name, to);
-      return;
-    }
-    if (selection.matchers().isEmpty()) {
-      try (BudgetScope postings = budget.nested()) {
-        index.labelValues(name, id -> isVisible(moveTo(id, postings), selection), postings, to);
-      }
-      return;
-    }
-    int[] nameSymbol = {-1};
-    List<Matcher> narrowed = new ArrayList<>(selection.matchers());
-    narrowed.add(new Matcher(Matcher.Type.NOT_EQUAL, name, ""));
-    symbols(
-        new Selection(narrowed, selection.minMs(), selection.maxMs()),
-        budget,
-        to,
-        symbols -> symbols.set(cursor.valueSymbol(labelPosition(name, nameSymbol))));
-  }
-
-  /** Called with the cursor on a series; marks the symbols that are wanted of it. */
-  private interface SymbolMarker {
-    void mark(BitSet symbols) throws IOException;
-  }
-
-  /** Hands on the symbols that are marked in any selected series, in order. */
-  private void symbols(
-      Selection selection, BudgetScope budget, Consumer<String> to, SymbolMarker marker)
-      throws IOException {
-    try (BudgetScope marks = budget.nested()) {
-      marks.charge(2L * index.symbolCount() / Byte.SIZE); // a BitSet doubles when it grows
-      BitSet symbols = new BitSet();
-      forEach(
-          selection.matchers(),
-          budget,
-          deleted -> {
-            if (isVisible(deleted, selection)) {
-              marker.mark(symbols);
-            }
-          });
-      for (int i = symbols.nextSetBit(0); i >= 0; i = symbols.nextSetBit(i + 1)) {
-        to.accept(index.symbol(i));
-      }
-    }
-  }
-
-  /** The position of a label in the cursor's current series, which must have it. */
-  private int labelPosition(String name, int[] nameSymbol) throws IOException {
-    for (int i = 0; i < cursor.labelCount(); i++) {
-      if (nameSymbol[0] < 0 && index.symbol(cursor.nameSymbol(i)).equals(name)) {
-        nameSymbol[0] = cursor.nameSymbol(i);
-      }
-      if (nameSymbol[0] == cursor.nameSymbol(i)) {
-        return i;
-      }
-    }
-    throw new IOException(
-        directory + ": series " + cursor.id() + " is listed under " + name + ", but lacks it");
   }
 
   Tombstones tombstonesOf(List<Matcher> matchers, long minMs, long maxMs) throws IOException {

@@ -4,7 +4,6 @@ import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.index.PackedSeries;
 import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Their labels are charged all the same, since a reader may keep them. One thread fills it, then
  * any may read it.
  */
-public final class SelectedBlockSeries extends AbstractList<BlockSeries> implements RandomAccess {
+final class SelectedBlockSeries extends AbstractList<BlockSeries> implements RandomAccess {
 
   /** A {@link BlockSeries} without its labels, and its slot in a list. */
   private static final int SERIES_BYTES = 32 + BudgetScope.SLOT_BYTES;
@@ -29,37 +28,32 @@ public final class SelectedBlockSeries extends AbstractList<BlockSeries> impleme
   private final @Nullable PackedSeries packed;
 
   private final List<BlockSeries> rest = new ArrayList<>();
-  private final Tombstones tombstones;
-  private final Tombstones hidden;
   private final BudgetScope budget;
-  private int chunksMax;
 
-  SelectedBlockSeries(int capacity, Tombstones tombstones, Tombstones hidden, BudgetScope budget) {
+  /** Of the packed series, up to the last one that has any. */
+  private final List<Intervals> deleted = new ArrayList<>();
+
+  SelectedBlockSeries(int capacity, BudgetScope budget) {
     this.packed = capacity < PACKED_MIN ? null : new PackedSeries(capacity, budget);
-    this.tombstones = tombstones;
-    this.hidden = hidden;
     this.budget = budget;
   }
 
-  void append(SeriesCursor cursor, Intervals deleted, int chunkCount) throws IOException {
-    chunksMax = Math.max(chunksMax, chunkCount);
-    if (packed != null && rest.isEmpty() && packed.hasRoomFor(cursor)) {
-      budget.charge(BudgetScope.bytesOfLabels(packed.add(cursor, chunkCount)));
-    } else {
-      Labels labels = cursor.labels();
-      budget.charge(SERIES_BYTES + BudgetScope.bytesOf(labels));
-      rest.add(new BlockSeries(cursor.id(), labels, deleted, chunkCount));
+  /** Adds the cursor's series without making its labels, if that pays off. */
+  boolean pack(SeriesCursor cursor, Intervals ofSeries, int chunkCount) throws IOException {
+    if (packed == null || !rest.isEmpty() || !packed.hasRoomFor(cursor)) {
+      return false;
     }
+    budget.charge(BudgetScope.bytesOfLabels(packed.add(cursor, chunkCount)));
+    while (!ofSeries.isEmpty() && deleted.size() < packed.count()) {
+      budget.charge(BudgetScope.SLOT_BYTES);
+      deleted.add(deleted.size() == packed.count() - 1 ? ofSeries : Intervals.NONE);
+    }
+    return true;
   }
 
-  /** Whether it holds no object per series. */
-  public boolean isPacked() {
-    return rest.isEmpty();
-  }
-
-  /** The most chunks that one of the series has in the selected range. */
-  public int chunksMax() {
-    return chunksMax;
+  void append(BlockSeries series) {
+    budget.charge(SERIES_BYTES + BudgetScope.bytesOf(series.labels()));
+    rest.add(series);
   }
 
   @Override
@@ -71,7 +65,7 @@ public final class SelectedBlockSeries extends AbstractList<BlockSeries> impleme
     return new BlockSeries(
         id,
         packed.labels(index),
-        BlockQuery.deletedOf(id, tombstones, hidden),
+        index < deleted.size() ? deleted.get(index) : Intervals.NONE,
         packed.chunkCount(index));
   }
 

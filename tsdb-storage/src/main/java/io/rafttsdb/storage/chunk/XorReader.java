@@ -16,6 +16,9 @@ public final class XorReader extends BitReader implements SequentialCursor {
   private static final int JITTER_BITS = 14;
   private static final int[] DOD_BITS = {0, JITTER_BITS, 17, 20, 64};
 
+  /** Has room for no sample, so a seek stores none. */
+  private static final long[] SKIPPED = {};
+
   private final int count;
   private byte[] padded = {}; // padded copy, made on the first bulk read
   private int read;
@@ -55,24 +58,23 @@ public final class XorReader extends BitReader implements SequentialCursor {
     return true;
   }
 
-  /** Same as the default method, but avoids a virtual call per sample. */
   @Override
   public boolean seek(long atOrAfterMs) {
-    if (isOnSample() && timestampMs >= atOrAfterMs) {
-      return true;
-    }
-    while (next()) {
-      if (timestampMs >= atOrAfterMs) {
-        return true;
+    while (!isOnSample() || timestampMs < atOrAfterMs) {
+      if (!next()) {
+        return false;
+      }
+      if (timestampMs < atOrAfterMs) {
+        int _ = readAhead(SKIPPED, SKIPPED, 0, count, atOrAfterMs - 1);
       }
     }
-    return false;
+    return true;
   }
 
   @Override
   public boolean addTo(FloatRun run, long maxMs) {
     do {
-      addAhead(run, maxMs);
+      run.filledTo(readAhead(run.timesMs(), run.valueBits(), run.count(), run.room(), maxMs));
       if (run.isFull() || timestampMs > maxMs) {
         return true;
       }
@@ -83,29 +85,29 @@ public final class XorReader extends BitReader implements SequentialCursor {
 
   /**
    * The fast path: no end check per field, and few enough variables to stay in registers. The first
-   * two samples, rare encodings and corrupt data are left to {@link #next}.
+   * two samples, rare encodings and corrupt data are left to {@link #next}. Stores the samples that
+   * it passes from {@code first} on, and returns their end.
    */
-  private void addAhead(FloatRun run, long maxMs) {
+  private int readAhead(long[] times, long[] values, int first, int room, long maxMs) {
     if (read < 2) {
-      return;
+      return first;
     }
     if (padded.length == 0) {
       padded = Arrays.copyOf(bytes, bytes.length + XorWriter.SAMPLE_BYTES_MAX + Long.BYTES);
     }
     byte[] chunk = padded;
-    long[] times = run.timesMs();
-    long[] values = run.valueBits();
     int endBit = bytes.length * Byte.SIZE;
     int at = bit;
     long time = timestampMs;
     long value = valueBits;
     int significant = leading == XorWriter.NO_WINDOW ? 0 : 64 - leading - trailing;
-    int first = run.count();
-    int end = first + Math.min(count - read, run.room());
+    int end = first + Math.min(count - read, room);
     int added = first;
     for (; added < end && time <= maxMs; added++) {
-      times[added] = time;
-      values[added] = value;
+      if (added < times.length) {
+        times[added] = time;
+        values[added] = value;
+      }
       int next = at + 1;
       long deltaOfDelta = 0;
       long ahead = (long) LONG.get(chunk, at >>> 3) << (at & 7);
@@ -148,11 +150,11 @@ public final class XorReader extends BitReader implements SequentialCursor {
       time += deltaMs;
       value ^= changed << trailing;
     }
-    run.filledTo(added);
     read += added - first;
     bit = at;
     timestampMs = time;
     valueBits = value;
+    return added;
   }
 
   private static long longField(byte[] chunk, int at, int bits) {

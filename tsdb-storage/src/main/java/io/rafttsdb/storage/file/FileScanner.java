@@ -76,6 +76,10 @@ public final class FileScanner {
   }
 
   public int int32() throws IOException {
+    if (limit - at >= Integer.BYTES) {
+      at += Integer.BYTES;
+      return (int) FileBytes.INT.get(window, at - Integer.BYTES);
+    }
     return uint8() << 24 | uint8() << 16 | uint8() << 8 | uint8();
   }
 

@@ -248,6 +248,12 @@ public final class Head implements Closeable {
     setManifestWithSameSamples(changed);
   }
 
+  /** Installs a manifest that has the same samples outside [minMs, maxMs]. */
+  public void setManifest(Manifest changed, long minMs, long maxMs) {
+    contents.changed(minMs, maxMs);
+    setManifestWithSameSamples(changed);
+  }
+
   /** Installs a manifest that has the same samples in different parts. */
   public void setManifestWithSameSamples(Manifest changed) {
     contents.changedWithoutSamples();
@@ -264,7 +270,7 @@ public final class Head implements Closeable {
     if (minMs > maxMs) {
       throw new IllegalArgumentException("empty time range [" + minMs + ", " + maxMs + "]");
     }
-    contents.changed();
+    contents.changed(minMs, maxMs);
     Refs unwanted = select(matchers, contents.table.nextRef(), BudgetScope.unlimited());
     HeadDeletes.Rows inOrder = new HeadDeletes.Rows();
     long liveCount = 0;

@@ -67,6 +67,9 @@ final class HeadContents {
   /** No sample before this time has changed since the last published state. */
   private long changedFromMs = Long.MAX_VALUE;
 
+  /** Apart from those up to this time, which retention has removed. */
+  private long changedMaxMs = Long.MIN_VALUE;
+
   private SampleChanges changes = SampleChanges.none();
 
   /** {@code ringNotes} is the capacity of the undo ring, a power of two. */
@@ -107,6 +110,16 @@ final class HeadContents {
   /** Records that any query result may have changed. */
   void changed() {
     changedFrom(Long.MIN_VALUE);
+  }
+
+  /** Records that samples in [fromMs, toMs] may have changed. */
+  void changed(long fromMs, long toMs) {
+    if (fromMs == Long.MIN_VALUE && fromMs < toMs) {
+      changedWithoutSamples();
+      changedMaxMs = Math.max(changedMaxMs, toMs);
+    } else {
+      changedFrom(fromMs);
+    }
   }
 
   void changedWithoutSamples() {
@@ -330,6 +343,10 @@ final class HeadContents {
     if (changedFromMs < Long.MAX_VALUE) {
       changes = changes.with(entryIndex, changedFromMs);
       changedFromMs = Long.MAX_VALUE;
+    }
+    if (changedMaxMs > Long.MIN_VALUE) {
+      changes = changes.withUpTo(entryIndex, changedMaxMs);
+      changedMaxMs = Long.MIN_VALUE;
     }
     digest.published(entryIndex);
     return new HeadState(

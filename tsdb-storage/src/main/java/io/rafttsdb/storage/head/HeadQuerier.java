@@ -65,6 +65,10 @@ public final class HeadQuerier {
     return head.published().changes().fromMsSince(since);
   }
 
+  public SampleChanges.Unchanged unchangedSince(SampleChanges.Mark since) {
+    return head.published().changes().unchangedSince(since);
+  }
+
   public @Nullable Settings settings() {
     return head.published().settings();
   }
@@ -207,8 +211,9 @@ public final class HeadQuerier {
       NotesSince notes,
       ChunkLease lease,
       BudgetScope budget) {
-    CapturedSeries found =
-        new CapturedSeries(refs.count(), selection, state.rangeMs(), lease, budget);
+    int capacity = Math.min(refs.count(), selection.limit());
+    CapturedSeries found = new CapturedSeries(capacity, selection, state.rangeMs(), lease, budget);
+    FirstSeries limited = new FirstSeries(capacity, budget);
     try (BudgetScope portions = budget.nested()) {
       for (int from = 0; from < refs.count(); from += SeriesCounts.PORTION_SERIES) {
         int size = Math.min(SeriesCounts.PORTION_SERIES, refs.count() - from);
@@ -220,7 +225,9 @@ public final class HeadQuerier {
         long countsBytes = portions.usedBytes();
         for (int i = 0; i < size; i++) {
           HeadSeriesView series = counts.view(i, selection, state, lease);
-          if (series != null) {
+          if (series != null && capacity < refs.count()) {
+            limited.add(series);
+          } else if (series != null) {
             found.add(series, budget);
           }
         }
@@ -229,6 +236,7 @@ public final class HeadQuerier {
         budget.charge(hiddenBytes);
       }
     }
+    limited.moveTo(found);
     return found;
   }
 
@@ -282,7 +290,7 @@ public final class HeadQuerier {
     long beforeBytes = budget.usedBytes();
     for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
       HeadState state = head.published();
-      ChargedStrings found = new ChargedStrings(budget);
+      ChargedStrings found = new ChargedStrings(Selection.limitOf(selections), budget);
       boolean complete = true;
       try (BudgetScope attempt = budget.nested()) {
         NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition(), attempt);

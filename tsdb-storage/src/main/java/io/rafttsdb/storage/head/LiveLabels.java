@@ -99,7 +99,7 @@ record LiveLabels(
         List<Candidate> open = new ArrayList<>();
         for (int i = 0; i < CANDIDATES_MAX && candidates.hasNext(); i++) {
           LabelIndex.Candidate next = candidates.next();
-          if (!found.contains(next.text())) {
+          if (found.needs(next.text())) {
             batch.charge(CANDIDATE_BYTES);
             open.add(new Candidate(next.text(), next.lists()));
           }

@@ -30,6 +30,9 @@ final class IndexQuery<E extends Exception> {
   /** Reading the labels of one series costs about as much as reading this many postings. */
   private static final int LISTED_PER_SERIES = 16;
 
+  /** It also costs about as much as testing this many values for a prefix. */
+  private static final int PREFIXES_PER_SERIES = 4;
+
   /** Limit on the values whose match result is cached. */
   private static final int TRIED_MAX = 1 << 14;
 
@@ -86,6 +89,18 @@ final class IndexQuery<E extends Exception> {
     boolean isListed() {
       return literals != null;
     }
+
+    /** Lower for a condition that probably leaves fewer series at a lower cost. */
+    int rank() {
+      if (isListed()) {
+        return 0;
+      }
+      if (!prefix.isEmpty()) {
+        return 1;
+      }
+      boolean acceptsAnyValue = matcher.value().isEmpty() || matcher.value().equals(".+");
+      return acceptsAnyValue ? 3 : 2;
+    }
   }
 
   /**
@@ -103,7 +118,7 @@ final class IndexQuery<E extends Exception> {
     }
     // Naming before removing, and literals first: they leave few series for the expensive tests.
     conditions.sort(
-        Comparator.comparing((Condition c) -> !c.names).thenComparing(c -> !c.isListed()));
+        Comparator.comparing((Condition c) -> !c.names).thenComparingInt(Condition::rank));
     Refs found = null;
     for (Condition condition : conditions) {
       if (!condition.names && found == null) {
@@ -121,10 +136,14 @@ final class IndexQuery<E extends Exception> {
     if (found == null) {
       return seriesWith(condition);
     }
+    if (found.count() == 0) {
+      return found;
+    }
+    long valuesMax = (condition.prefix.isEmpty() ? 1L : PREFIXES_PER_SERIES) * found.count();
     Refs series = null;
     if (condition.isListed()) {
       series = seriesWith(condition);
-    } else if (found.count() >= index.valueCount(condition.matcher.name())) {
+    } else if (valuesMax >= index.valueCount(condition.matcher.name())) {
       long countMax = LISTED_PER_SERIES * (long) found.count();
       series = index.series(condition, countMax);
     }

@@ -101,43 +101,25 @@ public final class IndexReader {
     table.ranges().keySet().stream().filter(name -> !name.isEmpty()).forEach(to);
   }
 
+  public int valueCount(String name) {
+    return name.isEmpty() ? 0 : table.valueCount(name);
+  }
+
   /** In order. */
-  public void labelValues(String name, Consumer<String> to) throws IOException {
+  public void labelValues(String name, ValueVisitor visitor) throws IOException {
     if (!name.isEmpty()) {
       table.forEach(
-          name,
-          "",
-          (value, postings) -> {
-            to.accept(new String(value, UTF_8));
-            return true;
-          });
+          name, "", (value, postings) -> visitor.value(new String(value, UTF_8), postings));
     }
   }
 
-  /** In order, the values that have a series which passes the test. Stops at the first of each. */
-  public void labelValues(String name, SeriesTest test, BudgetScope budget, Consumer<String> to)
-      throws IOException {
-    if (name.isEmpty()) {
-      return;
-    }
-    table.forEach(
-        name,
-        "",
-        (value, position) -> {
-          Refs series = postings(file, position, budget);
-          for (int i = 0; i < series.count(); i++) {
-            if (test.accepts(series.get(i))) {
-              to.accept(new String(value, UTF_8));
-              break;
-            }
-          }
-          budget.release(series.ownBytes());
-          return true;
-        });
+  public interface ValueVisitor {
+    /** Returns whether to go on. {@code postings} is for {@link IndexReader#seriesAt}. */
+    boolean value(String value, long postings) throws IOException;
   }
 
-  public interface SeriesTest {
-    boolean accepts(long id) throws IOException;
+  public Refs seriesAt(long postings, BudgetScope budget) throws IOException {
+    return postings(file, postings, budget);
   }
 
   private Refs postings(String name, String value, BudgetScope budget) throws IOException {

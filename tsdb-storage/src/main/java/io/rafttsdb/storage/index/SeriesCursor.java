@@ -4,11 +4,13 @@ import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.index.IndexFormat.Toc;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads and verifies series entries of an index file while it is open. Not thread-safe. */
 public final class SeriesCursor {
@@ -16,19 +18,15 @@ public final class SeriesCursor {
   /** Longer entries are rejected, so that a damaged length can't exhaust the memory. */
   static final int ENTRY_BYTES_MAX = 64 << 20;
 
-  private static final int CACHE_SLOTS = 1 << 10;
-
-  /** Longer symbols are not cached, which bounds the memory of a cursor. */
-  private static final int CACHED_BYTES_MAX = 512;
+  private static final int CACHE_BYTES = 256 << 10;
 
   private final ReadableFile file;
   private final Toc toc;
   private final SymbolTable symbols;
 
-  /** A direct-mapped cache of symbols by ordinal, allocated on first use. */
-  private byte[][] cachedSymbols = {};
+  /** Made on first use, since most cursors read only chunks. */
+  private @Nullable SymbolCache cache;
 
-  private int[] cachedOrdinals = {};
   private byte[] bytes = new byte[1 << 8];
   private long id;
   private int labelCount;
@@ -130,17 +128,10 @@ public final class SeriesCursor {
   }
 
   private Labels labels(int from, int to) throws IOException {
-    int length = 0;
-    for (int i = 2 * from; i < 2 * to; i++) {
-      length += symbol(ordinals[i]).length;
+    if (cache == null) {
+      cache = new SymbolCache(symbols, CACHE_BYTES, BudgetScope.unlimited());
     }
-    byte[] canonical = new byte[length];
-    int at = 0;
-    for (int i = 2 * from; i < 2 * to; i++) {
-      byte[] symbol = symbol(ordinals[i]);
-      System.arraycopy(symbol, 0, canonical, at, symbol.length);
-      at += symbol.length;
-    }
+    byte[] canonical = cache.join(ordinals, 2 * from, 2 * to);
     try {
       return Labels.fromCanonical(canonical);
     } catch (IllegalArgumentException e) {
@@ -148,23 +139,9 @@ public final class SeriesCursor {
     }
   }
 
-  /** A symbol with its length prefix, which is also its form in a label set. */
-  private byte[] symbol(int ordinal) throws IOException {
-    if (cachedSymbols.length == 0) {
-      cachedSymbols = new byte[Math.min(CACHE_SLOTS, symbols.count())][];
-      cachedOrdinals = new int[cachedSymbols.length];
-    }
-    int slot = ordinal & (CACHE_SLOTS - 1);
-    byte[] cached = cachedSymbols[slot];
-    if (cached != null && cachedOrdinals[slot] == ordinal) {
-      return cached;
-    }
-    byte[] symbol = symbols.entry(ordinal);
-    if (symbol.length <= CACHED_BYTES_MAX) {
-      cachedSymbols[slot] = symbol;
-      cachedOrdinals[slot] = ordinal;
-    }
-    return symbol;
+  /** From now on, keeps about this much of the symbols that it reads, and charges them. */
+  public void cacheSymbols(int bytesMax, BudgetScope budget) {
+    cache = new SymbolCache(symbols, bytesMax, budget);
   }
 
   public int labelCount() {

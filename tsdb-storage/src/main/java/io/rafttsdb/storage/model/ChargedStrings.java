@@ -20,11 +20,28 @@ public class ChargedStrings {
 
   private final BudgetScope budget;
 
-  public ChargedStrings(BudgetScope budget) {
+  private final int limit;
+
+  /** Once enough strings are known, none after this one is among the first. */
+  private @Nullable String last;
+
+  /** Keeps the first {@code limit} strings, and at times as many others. */
+  public ChargedStrings(int limit, BudgetScope budget) {
+    this.limit = limit;
     this.budget = budget;
   }
 
-  public boolean contains(String text) {
+  /** Whether neither this string nor a later one can be in the result. */
+  public boolean isBeyondLimit(String text) {
+    return last != null && Bytewise.ORDER.compare(last, text) < 0;
+  }
+
+  /** Whether adding the string may change the result. */
+  public boolean needs(String text) {
+    return !isBeyondLimit(text) && !contains(text);
+  }
+
+  private boolean contains(String text) {
     if (distinct == null) {
       if (found.isEmpty() || Bytewise.ORDER.compare(found.getLast(), text) < 0) {
         return false;
@@ -36,20 +53,36 @@ public class ChargedStrings {
 
   public void add(String text) {
     budget.work(1);
-    if (!contains(text)) {
-      budget.charge(BudgetScope.ENTRY_BYTES + BudgetScope.SLOT_BYTES + BudgetScope.bytesOf(text));
+    if (needs(text)) {
+      budget.charge(bytesOf(text));
       found.add(text);
       if (distinct != null) {
         distinct.add(text);
       }
+      if (found.size() == (last == null ? limit : 2L * limit)) {
+        keepFirst();
+        last = found.getLast();
+      }
+    }
+  }
+
+  private static long bytesOf(String text) {
+    return BudgetScope.ENTRY_BYTES + BudgetScope.SLOT_BYTES + BudgetScope.bytesOf(text);
+  }
+
+  private void keepFirst() {
+    if (distinct != null) {
+      found.sort(budget.counting(Bytewise.ORDER));
+      distinct = null;
+    }
+    while (found.size() > limit) {
+      budget.release(bytesOf(found.removeLast()));
     }
   }
 
   /** Ends the lookup: only the returned list stays charged. Sorted bytewise. */
   public List<String> toSorted() {
-    if (distinct != null) {
-      found.sort(budget.counting(Bytewise.ORDER));
-    }
+    keepFirst();
     budget.release((long) BudgetScope.ENTRY_BYTES * found.size());
     return found;
   }

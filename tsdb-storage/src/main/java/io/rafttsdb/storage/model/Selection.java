@@ -5,13 +5,45 @@ import java.util.List;
 /**
  * What a selector asks of a storage: the series that satisfy all matchers and have a sample in
  * [minMs, maxMs], both ends included, milliseconds since 1970.
+ *
+ * @param limit how many of the first series, label names or values the caller needs. A node of an
+ *     earlier release returns all
  */
-public record Selection(List<Matcher> matchers, long minMs, long maxMs) {
+public record Selection(List<Matcher> matchers, long minMs, long maxMs, int limit) {
+
+  public static final int UNLIMITED = Integer.MAX_VALUE;
+
   public Selection {
     matchers = List.copyOf(matchers);
     if (minMs > maxMs) {
       throw new IllegalArgumentException("empty time range [" + minMs + ", " + maxMs + "]");
     }
+    if (limit < 1) {
+      throw new IllegalArgumentException("expected a positive limit, got " + limit);
+    }
+  }
+
+  public Selection(List<Matcher> matchers, long minMs, long maxMs) {
+    this(matchers, minMs, maxMs, UNLIMITED);
+  }
+
+  public Selection withMatchers(List<Matcher> others) {
+    return new Selection(others, minMs, maxMs, limit);
+  }
+
+  public Selection withRange(long otherMinMs, long otherMaxMs) {
+    return new Selection(matchers, otherMinMs, otherMaxMs, limit);
+  }
+
+  public static List<Selection> limited(List<Selection> selections, int limit) {
+    return selections.stream()
+        .map(each -> new Selection(each.matchers, each.minMs, each.maxMs, limit))
+        .toList();
+  }
+
+  /** The limit that is enough for all of them. */
+  public static int limitOf(List<Selection> selections) {
+    return selections.stream().mapToInt(Selection::limit).max().orElse(UNLIMITED);
   }
 
   /**

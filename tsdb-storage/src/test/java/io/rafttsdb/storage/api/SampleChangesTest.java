@@ -2,6 +2,7 @@ package io.rafttsdb.storage.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.SampleChanges.Unchanged;
 import io.rafttsdb.testing.SeededTest;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class SampleChangesTest {
 
-  /** Against a plain list of all entries; the oldest may be forgotten, and then all has changed. */
+  /** Against a plain list of all entries; old times may be rounded down. */
   @SeededTest(20)
   void reportsTheEarliestTimeChangedByNewerEntries(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -29,7 +30,7 @@ class SampleChangesTest {
               .min()
               .orElse(Long.MAX_VALUE);
       long foundMs = changes.fromMsSince(changes.mark(since));
-      assertThat(foundMs).isIn(expectedMs, Long.MIN_VALUE);
+      assertThat(foundMs).isBetween(expectedMs - 10_000_000 / SampleChanges.AGE_PARTS, expectedMs);
       known += foundMs == expectedMs ? 1 : 0;
     }
     assertThat(known).isGreaterThan(200);
@@ -42,12 +43,30 @@ class SampleChangesTest {
     assertThat(changes.fromMsSince(SampleChanges.none().mark(9))).isEqualTo(Long.MIN_VALUE);
     assertThat(changes.with(2, Long.MIN_VALUE).fromMsSince(changes.mark(1)))
         .isEqualTo(Long.MIN_VALUE);
-    SampleChanges later = changes;
-    for (int i = 2; i < 3 * SampleChanges.LENGTH_MAX; i++) {
-      later = later.with(i, i * SampleChanges.PRECISION_MS);
+  }
+
+  @Test
+  void aWeekOfWritesIsKnownWithinAShareOfEachAge() {
+    long seconds = 7 * 86_400L;
+    SampleChanges changes = SampleChanges.none();
+    for (long second = 0; second <= seconds; second++) {
+      changes = changes.with(second, 1_000 * second);
     }
-    assertThat(later.fromMsSince(changes.mark(1))).isEqualTo(Long.MIN_VALUE);
-    assertThat(later.fromMsSince(changes.mark(3 * SampleChanges.LENGTH_MAX - 2)))
-        .isEqualTo((3 * SampleChanges.LENGTH_MAX - 1) * SampleChanges.PRECISION_MS);
+    for (long second = 0; second <= seconds; second += 997) {
+      long roundingMs = 1_000 * (seconds - second) / SampleChanges.AGE_PARTS;
+      assertThat(changes.fromMsSince(changes.mark(second - 1)))
+          .isBetween(1_000 * second - roundingMs, 1_000 * second);
+    }
+  }
+
+  @Test
+  void retentionChangesOnlyTheOldEnd() {
+    SampleChanges changes =
+        SampleChanges.none().withUpTo(1, 4_500).withUpTo(2, 1_999).with(3, 9_500);
+    assertThat(changes.unchangedSince(changes.mark(0))).isEqualTo(new Unchanged(4_999, 9_000));
+    assertThat(changes.unchangedSince(changes.mark(1))).isEqualTo(new Unchanged(1_999, 9_000));
+    assertThat(changes.fromMsSince(changes.mark(1))).isEqualTo(Long.MIN_VALUE);
+    assertThat(changes.fromMsSince(changes.mark(2))).isEqualTo(9_000);
+    assertThat(changes.unchangedSince(changes.mark(3))).isEqualTo(Unchanged.ALL);
   }
 }

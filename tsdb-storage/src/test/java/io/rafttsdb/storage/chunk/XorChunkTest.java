@@ -161,6 +161,28 @@ class XorChunkTest {
     }
   }
 
+  @SeededTest(20)
+  void aSeekEndsWhereSteppingDoes(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    XorWriter writer = new XorWriter();
+    long timeMs = 0;
+    for (int i = 0; i < 120; i++) {
+      timeMs += 15_000L + (random.nextBoolean() ? 0 : random.nextInt(1 << random.nextInt(22)));
+      writer.append(timeMs, random.nextInt(4) == 0 ? random.nextLong() : random.nextInt(3));
+    }
+    XorReader stepping = new XorReader(writer.toBytes(), 120);
+    XorReader seeking = new XorReader(writer.toBytes(), 120);
+    while (stepping.next()) {
+      if (random.nextInt(8) == 0) {
+        assertThat(seeking.seek(stepping.timestampMs() - random.nextInt(2))).isTrue();
+        assertThat(seeking.timestampMs()).isEqualTo(stepping.timestampMs());
+        assertThat(seeking.valueBits()).isEqualTo(stepping.valueBits());
+      }
+    }
+    assertThat(seeking.seek(timeMs + 1)).isFalse();
+    assertThat(seeking.seek(0)).isFalse();
+  }
+
   private static String end(Runnable reading) {
     try {
       reading.run();

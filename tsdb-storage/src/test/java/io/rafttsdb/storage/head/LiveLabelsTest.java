@@ -30,13 +30,13 @@ class LiveLabelsTest {
     private int questions;
 
     Found() {
-      super(BudgetScope.unlimited());
+      super(Selection.UNLIMITED, BudgetScope.unlimited());
     }
 
     @Override
-    public boolean contains(String label) {
+    public boolean needs(String label) {
       questions++;
-      return super.contains(label);
+      return super.needs(label);
     }
   }
 

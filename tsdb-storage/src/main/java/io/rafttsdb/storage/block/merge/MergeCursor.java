@@ -4,7 +4,6 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.SampleKind;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
@@ -115,18 +114,14 @@ public final class MergeCursor implements SampleCursor {
     if (present != null && present.timestampMs >= timestampMs) {
       return true;
     }
-    List<Part> behind = new ArrayList<>();
-    if (present != null) {
-      behind.add(present);
-      present = null;
-    }
     while (!others.isEmpty() && others.peek().timestampMs < timestampMs) {
-      behind.add(others.poll());
+      Part behind = others.poll();
+      behind.timestampMs = timestampMs;
+      behind.isOnSample = false;
+      others.add(behind);
     }
-    for (Part part : behind) {
-      part.timestampMs = timestampMs;
-      part.isOnSample = false;
-      others.add(part);
+    if (present != null && !present.arrive(present.cursor.seek(timestampMs))) {
+      present = null;
     }
     isConsecutive = false;
     return settle();

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.shard.part;
 
-import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.QueryFailure.ReadCanceled;
 import io.rafttsdb.storage.block.Block;
@@ -8,10 +8,9 @@ import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.BlockScan;
 import io.rafttsdb.storage.block.Intervals;
-import io.rafttsdb.storage.block.SelectedBlockSeries;
 import io.rafttsdb.storage.block.Tombstones;
-import io.rafttsdb.storage.block.merge.MergedSeries;
 import io.rafttsdb.storage.block.merge.MergedSeries.Part;
 import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
@@ -23,7 +22,6 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
-import io.rafttsdb.storage.model.ComputedList;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
@@ -47,19 +45,8 @@ import java.util.Set;
  */
 public final class BlocksView implements AutoCloseable {
 
-  /** A merged series with its list of parts. */
-  private static final int SERIES_BYTES = 64 + BudgetScope.SLOT_BYTES;
-
-  /** A series' part in one block or in the Head. */
-  private static final int PART_BYTES = 32 + BudgetScope.SLOT_BYTES;
-
   /** A chunk of a block while its series is read: its place in the index, and a pointer to it. */
   private static final int CHUNK_BYTES = 112;
-
-  /**
-   * Each block of a union makes all series before it once more, and its selection stays in memory.
-   */
-  private static final int UNION_BLOCKS_MAX = 3;
 
   /** A leased block of a part, or of a parent of it. */
   private record Member(
@@ -74,6 +61,10 @@ public final class BlocksView implements AutoCloseable {
       return missing;
     }
 
+    RuntimeException failure(IOException cause) {
+      return cause instanceof ReadInterrupted ? new ReadCanceled() : unreadable(cause);
+    }
+
     /** Whether this is the parent of a piece, of which only the piece's time range counts. */
     boolean isWider() {
       BlockMeta meta = lease.block().meta();
@@ -83,17 +74,15 @@ public final class BlocksView implements AutoCloseable {
     /** What to ask the block for; the selection must reach into the part. */
     Selection narrowed(Selection selection) {
       return isWider()
-          ? new Selection(
-              selection.matchers(),
+          ? selection.withRange(
               Math.max(selection.minMs(), part.minMs()),
               Math.min(selection.maxMs(), part.endMs() - 1))
           : selection;
     }
 
     /** Hides the samples outside of the part, also from readers that take whole chunks. */
-    ChunkSeries read(BlockPart inBlock, Selection selection) throws IOException {
+    ChunkSeries read(BlockSeries series, Selection selection) throws IOException {
       Selection asked = narrowed(selection);
-      BlockSeries series = new BlockSeries(inBlock.id, inBlock.labels, inBlock.deleted, 0);
       ChunkSeries read = lease.block().read(series, asked.minMs(), asked.maxMs());
       if (!isWider()) {
         return read;
@@ -196,14 +185,25 @@ public final class BlocksView implements AutoCloseable {
     if (asked.isEmpty()) {
       return Collections.unmodifiableList(head);
     }
-    try (BudgetScope table = budget.nested()) {
-      Merge merge = new Merge(head, asked.size(), seriesMax, budget, table);
-      long chunks = 0;
+    try (BudgetScope scanning = budget.nested()) {
+      List<SeriesUnion.Source> sources = new ArrayList<>();
+      List<BlockScan> scans = new ArrayList<>();
       for (Member member : asked) {
-        chunks += merge.add(new Source(member, selection));
+        Selection narrowed = member.narrowed(selection);
+        sources.add(new BlockSource(member, selection));
+        scans.add(
+            read(
+                member,
+                narrowed,
+                scanning,
+                (block, hidden) ->
+                    block.scan(narrowed, hidden, member.deletes.kept(), asked.size(), scanning)));
       }
-      chargeChunks(chunks, budget);
-      return merge.sorted();
+      SeriesUnion union =
+          new SeriesUnion(head, sources, Comparator.comparingInt(this::rankOfPart), budget);
+      List<SeriesView> series = union.merge(scans, selection.limit(), seriesMax);
+      chargeChunks(scans.stream().mapToLong(BlockScan::chunksMax).sum(), budget);
+      return series;
     }
   }
 
@@ -212,188 +212,39 @@ public final class BlocksView implements AutoCloseable {
     chargedChunks = Math.max(chargedChunks, chunks);
   }
 
-  private static List<SeriesView> seriesOf(Source source, SelectedBlockSeries found) {
-    return new ComputedList<>(
-        found.size(),
-        i -> {
-          BlockSeries series = found.get(i);
-          return new MergedSeries(
-              List.of(new BlockPart(source, series.id(), series.labels(), series.deleted())));
-        });
-  }
-
-  private static List<? extends Part> partsIn(SeriesView series) {
-    return series instanceof HeadSeriesView inHead
-        ? inHead.parts()
-        : ((MergedSeries) series).parts();
-  }
-
-  /** Adds a block's only part to a series, whose labels it then shares. */
-  private SeriesView joined(SeriesView series, SeriesView ofBlock) {
-    BlockPart part = (BlockPart) partsIn(ofBlock).getFirst();
-    List<? extends Part> known = partsIn(series);
-    List<Part> parts = new ArrayList<>(known.size() + 1);
-    known.forEach(each -> insert(parts, each));
-    insert(parts, new BlockPart(part.source, part.id, series.labels(), part.deleted));
-    return new MergedSeries(parts);
-  }
-
-  /** Keeps the parts in the order of their ranks: on equal timestamps the first wins. */
-  private void insert(List<Part> parts, Part part) {
-    int rank = rankOfPart(part);
-    int place = parts.size();
-    while (place > 0 && rankOfPart(parts.get(place - 1)) > rank) {
-      place--;
-    }
-    parts.add(place, part);
-  }
-
   private int rankOfPart(Part part) {
     return part instanceof BlockPart inBlock
         ? inBlock.source.member.rank
         : ((HeadPart) part).rank(this::rankOf);
   }
 
-  /**
-   * Groups parts by series, block by block, so that each label set is kept only once. Large
-   * selections from few blocks become a {@link SortedUnion}, and the others go through a table.
-   */
-  private final class Merge {
-    private final Map<Labels, List<Part>> partsByLabels = new HashMap<>();
-    private final List<SeriesView> merged = new ArrayList<>();
-    private final int seriesMax;
-    private final BudgetScope result;
-    private final BudgetScope table;
-    private final int blocks;
-
-    /** All series so far, until the table is used. */
-    private List<SeriesView> union;
-
-    /** Charged for the union's views, since a reader may keep them all. */
-    private long viewsBytes;
-
-    private int chargedViews;
-
-    Merge(
-        List<HeadSeriesView> head,
-        int blocks,
-        int seriesMax,
-        BudgetScope result,
-        BudgetScope table) {
-      this.union = Collections.unmodifiableList(head);
-      this.blocks = blocks;
-      this.seriesMax = seriesMax;
-      this.result = result;
-      this.table = table;
-    }
-
-    /** Returns the most chunks that a series has in this block. */
-    int add(Source source) {
-      long beforeBytes = result.usedBytes();
-      SelectedBlockSeries found = source.select(seriesMax, result);
-      long unusedBytes = result.usedBytes() - beforeBytes;
-      boolean isAlone = blocks == 1 && union.isEmpty();
-      if (isAlone || (merged.isEmpty() && blocks <= UNION_BLOCKS_MAX && found.isPacked())) {
-        addToUnion(seriesOf(source, found));
-        return found.chunksMax();
-      }
-      moveUnionToTable();
-      for (BlockSeries series : found) {
-        List<Part> parts = partsOf(series.labels());
-        Labels labels = parts.isEmpty() ? series.labels() : parts.getFirst().labels();
-        unusedBytes -= parts.isEmpty() ? BudgetScope.bytesOf(labels) : 0;
-        add(parts, new BlockPart(source, series.id(), labels, series.deleted()));
-      }
-      result.release(unusedBytes);
-      return found.chunksMax();
-    }
-
-    private void addToUnion(List<SeriesView> series) {
-      if (series.isEmpty()) {
-        return;
-      }
-      long bytes = 0;
-      if (union.isEmpty()) {
-        union = series;
-      } else {
-        SortedUnion both = SortedUnion.of(union, series, BlocksView.this::joined, result);
-        result.release(both.sharedLabelsBytes());
-        bytes += (long) PART_BYTES * series.size();
-        union = both.series();
-      }
-      if (union.size() > seriesMax) {
-        throw new LimitExceeded(seriesMax);
-      }
-      // A series has one view, however many blocks it is in.
-      int views = Math.min(series.size(), union.size() - chargedViews);
-      chargedViews += views;
-      bytes += (long) SERIES_BYTES * views;
-      result.charge(bytes);
-      viewsBytes += bytes;
-    }
-
-    private void moveUnionToTable() {
-      result.release(viewsBytes);
-      viewsBytes = 0;
-      for (SeriesView series : union) {
-        List<Part> parts = partsOf(series.labels());
-        partsIn(series).forEach(part -> add(parts, part));
-      }
-      union = List.of();
-    }
-
-    private List<Part> partsOf(Labels labels) {
-      List<Part> parts = partsByLabels.get(labels);
-      if (parts == null) {
-        if (merged.size() == seriesMax) {
-          throw new LimitExceeded(seriesMax);
-        }
-        result.charge(SERIES_BYTES);
-        table.charge(BudgetScope.ENTRY_BYTES);
-        parts = new ArrayList<>(2);
-        partsByLabels.put(labels, parts);
-        merged.add(new MergedSeries(parts));
-      }
-      return parts;
-    }
-
-    private void add(List<Part> parts, Part part) {
-      result.charge(PART_BYTES);
-      result.work(1);
-      insert(parts, part);
-    }
-
-    List<SeriesView> sorted() {
-      if (merged.isEmpty()) {
-        return union;
-      }
-      merged.sort(result.counting(Comparator.comparing(SeriesView::labels)));
-      return merged;
-    }
-  }
-
   /** What all parts that one selection finds in one block have in common. */
-  private record Source(Member member, Selection selection) {
+  private record BlockSource(Member member, Selection selection) implements SeriesUnion.Source {
 
-    SelectedBlockSeries select(int seriesMax, BudgetScope budget) {
-      Selection asked = member.narrowed(selection);
-      return read(
-          member,
-          asked,
-          budget,
-          (block, hidden) -> block.select(asked, seriesMax, hidden, member.deletes.kept(), budget));
+    @Override
+    public Part partOf(BlockSeries series) {
+      return new BlockPart(this, series);
+    }
+
+    @Override
+    public RuntimeException failure(IOException cause) {
+      return member.failure(cause);
     }
   }
 
-  private record BlockPart(Source source, long id, Labels labels, Intervals deleted)
-      implements Part {
+  private record BlockPart(BlockSource source, BlockSeries series) implements Part {
+
+    @Override
+    public Labels labels() {
+      return series.labels();
+    }
 
     @Override
     public PartChunks chunks() {
       Member member = source.member;
       Selection selection = source.selection;
       try {
-        ChunkSeries chunks = member.read(this, selection);
+        ChunkSeries chunks = member.read(series, selection);
         return new PartChunks(chunks, selection.minMs(), selection.maxMs(), member::unreadable);
       } catch (IOException e) {
         throw member.unreadable(e);
@@ -402,31 +253,44 @@ public final class BlocksView implements AutoCloseable {
   }
 
   public void addLabelNames(Selection selection, ChargedStrings to, BudgetScope budget) {
-    for (Member member : membersOf(selection)) {
-      Selection asked = member.narrowed(selection);
-      read(
-          member,
-          asked,
-          budget,
-          (block, hidden) -> {
-            block.labelNames(asked, hidden, member.deletes.kept(), budget, to::add);
-            return to;
-          });
-    }
+    lookUp(
+        selection,
+        budget,
+        (block, asked, hidden, kept, scope) -> block.labelNames(asked, hidden, kept, scope, to));
   }
 
   public void addLabelValues(
       String name, Selection selection, ChargedStrings to, BudgetScope budget) {
-    for (Member member : membersOf(selection)) {
+    lookUp(
+        selection,
+        budget,
+        (block, asked, hidden, kept, scope) ->
+            block.labelValues(name, asked, hidden, kept, scope, to));
+  }
+
+  private interface Lookup {
+    void in(Block block, Selection asked, Tombstones hidden, Piece kept, BudgetScope budget)
+        throws IOException;
+  }
+
+  /** The blocks at the ends of the range cost most, and come last: little is left to look for. */
+  private void lookUp(Selection selection, BudgetScope budget, Lookup lookup) {
+    List<Member> ordered = new ArrayList<>(membersOf(selection));
+    ordered.sort(
+        Comparator.comparing(each ->
+            each.part.minMs() < selection.minMs() || each.part.endMs() - 1 > selection.maxMs()));
+    for (Member member : ordered) {
       Selection asked = member.narrowed(selection);
-      read(
-          member,
-          asked,
-          budget,
-          (block, hidden) -> {
-            block.labelValues(name, asked, hidden, member.deletes.kept(), budget, to::add);
-            return to;
-          });
+      try (BudgetScope scope = budget.nested()) {
+        read(
+            member,
+            asked,
+            scope,
+            (block, hidden) -> {
+              lookup.in(block, asked, hidden, member.deletes.kept(), scope);
+              return block;
+            });
+      }
     }
   }
 
@@ -444,10 +308,8 @@ public final class BlocksView implements AutoCloseable {
     Block block = member.lease.block();
     try {
       return reading.of(block, member.deletes.hiddenIn(block, asked.matchers(), budget));
-    } catch (ReadInterrupted e) {
-      throw new ReadCanceled();
     } catch (IOException e) {
-      throw member.unreadable(e);
+      throw member.failure(e);
     }
   }
 

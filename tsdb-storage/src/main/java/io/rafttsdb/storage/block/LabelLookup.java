@@ -1,0 +1,227 @@
+package io.rafttsdb.storage.block;
+
+import io.rafttsdb.storage.index.IndexReader;
+import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.index.SeriesCursor;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
+import io.rafttsdb.storage.model.Selection;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Adds the label names or values of a block's selected series to those found elsewhere. It reads no
+ * series for a string that is known already, or beyond the limit. For one lookup.
+ */
+final class LabelLookup {
+
+  /** Reading a series costs about as much as reading this many postings. */
+  private static final long POSTINGS_PER_SERIES = 64;
+
+  private final Block block;
+  private final BlockQuery query;
+  private final IndexReader index;
+  private final SeriesCursor cursor;
+  private final Selection selection;
+  private final BudgetScope budget;
+  private final ChargedStrings found;
+
+  /** The position of the current value among those of its label. */
+  private int position = -1;
+
+  /** The symbol of the label's name, once a series has had it. */
+  private int nameSymbol = -1;
+
+  /** {@code budget} is for what is needed only during the lookup. */
+  LabelLookup(
+      Block block,
+      BlockQuery query,
+      Selection selection,
+      BudgetScope budget,
+      ChargedStrings found) {
+    this.block = block;
+    this.query = query;
+    this.index = query.index;
+    this.cursor = query.cursor;
+    this.selection = selection;
+    this.budget = budget;
+    this.found = found;
+  }
+
+  void addNames() throws IOException {
+    if (selectsEverything()) {
+      index.labelNames(found::add);
+      return;
+    }
+    boolean[] needsAny = {false};
+    index.labelNames(name -> needsAny[0] |= found.needs(name));
+    if (needsAny[0]) {
+      addSymbols(
+          index.select(selection.matchers(), budget),
+          symbols -> {
+            for (int i = 0; i < cursor.labelCount(); i++) {
+              symbols.set(cursor.nameSymbol(i));
+            }
+          });
+    }
+  }
+
+  void addValues(String name) throws IOException {
+    if (selectsEverything()) {
+      index.labelValues(
+          name,
+          (value, _) -> {
+            found.add(value);
+            return !found.isBeyondLimit(value);
+          });
+    } else if (needsAnyValue(name)) {
+      addSelectedValues(name);
+    }
+  }
+
+  /** Whether the postings table alone can answer. */
+  private boolean selectsEverything() {
+    return selection.matchers().isEmpty()
+        && !query.hasDeletes()
+        && selection.minMs() <= block.meta().minMs()
+        && selection.maxMs() >= block.meta().endMs() - 1;
+  }
+
+  private boolean needsAnyValue(String name) throws IOException {
+    boolean[] isNeeded = {false};
+    index.labelValues(
+        name,
+        (value, _) -> {
+          budget.work(1);
+          isNeeded[0] = found.needs(value);
+          return !isNeeded[0] && !found.isBeyondLimit(value);
+        });
+    return isNeeded[0];
+  }
+
+  private void addSelectedValues(String name) throws IOException {
+    int values = index.valueCount(name);
+    if (!selection.matchers().isEmpty()) {
+      Refs matching = index.select(selection.matchers(), budget);
+      // The cost of a small selection must not depend on how many other series there are.
+      if (matching.count() < values
+          || POSTINGS_PER_SERIES * matching.count() < block.meta().stats().series()) {
+        Set<Integer> triedNames = new HashSet<>();
+        addSymbols(matching, symbols -> markValue(name, triedNames, symbols));
+      } else {
+        addValuesIf(
+            name,
+            postings -> withSeries(postings, series -> isAnyVisible(series.intersect(matching))));
+      }
+    } else if (query.hasDeletes()) {
+      addValuesIf(name, postings -> withSeries(postings, this::isAnyVisible));
+    } else {
+      budget.charge(ValueTimes.bytesOf(values));
+      ValueTimes times = block.valueTimes.of(name, values, block.meta());
+      addValuesIf(
+          name,
+          postings ->
+              times.isSurelyIn(position, selection)
+                  || (!times.isSurelyNotIn(position, selection)
+                      && withSeries(postings, series -> hasChunkInRange(series, times))));
+    }
+  }
+
+  private interface ValueTest {
+    boolean accepts(long postings) throws IOException;
+  }
+
+  private interface SeriesTest {
+    boolean accepts(Refs series) throws IOException;
+  }
+
+  private void addValuesIf(String name, ValueTest test) throws IOException {
+    index.labelValues(
+        name,
+        (value, postings) -> {
+          budget.work(1);
+          position++;
+          if (found.needs(value) && test.accepts(postings)) {
+            found.add(value);
+          }
+          return !found.isBeyondLimit(value);
+        });
+  }
+
+  private boolean withSeries(long postings, SeriesTest test) throws IOException {
+    Refs series = index.seriesAt(postings, budget);
+    budget.charge(series.ownBytes()); // for an intersection
+    boolean isAccepted = test.accepts(series);
+    budget.release(2 * series.ownBytes());
+    return isAccepted;
+  }
+
+  private boolean isAnyVisible(Refs series) throws IOException {
+    for (int i = 0; i < series.count(); i++) {
+      if (query.isVisible(query.moveTo(series.get(i), budget), selection)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Given all series of the current value; notes the evidence for later lookups. */
+  private boolean hasChunkInRange(Refs series, ValueTimes times) throws IOException {
+    long gapMinMs = Long.MIN_VALUE;
+    long gapMaxMs = Long.MAX_VALUE;
+    for (int i = 0; i < series.count(); i++) {
+      Intervals _ = query.moveTo(series.get(i), budget);
+      for (int chunk = 0; chunk < cursor.chunkCount(); chunk++) {
+        if (cursor.chunkMaxMs(chunk) < selection.minMs()) {
+          gapMinMs = Math.max(gapMinMs, cursor.chunkMaxMs(chunk) + 1);
+        } else if (cursor.chunkMinMs(chunk) > selection.maxMs()) {
+          gapMaxMs = Math.min(gapMaxMs, cursor.chunkMinMs(chunk) - 1);
+        } else {
+          times.setChunk(position, cursor.chunkMinMs(chunk), cursor.chunkMaxMs(chunk));
+          return true;
+        }
+      }
+    }
+    times.setGap(position, gapMinMs, gapMaxMs);
+    return false;
+  }
+
+  /** Called with the cursor on a series; marks the symbols that are wanted of it. */
+  private interface SymbolMarker {
+    void mark(BitSet symbols) throws IOException;
+  }
+
+  /** Adds the symbols that are marked in any of the series that are visible. */
+  private void addSymbols(Refs series, SymbolMarker marker) throws IOException {
+    budget.charge(2L * index.symbolCount() / Byte.SIZE); // a BitSet doubles when it grows
+    BitSet symbols = new BitSet();
+    for (int i = 0; i < series.count(); i++) {
+      if (query.isVisible(query.moveTo(series.get(i), budget), selection)) {
+        marker.mark(symbols);
+      }
+    }
+    for (int i = symbols.nextSetBit(0); i >= 0; i = symbols.nextSetBit(i + 1)) {
+      String symbol = index.symbol(i);
+      if (found.isBeyondLimit(symbol)) {
+        return;
+      }
+      found.add(symbol);
+    }
+  }
+
+  private void markValue(String name, Set<Integer> triedNames, BitSet symbols) throws IOException {
+    for (int i = 0; i < cursor.labelCount(); i++) {
+      int symbol = cursor.nameSymbol(i);
+      if (nameSymbol < 0 && triedNames.add(symbol)) {
+        budget.charge(BudgetScope.ENTRY_BYTES);
+        nameSymbol = index.symbol(symbol).equals(name) ? symbol : -1;
+      }
+      if (symbol == nameSymbol) {
+        symbols.set(cursor.valueSymbol(i));
+        return;
+      }
+    }
+  }
+}
