@@ -18,6 +18,7 @@ import io.rafttsdb.storage.BackupTurn.LocalSource;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
@@ -403,7 +404,8 @@ final class DenseBackupTest {
     try (Block block = Block.open(block(from, 1));
         var _ = block.acquire()) {
       List<Matcher> all = List.of(new Matcher(Matcher.Type.EQUAL, "__name__", "m"));
-      block.delete(new LocalDisk(), block.tombstonesOf(all, Long.MIN_VALUE, Long.MAX_VALUE));
+      block.deleteIn(
+          block.directory(), new LocalDisk(), Tombstones.of(all, Long.MIN_VALUE, Long.MAX_VALUE));
     }
     for (Path result :
         List.of(converted(from, PROMETHEUS), archive(from, empty(), new ArrayList<>()))) {

@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.block.TombstoneFile;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -54,8 +55,9 @@ public record BackupBlock(
   /** Reads all its files in a backup, and says what is wrong with them; empty if nothing is. */
   public Optional<String> damageIn(Path backup) {
     Path directory = backup.resolve(ulid.toString());
-    // Opening checks the tombstones, which the checksum does not cover.
-    try (Block _ = Block.open(directory)) {
+    try {
+      // The checksum does not cover the tombstones.
+      long _ = TombstoneFile.check(directory.resolve(Block.TOMBSTONES), _ -> {});
       return BlockFiles.checksum(directory, _ -> {}).equals(facts.checksum())
           ? Optional.empty()
           : Optional.of("its checksum differs from the one in " + BackupDirectory.DESCRIPTION);

@@ -3,12 +3,14 @@ package io.rafttsdb.storage;
 import io.rafttsdb.storage.BackupBlock.Source;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.ForeignMeta;
 import io.rafttsdb.storage.file.CountingDisk;
 import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Sha256;
@@ -27,6 +29,7 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.DoubleConsumer;
 import java.util.function.LongConsumer;
@@ -81,7 +84,9 @@ record BlockConverter(Disk disk, BlockEncoding encoding, long blockRangeMs, Long
   private Optional<Path> write(Disk target, Path block, Path into, DoubleConsumer progress)
       throws IOException {
     Compactor compactor = new Compactor(target, into, pace::accept).writing(encoding, blockRangeMs);
-    try (ForeignBlock foreign = ForeignBlock.open(block, BlockLabels.NONE, 1)) {
+    Scratch scratch = Scratch.in(disk, into);
+    try (ForeignBlock foreign =
+        ForeignBlock.open(block, BlockLabels.NONE, List.of(Piece.WHOLE), scratch)) {
       BlockMeta meta = foreign.meta();
       BlockReader samples = new ReportingReader(foreign.part(0), meta.stats().series(), progress);
       var _ = compactor.copy(new Compactor.Source(meta, samples));
@@ -129,7 +134,7 @@ record BlockConverter(Disk disk, BlockEncoding encoding, long blockRangeMs, Long
 
   /** The size of index and chunks after a conversion. Only the index is written, and deleted. */
   long measure(Path block, Path scratch) throws IOException {
-    try (Block stored = Block.openForeign(block)) {
+    try (Block stored = Block.openForeign(block, Scratch.ofSystem())) {
       if (stored.encoding() == encoding) {
         return stored.sizeBytes();
       }

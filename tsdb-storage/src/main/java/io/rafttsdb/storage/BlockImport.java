@@ -1,11 +1,16 @@
 package io.rafttsdb.storage;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -50,9 +55,24 @@ public final class BlockImport implements AutoCloseable {
   private final Map<Integer, List<Ulid>> notCompared = new HashMap<>();
   private final Map<Integer, Set<ManifestPart>> reliedOn = new HashMap<>();
 
-  BlockImport(ForeignBlock foreign, List<ShardDirectory> shards) {
+  private BlockImport(ForeignBlock foreign, List<ShardDirectory> shards) {
     this.foreign = foreign;
     this.shards = shards;
+  }
+
+  static BlockImport begin(
+      Path block, BlockLabels labels, List<ShardDirectory> shards, List<Piece> pieces)
+      throws IOException {
+    // The block's own directory may be read-only. Under such a name, a start removes what is left.
+    Ulid name = labels.nameOf(new Ulid(0, 0).derived(block.toString().getBytes(UTF_8)));
+    Scratch scratch =
+        shards.stream()
+            .findFirst()
+            .map(shard -> shard.store.directory())
+            .map(
+                blocks -> new Scratch(blocks.disk(), n -> blocks.creation(new Ulid(n, name.low()))))
+            .orElseGet(Scratch::ofSystem);
+    return new BlockImport(ForeignBlock.open(block, labels, pieces, scratch), shards);
   }
 
   /**
@@ -136,19 +156,21 @@ public final class BlockImport implements AutoCloseable {
     ImportNames recognizable =
         new ImportNames(foreign.idIn(shard), directory.state.manifest(), isReplaceable);
     HeadConflicts head = new HeadConflicts(directory.state.published(), meta.minMs(), meta.endMs());
-    MissingSamples missing = findMissing(shard, head, limits.blockRangeMs());
-    // Samples that were left out stay only as long as the blocks that have them, and a block that
-    // was not compared may come back with other values.
-    boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
-    Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
-    // A size in XOR says little about the dense one, and pieces that are too short waste space. So
-    // the longest pieces are tried first.
-    boolean becomesDense =
-        pieces.encoding == BlockEncoding.DENSE && foreign.encoding() != BlockEncoding.DENSE;
-    long expectedBytes = becomesDense ? 0 : (long) (foreign.sizeBytes() * missing.share());
-    new BlockSplitter(limits, missing.ranges())
-        .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
-    return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
+    try (MissingSamples missing = findMissing(shard, head, limits.blockRangeMs())) {
+      // Samples that were left out stay only as long as the blocks that have them, and a block that
+      // was not compared may come back with other values.
+      boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
+      Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
+      // A size in XOR says little about the dense one, and pieces that are too short waste space.
+      // So
+      // the longest pieces are tried first.
+      boolean becomesDense =
+          pieces.encoding == BlockEncoding.DENSE && foreign.encoding() != BlockEncoding.DENSE;
+      long expectedBytes = becomesDense ? 0 : (long) (foreign.sizeBytes() * missing.share());
+      new BlockSplitter(limits, missing.ranges())
+          .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
+      return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
+    }
   }
 
   /** Whether the Head has, or may still get, samples before this time. */
@@ -223,7 +245,8 @@ public final class BlockImport implements AutoCloseable {
         StoredParts.open(directory.state, directory.store, meta.minMs(), meta.endMs())) {
       notCompared.put(shard, stored.unreadable());
       MissingSamples missing =
-          MissingSamples.find(foreign.part(shard), meta, stored.readers(), head, blockRangeMs);
+          MissingSamples.find(
+              foreign.part(shard), meta, stored.readers(), head, blockRangeMs, foreign.scratch());
       if (missing.overlapsStored()) {
         relyOn(shard, stored.readable());
       }

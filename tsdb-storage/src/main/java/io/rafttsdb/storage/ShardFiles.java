@@ -44,7 +44,7 @@ public final class ShardFiles {
       Path block, BlockLabels labels, List<ShardFiles> shards, List<Piece> pieces)
       throws IOException {
     List<ShardDirectory> directories = shards.stream().map(shard -> shard.directory).toList();
-    return new BlockImport(ForeignBlock.open(block, labels, pieces), directories);
+    return BlockImport.begin(block, labels, directories, pieces);
   }
 
   /** The range that an import of this block covers, whatever its meta.json says. */

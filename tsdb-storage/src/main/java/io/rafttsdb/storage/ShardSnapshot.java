@@ -147,10 +147,8 @@ public final class ShardSnapshot implements AutoCloseable {
             : Optional.empty();
     BlockFacts facts =
         certified.isPresent() ? certified.get() : BlockFiles.verify(directory, reading::beforeRead);
-    try (Block block = Block.open(directory)) {
-      BlockMeta meta = block.meta();
-      return new BackupBlock(ulid, meta.minMs(), meta.endMs(), facts, block.encoding());
-    }
+    BlockMeta meta = Block.readMeta(directory);
+    return new BackupBlock(ulid, meta.minMs(), meta.endMs(), facts, Block.readEncoding(directory));
   }
 
   /** Idempotent. Files that can't be removed only cost space, until the next start. */

@@ -199,9 +199,6 @@ class InheritedBlocksTest {
     assertAnswers(shard, seriesOf(HALF));
 
     assertThat(new TombstoneCounts(shard.store).of(shard.tsdb().manifest(), ulid(0))).isZero();
-    try (Block.Lease lease = shard.store.acquire(ulid(0)).orElseThrow()) {
-      assertThat(lease.block().cachedHidden()).isEqualTo(Block.HiddenSamples.NONE);
-    }
   }
 
   @Test

@@ -9,7 +9,8 @@ import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.block.Tombstones;
+import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.block.TombstoneFile;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -350,7 +351,6 @@ class RetentionFilterTest {
     shard.apply(
         t -> t.delete(List.of(new Matcher(Matcher.Type.EQUAL, "n", "6")), 0, Long.MAX_VALUE));
     assertThat(sampleCounts("6|7|8", budget)).containsExactly(3, 1);
-    // A wide query fills the block's cache, which then serves the narrow one too.
     assertThat(sampleCounts(".+", budget))
         .hasSize(WIDE_SERIES - 1)
         .containsOnly(1, 3)
@@ -360,7 +360,7 @@ class RetentionFilterTest {
 
   @Test
   @Slow
-  void theSeriesOfABackupShareTheRangesThatAFilterDeleted(@TempDir Path backups) throws Exception {
+  void aBackupHasOneTombstoneASeriesForAllStepsOfAFilter(@TempDir Path backups) throws Exception {
     Ulid wide = wideBlockWithPendingSteps();
     Path backup = Files.createDirectory(backups.resolve("backup"));
     RateLimiter fast = new RateLimiter(Long.MAX_VALUE, System::nanoTime);
@@ -368,10 +368,9 @@ class RetentionFilterTest {
       var _ = snapshot.writeBackup(1, backup, Optional.empty(), fast, fast);
     }
     try (Block block = Block.open(backup.resolve(wide.toString()))) {
-      Tombstones tombstones = block.tombstones();
+      TombstoneFile tombstones = block.tombstones();
       assertThat(tombstones.count()).isBetween(WIDE_SERIES - 1L, block.meta().stats().series() - 1);
-      var first = tombstones.of(tombstones.series().findFirst().orElseThrow());
-      tombstones.series().forEach(id -> assertThat(tombstones.of(id)).isSameAs(first));
+      var first = BlockReader.stream(block.series()).toList().getLast().deleted();
       assertThat(first.ranges().getLast().maxMs()).isEqualTo(BlockShard.BASE_MS + 8 * RANGE_MS - 1);
     }
   }

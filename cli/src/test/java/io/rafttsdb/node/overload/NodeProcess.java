@@ -71,6 +71,7 @@ final class NodeProcess implements AutoCloseable {
         promql-extended-range-selectors"
           storage.free-bytes-margin = 64MiB
           storage.head-bytes-max = %dMiB
+          storage.background-bytes-per-second = 100GiB
           self-monitoring.enabled = false
         }
         """
@@ -165,6 +166,10 @@ final class NodeProcess implements AutoCloseable {
     Matcher matcher = Pattern.compile(pattern).matcher(text);
     assertThat(matcher.find()).as("%s in %s", pattern, text).isTrue();
     return (long) Double.parseDouble(matcher.group(1));
+  }
+
+  Path backups() {
+    return log.resolveSibling("data").resolve("backups");
   }
 
   Duration cpuTime() {

@@ -25,6 +25,8 @@ enum Setup {
    * takes ten times the memory for reads.
    */
   DENSE(96, 41),
+  /** The pods of {@link ChurnRows}: a block with a hundred times the series of the Head. */
+  CHURN(96, 41),
 
   /** The same series as {@link #SERIES}, but more of them. */
   MORE_SERIES(256, 64),
@@ -58,6 +60,7 @@ enum Setup {
       case SERIES, MORE_SERIES -> loadSeries(node, limits);
       case LONG_HISTOGRAM -> loadLongHistogram(node, limits);
       case DENSE -> DenseHistory.load(node, limits, scratch);
+      case CHURN -> ChurnRows.load(node, limits, scratch);
       case MANY_RULES -> RuleRows.fillStore(node);
       case EMPTY -> {}
     }
@@ -111,8 +114,7 @@ enum Setup {
     }
   }
 
-  private static void write(NodeProcess node, RawRequest request)
-      throws IOException, InterruptedException {
+  static void write(NodeProcess node, RawRequest request) throws IOException, InterruptedException {
     node.require(Request.post("/api/v1/write", Request.PROTOBUF, request.body()));
   }
 

@@ -25,12 +25,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * No query, write or rule ends a node. Each row of a table asks a node with a small heap for ten
- * times what fits, alone and eight at once. Each client gets its answer or a refusal that names the
- * limit, and the node answers {@code /-/healthy} and a small query meanwhile.
+ * No query, write, rule or background work ends a node. Each row of a table asks a node with a
+ * small heap for ten times what fits, alone and eight at once. Each client gets its answer or a
+ * refusal that names the limit, and the node answers {@code /-/healthy} and a small query
+ * meanwhile.
  *
  * <p>A few rows run by default, all at night, and those whose name contains a match of a regular
- * expression with {@code -Drafttsdb.heap.rows=REGEX}.
+ * expression with {@code -Drafttsdb.heap.rows=REGEX}. {@code -Drafttsdb.heap.pods=N} sets the
+ * series in the Head for the background work.
  */
 @Integration
 final class SmallHeapTest {
@@ -42,7 +44,8 @@ final class SmallHeapTest {
   @TempDir private Path directory;
 
   private static List<Row> table() {
-    return Stream.of(QueryRows.all(), RouteRows.all(), RuleRows.all(), WriteRows.all())
+    return Stream.of(
+            QueryRows.all(), ChurnRows.all(), RouteRows.all(), RuleRows.all(), WriteRows.all())
         .flatMap(List::stream)
         .sorted(Comparator.comparing(Row::setup).thenComparing(Row::fillsNode))
         .toList();
@@ -88,6 +91,19 @@ final class SmallHeapTest {
       }
     }
     assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
+  }
+
+  @Test
+  @Slow
+  void backgroundWorkFitsOnABlockWithAHundredTimesTheSeriesOfTheHead() throws Exception {
+    try (Trial trial = new Trial(directory)) {
+      for (Row step : ChurnRows.backgroundWork(directory)) {
+        Outcome outcome = trial.run(step, 1);
+        assertThat(outcome.kind())
+            .as("%s: %s", step.name(), outcome.text())
+            .isEqualTo(Outcome.Kind.ANSWERED);
+      }
+    }
   }
 
   /** The rows that run at once together: up to eight of one family. */

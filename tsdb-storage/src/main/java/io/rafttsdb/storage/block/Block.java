@@ -4,13 +4,17 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.Leases;
 import io.rafttsdb.storage.file.MappedFile;
+import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.index.IndexReader;
-import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.index.SeriesCursor;
+import io.rafttsdb.storage.index.SeriesSearch;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
@@ -27,7 +31,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -54,7 +57,8 @@ public final class Block implements BlockReader, Closeable {
 
   private final Path directory;
   private final BlockMeta meta;
-  private final Tombstones tombstones;
+  private final TombstoneFile tombstones;
+  private final Scratch scratch;
   final IndexReader index;
   final SegmentReader segments;
   final ValueTimes.ByLabel valueTimes = new ValueTimes.ByLabel();
@@ -62,21 +66,20 @@ public final class Block implements BlockReader, Closeable {
   private final Executor unmapper;
   private final Leases leases = new Leases(this::unmap);
 
-  private volatile HiddenSamples cachedHidden = HiddenSamples.NONE;
-
-  private Block(Path directory, Executor unmapper, Tombstones tombstones) throws IOException {
+  private Block(Path directory, Executor unmapper, Optional<Path> tombstoneFile, Scratch scratch)
+      throws IOException {
     this.directory = directory;
     this.unmapper = unmapper;
-    this.tombstones = tombstones;
-    this.meta = readMeta(directory).withTombstones(tombstones.count());
+    this.scratch = scratch;
     this.arena = Arena.ofShared();
     try {
+      this.tombstones =
+          tombstoneFile.isEmpty()
+              ? TombstoneFile.NONE
+              : TombstoneFile.open(tombstoneFile.get(), arena, scratch);
+      this.meta = readMeta(directory).withTombstones(tombstones.count());
       this.index = IndexReader.open(MappedFile.map(directory.resolve(INDEX), arena));
-      List<MappedFile> files = new ArrayList<>();
-      for (Path segment : segmentFiles(directory)) {
-        files.add(MappedFile.map(segment, arena));
-      }
-      this.segments = new SegmentReader(directory.resolve(CHUNKS), files);
+      this.segments = mapSegments(directory, arena);
     } catch (InternalError e) {
       arena.close();
       throw MappedFile.unreadable(directory, e);
@@ -84,6 +87,14 @@ public final class Block implements BlockReader, Closeable {
       arena.close();
       throw e;
     }
+  }
+
+  private static SegmentReader mapSegments(Path directory, Arena arena) throws IOException {
+    List<MappedFile> files = new ArrayList<>();
+    for (Path segment : segmentFiles(directory)) {
+      files.add(MappedFile.map(segment, arena));
+    }
+    return new SegmentReader(directory.resolve(CHUNKS), files);
   }
 
   /** Opens a block that is unmapped by the last thread to release it. */
@@ -96,13 +107,26 @@ public final class Block implements BlockReader, Closeable {
    * briefly pauses all threads of the process.
    */
   public static Block open(Path directory, Executor unmapper) throws IOException {
-    return new Block(directory, unmapper, Tombstones.read(directory.resolve(TOMBSTONES)));
+    return new Block(
+        directory, unmapper, Optional.of(directory.resolve(TOMBSTONES)), Scratch.ofSystem());
   }
 
-  /** Also accepts a block without a tombstones file, as found in Thanos and Mimir buckets. */
-  public static Block openForeign(Path directory) throws IOException {
-    boolean hasTombstones = Files.exists(directory.resolve(TOMBSTONES));
-    return hasTombstones ? open(directory) : new Block(directory, Runnable::run, Tombstones.NONE);
+  /**
+   * Also accepts a block without a tombstones file, as found in Thanos and Mimir buckets. The
+   * scratch space is for sorting the tombstones, and is closed with the block.
+   */
+  public static Block openForeign(Path directory, Scratch scratch) throws IOException {
+    Optional<Path> file = Optional.of(directory.resolve(TOMBSTONES)).filter(Files::exists);
+    return new Block(directory, Runnable::run, file, scratch);
+  }
+
+  /** Without opening the index, which takes time and memory for each symbol. */
+  public static BlockEncoding readEncoding(Path directory) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      return mapSegments(directory, arena).encoding();
+    } catch (InternalError e) {
+      throw MappedFile.unreadable(directory, e);
+    }
   }
 
   /** Reads meta.json. If the directory is named by a ULID, the two must match. */
@@ -151,7 +175,7 @@ public final class Block implements BlockReader, Closeable {
     return index.sizeBytes() + segments.sizeBytes();
   }
 
-  public Tombstones tombstones() {
+  public TombstoneFile tombstones() {
     return tombstones;
   }
 
@@ -170,6 +194,7 @@ public final class Block implements BlockReader, Closeable {
   }
 
   private void unmap() {
+    scratch.close();
     try {
       unmapper.execute(arena::close);
     } catch (RejectedExecutionException e) {
@@ -270,7 +295,7 @@ public final class Block implements BlockReader, Closeable {
   }
 
   /** Random access to the series. For one thread, which must hold a lease. */
-  public BlockTable table() throws IOException {
+  public BlockTable table() {
     return new BlockTable();
   }
 
@@ -293,73 +318,85 @@ public final class Block implements BlockReader, Closeable {
     };
   }
 
-  /**
-   * The tombstones for a delete: the range, both ends included, clamped to each matching series.
-   */
-  public Tombstones tombstonesOf(List<Matcher> matchers, long minMs, long maxMs)
+  /** Counts the matching series that have a chunk in the ranges. Reads only the index. */
+  public long countSeries(List<Matcher> matchers, Intervals ranges) throws IOException {
+    long[] count = {0};
+    boolean _ =
+        search(
+            matchers,
+            series -> {
+              count[0] += hasChunk(series, ranges) ? 1 : 0;
+              return true;
+            });
+    return count[0];
+  }
+
+  /** Whether a matching series has a chunk in the ranges. Reads only the index, up to the first. */
+  public boolean hasChunks(List<Matcher> matchers, Piece kept, Intervals ranges)
       throws IOException {
-    return reading(() -> query().tombstonesOf(matchers, minMs, maxMs));
+    return !search(
+        matchers, series -> !hasChunk(series, ranges) || !kept.contains(series.labels()));
   }
 
-  /** Like {@link #tombstonesOf} without clamping, so that no series has to be read. */
-  public Tombstones hiddenBy(List<Matcher> matchers, long minMs, long maxMs, BudgetScope budget)
-      throws IOException {
-    Refs series = reading(() -> index.select(matchers, budget));
-    budget.charge((long) Tombstones.SERIES_BYTES * series.count());
-    return Tombstones.of(series, Intervals.NONE.with(minMs, maxMs));
-  }
-
-  /**
-   * What some deletes hide of the selected series alone, found by reading their labels. Empty if
-   * more than {@code seriesMax} are selected.
-   */
-  public Optional<Tombstones> hiddenAmong(
-      List<Matcher> selected,
-      long seriesMax,
-      Map<List<Matcher>, Intervals> deletes,
-      BudgetScope budget)
-      throws IOException {
-    return reading(() -> query().hiddenAmong(selected, seriesMax, deletes, budget));
-  }
-
-  /** Whether a matching series has a chunk that overlaps [minMs, maxMs]. Reads only the index. */
-  public boolean hasChunks(List<Matcher> matchers, Piece kept, long minMs, long maxMs)
-      throws IOException {
-    return reading(() -> query(Tombstones.NONE, kept).hasChunks(matchers, minMs, maxMs));
-  }
-
-  /** The value cached last, which may be for a different list of deletes than the current one. */
-  public HiddenSamples cachedHidden() {
-    return cachedHidden;
-  }
-
-  public void cacheHidden(HiddenSamples deletes) {
-    cachedHidden = deletes;
-  }
-
-  /**
-   * Adds tombstones on disk, for those who open the block afterwards; this instance keeps its own.
-   * The count in meta.json follows; a crash between the two leaves it stale, which is harmless:
-   * {@link #meta} counts the actual tombstones. Call it once, on a block that nobody else writes.
-   */
-  public void delete(Disk disk, Tombstones more) throws IOException {
-    if (more.isEmpty()) {
-      return;
+  private static boolean hasChunk(SeriesCursor series, Intervals ranges) {
+    for (int i = 0; i < series.chunkCount(); i++) {
+      if (ranges.overlaps(series.chunkMinMs(i), series.chunkMaxMs(i))) {
+        return true;
+      }
     }
-    Tombstones all = tombstones.with(more);
-    replace(disk, TOMBSTONES, file -> all.write(disk, file));
-    replace(disk, META, file -> disk.write(file, meta.withTombstones(all.count()).toJson()));
+    return false;
   }
 
-  private interface FileWrite {
-    void to(Path file) throws IOException;
+  /** Needs no budget, since a search keeps no series. */
+  private boolean search(List<Matcher> matchers, SeriesSearch.Visitor visitor) throws IOException {
+    return reading(() -> index.search(BudgetScope.unlimited()).forEach(matchers, visitor));
   }
 
-  private void replace(Disk disk, String name, FileWrite write) throws IOException {
+  /**
+   * Writes this block's tombstones and more into a directory that has the same block, for those who
+   * open it afterwards. The count in meta.json follows; a crash between the two leaves it stale,
+   * which is harmless: {@link #meta} counts the actual tombstones. Nobody else may write there.
+   */
+  public void deleteIn(Path copy, Disk disk, Tombstones more) throws IOException {
+    long count;
+    try (Scratch runs = Scratch.in(disk, copy);
+        TombstoneFile.Writer all = new TombstoneFile.Writer(runs)) {
+      for (Tombstones.Rule rule : more.rules()) {
+        addTombstones(rule, all);
+      }
+      if (all.isEmpty()) {
+        return;
+      }
+      all.addAll(tombstones);
+      try (DiskOutput file = new DiskOutput(disk.create(freeReplacement(disk, copy, TOMBSTONES)))) {
+        count = all.writeTo(file);
+      }
+    }
+    replace(disk, copy, TOMBSTONES);
+    disk.write(freeReplacement(disk, copy, META), meta.withTombstones(count).toJson());
+    replace(disk, copy, META);
+  }
+
+  private void addTombstones(Tombstones.Rule rule, TombstoneFile.Writer to) throws IOException {
+    boolean _ =
+        search(
+            rule.matchers(),
+            series -> {
+              for (Interval range : rule.of(series)) {
+                to.add(new TombstoneFile.Entry(series.id(), range.minMs(), range.maxMs()));
+              }
+              return true;
+            });
+  }
+
+  private static Path freeReplacement(Disk disk, Path directory, String name) throws IOException {
     Path replacement = directory.resolve(name + REPLACEMENT);
     disk.delete(replacement);
-    write.to(replacement);
-    disk.rename(replacement, directory.resolve(name));
+    return replacement;
+  }
+
+  private static void replace(Disk disk, Path directory, String name) throws IOException {
+    disk.rename(directory.resolve(name + REPLACEMENT), directory.resolve(name));
     disk.forceDirectory(directory);
   }
 
@@ -368,39 +405,24 @@ public final class Block implements BlockReader, Closeable {
     return "block " + meta().ulid() + " [" + meta().minMs() + ", " + meta().endMs() + ")";
   }
 
-  /**
-   * What the deletes with these numbers hide beyond the tombstones; cached to look each up once.
-   */
-  public record HiddenSamples(List<Long> numbers, Tombstones hidden) {
-
-    public static final HiddenSamples NONE = new HiddenSamples(List.of(), Tombstones.NONE);
-
-    public HiddenSamples {
-      numbers = List.copyOf(numbers);
-    }
-  }
-
-  /**
-   * The series of a block by position, from 0, in label order. Read errors are thrown as {@link
-   * UncheckedIOException}.
-   */
+  /** The series of a block by their ids. Read errors are thrown as {@link UncheckedIOException}. */
   public final class BlockTable {
     private final BlockQuery query = query();
-    private final Refs all = reading(index::all);
 
-    private BlockTable() throws IOException {}
+    private BlockTable() {}
 
-    public int count() {
-      return all.count();
+    /** Ascending, which is the order of the labels. */
+    public Iterator<Long> ids() throws IOException {
+      return reading(index::streamAll).iterator();
     }
 
-    public Labels labels(int position) {
-      return unchecked(() -> query.labels(all.get(position)));
+    public Labels labels(long id) {
+      return unchecked(() -> query.labels(id));
     }
 
     /** The series with its chunks that are not fully deleted; there may be none. */
-    public ChunkSeries series(int position) {
-      return unchecked(() -> query.series(all.get(position)));
+    public ChunkSeries series(long id) {
+      return unchecked(() -> query.series(id));
     }
   }
 

@@ -3,7 +3,6 @@ package io.rafttsdb.storage.block;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
-import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.file.MappedFile;
@@ -14,17 +13,11 @@ import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /** One query of one block, using the tombstones as of its start. Not thread-safe. */
 final class BlockQuery {
@@ -34,8 +27,9 @@ final class BlockQuery {
   private final Path directory;
   final IndexReader index;
   private final SegmentReader segments;
-  private final Tombstones tombstones;
-  private final Tombstones hidden;
+  private final DeletedRanges deletedRanges;
+  private final boolean hasTombstones;
+  private final boolean hidesAll;
   private final Piece kept;
   final SeriesCursor cursor;
 
@@ -47,28 +41,16 @@ final class BlockQuery {
     this.directory = block.directory();
     this.index = block.index;
     this.segments = block.segments;
-    this.tombstones = block.tombstones();
-    this.hidden = hidden;
+    this.deletedRanges = new DeletedRanges(block, hidden);
+    this.hasTombstones = !block.tombstones().isEmpty() || !hidden.isEmpty();
+    this.hidesAll = hidden.hidesAllOf(block.meta());
     this.kept = kept;
     this.cursor = index.cursor();
   }
 
-  /** Called with the cursor on a series, and given that series' deleted intervals. */
-  private interface SeriesVisitor {
-    void series(Intervals deleted) throws IOException;
-  }
-
-  private void forEach(List<Matcher> matchers, BudgetScope budget, SeriesVisitor visitor)
-      throws IOException {
-    try (BudgetScope postings = budget.nested()) {
-      forEach(index.select(matchers, postings), postings, visitor);
-    }
-  }
-
-  private void forEach(Refs found, BudgetScope budget, SeriesVisitor visitor) throws IOException {
-    for (int i = 0; i < found.count(); i++) {
-      visitor.series(moveTo(found.get(i), budget));
-    }
+  /** The matching series; a deleted metric costs nothing, however many it has. */
+  Refs candidates(Selection selection, BudgetScope budget) throws IOException {
+    return hidesAll ? Refs.NONE : index.select(selection.matchers(), budget);
   }
 
   /** Puts the cursor on a series and returns its deleted intervals. */
@@ -76,17 +58,12 @@ final class BlockQuery {
     ReadInterrupted.check();
     cursor.read(series);
     budget.work(1L + cursor.chunkCount());
-    return isKept() ? deletedOf(series, tombstones, hidden) : ALWAYS;
+    return isKept() ? deletedRanges.of(cursor, budget) : ALWAYS;
   }
 
   /** Reads the labels of the cursor's series only in an inherited block. */
   private boolean isKept() throws IOException {
     return kept.count() == 1 || kept.contains(cursor.labels());
-  }
-
-  private static Intervals deletedOf(long series, Tombstones tombstones, Tombstones hidden) {
-    Intervals own = tombstones.of(series);
-    return own.isEmpty() ? hidden.of(series) : own.with(hidden.of(series));
   }
 
   ChunkSeries read(BlockSeries series, long minMs, long maxMs) throws IOException {
@@ -131,7 +108,7 @@ final class BlockQuery {
 
   /** Whether any of the block's samples may count as deleted. */
   boolean hasDeletes() {
-    return !tombstones.isEmpty() || !hidden.isEmpty() || kept.count() > 1;
+    return hasTombstones || kept.count() > 1;
   }
 
   Labels labels(long series) throws IOException {
@@ -141,74 +118,8 @@ final class BlockQuery {
 
   ChunkSeries series(long series) throws IOException {
     Labels labels = labels(series);
-    Intervals deleted = deletedOf(series, tombstones, hidden);
+    Intervals deleted = deletedRanges.stored(series);
     return new ChunkSeries(labels, chunks(deleted, Long.MIN_VALUE, Long.MAX_VALUE), deleted);
-  }
-
-  Tombstones tombstonesOf(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
-    SortedMap<Long, Intervals> bySeries = new TreeMap<>();
-    forEach(
-        matchers,
-        BudgetScope.unlimited(),
-        deleted -> {
-          List<ChunkMeta> chunks = cursor.chunks(minMs, maxMs);
-          if (!chunks.isEmpty()) {
-            int last = cursor.chunkCount() - 1;
-            Interval clamped =
-                new Interval(
-                    Math.max(minMs, cursor.chunkMinMs(0)),
-                    Math.min(maxMs, cursor.chunkMaxMs(last)));
-            bySeries.put(cursor.id(), new Intervals(List.of(clamped)));
-          }
-        });
-    return new Tombstones(bySeries);
-  }
-
-  Optional<Tombstones> hiddenAmong(
-      List<Matcher> selected,
-      long seriesMax,
-      Map<List<Matcher>, Intervals> deletes,
-      BudgetScope budget)
-      throws IOException {
-    try (BudgetScope postings = budget.nested()) {
-      Refs found = index.select(selected, postings);
-      if (found.count() > seriesMax) {
-        return Optional.empty();
-      }
-      long resultBytes = (long) Tombstones.SERIES_BYTES * found.count();
-      budget.charge(resultBytes);
-      postings.charge(2 * resultBytes + Refs.bytesOf(found.count())); // both sides of a merge
-      Tombstones all = Tombstones.NONE;
-      for (Map.Entry<List<Matcher>, Intervals> delete : deletes.entrySet()) {
-        all =
-            all.with(Tombstones.of(matching(found, delete.getKey(), postings), delete.getValue()));
-      }
-      return Optional.of(all);
-    }
-  }
-
-  private Refs matching(Refs series, List<Matcher> matchers, BudgetScope budget)
-      throws IOException {
-    BitSet kept = new BitSet(series.count());
-    for (int i = 0; i < series.count(); i++) {
-      Intervals _ = moveTo(series.get(i), budget);
-      Labels labels = cursor.labels();
-      kept.set(
-          i, matchers.stream().allMatch(each -> budget.matches(each, labels.get(each.name()))));
-    }
-    return series.filtered(kept);
-  }
-
-  boolean hasChunks(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
-    BudgetScope budget = BudgetScope.unlimited();
-    Refs found = index.select(matchers, budget);
-    for (int i = 0; i < found.count(); i++) {
-      Intervals _ = moveTo(found.get(i), budget);
-      if (!cursor.chunks(minMs, maxMs).isEmpty() && isKept()) {
-        return true;
-      }
-    }
-    return false;
   }
 
   record BlockChunk(Path directory, SegmentReader segments, ChunkMeta meta)

@@ -52,7 +52,7 @@ public final class BlockScan {
     this.selection = selection;
     this.budget = budget;
     budget.charge(OWN_BYTES);
-    Refs matching = query.index.select(selection.matchers(), budget);
+    Refs matching = query.candidates(selection, budget);
     this.candidates = matching.count() > selection.limit() ? firstOf(matching) : matching;
     long symbolBytes =
         Math.min(SYMBOL_BYTES_PER_SERIES * candidates.count(), SYMBOL_BYTES_MAX / openScans);

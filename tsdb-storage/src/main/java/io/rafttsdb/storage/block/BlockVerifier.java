@@ -2,10 +2,10 @@ package io.rafttsdb.storage.block;
 
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.CorruptChunk;
-import io.rafttsdb.storage.file.ChannelFile;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile;
+import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.index.IndexVerifier;
 import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
@@ -15,15 +15,13 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Fully verifies a block on disk, in a fixed amount of heap besides its tombstones. It reads along
- * with one {@link BlockPass}, and looks up what it needs out of turn in mappings, which take no
- * descriptors. Throws on the first problem.
+ * Fully verifies a block on disk, in a fixed amount of heap. It reads along with one {@link
+ * BlockPass}, and looks up what it needs out of turn in mappings, which take no descriptors. Throws
+ * on the first problem.
  *
  * <p>It checks all checksums, the index ({@link IndexVerifier}), that chunks follow each other in
  * the segments with nothing but their times records between them, the order of samples, each
@@ -36,8 +34,8 @@ public final class BlockVerifier {
   private final BlockMeta meta;
   private final List<ReadableFile> files;
   private final SegmentReader segments;
-  private final long[] tombstoneIds;
-  private final BitSet tombstonesSeen = new BitSet();
+  private final TombstoneFile.Cursor tombstones;
+  private long unseenTombstones;
   private long floats;
   private long histograms;
   private long chunks;
@@ -49,7 +47,7 @@ public final class BlockVerifier {
       BlockMeta meta,
       BlockPass pass,
       List<ReadableFile> files,
-      Tombstones tombstones)
+      TombstoneFile tombstones)
       throws IOException {
     this.directory = directory;
     this.meta = meta;
@@ -57,7 +55,8 @@ public final class BlockVerifier {
     this.segments =
         new SegmentReader(
             directory.resolve(Block.CHUNKS), files.stream().map(pass::along).toList(), files);
-    this.tombstoneIds = tombstones.series().toArray();
+    this.tombstones = tombstones.cursor();
+    this.unseenTombstones = tombstones.seriesCount();
   }
 
   /** An intact block's meta and {@link BlockVerifier#checksum}. */
@@ -72,25 +71,25 @@ public final class BlockVerifier {
   /** As {@link #verify}, with the checksum of the bytes that it read. */
   public static Verified verifyAndHash(Path directory, LongConsumer beforeRead) throws IOException {
     BlockMeta meta = Block.readMeta(directory);
-    Tombstones tombstones = tombstones(directory, beforeRead);
-    try (Arena arena = Arena.ofConfined();
+    try (Scratch scratch = Scratch.ofSystem();
+        Arena arena = Arena.ofConfined();
         BlockPass pass = new BlockPass(directory, meta, beforeRead)) {
       List<ReadableFile> files = new ArrayList<>();
       for (Path path : pass.paths()) {
         files.add(MappedFile.map(path, arena));
       }
       ReadableFile index = files.removeFirst();
-      BlockVerifier verifier = new BlockVerifier(directory, meta, pass, files, tombstones);
+      BlockVerifier verifier =
+          new BlockVerifier(
+              directory,
+              meta,
+              pass,
+              files,
+              TombstoneFile.open(directory.resolve(Block.TOMBSTONES), arena, scratch));
       verifier.checkEnd(IndexVerifier.verify(pass.along(index), index, verifier::checkSeries));
       return new Verified(meta, pass.finish());
     } catch (InternalError e) {
       throw MappedFile.unreadable(directory, e);
-    }
-  }
-
-  private static Tombstones tombstones(Path directory, LongConsumer beforeRead) throws IOException {
-    try (ChannelFile file = ChannelFile.open(directory.resolve(Block.TOMBSTONES), beforeRead)) {
-      return Tombstones.read(file);
     }
   }
 
@@ -114,13 +113,12 @@ public final class BlockVerifier {
           "the end of " + files.size() + " segments after the last chunk",
           "more data after offset " + offset + " of segment " + (segment + 1));
     }
-    int unseen = tombstonesSeen.nextClearBit(0);
-    if (unseen < tombstoneIds.length) {
+    if (unseenTombstones > 0) {
       throw new CorruptFile(
           directory.resolve(Block.TOMBSTONES),
-          Tombstones.HEADER_BYTES,
+          TombstoneFile.HEADER_BYTES,
           "series of this block",
-          "series id " + tombstoneIds[unseen]);
+          unseenTombstones + " other series");
     }
     checkCount("series", meta.stats().series(), series);
     checkCount("chunks", meta.stats().chunks(), chunks);
@@ -139,10 +137,7 @@ public final class BlockVerifier {
   }
 
   private void checkSeries(SeriesCursor cursor) throws IOException {
-    int tombstone = Arrays.binarySearch(tombstoneIds, cursor.id());
-    if (tombstone >= 0) {
-      tombstonesSeen.set(tombstone);
-    }
+    unseenTombstones -= tombstones.of(cursor.id()).isEmpty() ? 0 : 1;
     for (int i = 0; i < cursor.chunkCount(); i++) {
       ChunkMeta chunk = cursor.chunk(i);
       if (segment < 0

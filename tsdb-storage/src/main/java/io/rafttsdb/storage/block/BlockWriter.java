@@ -174,7 +174,7 @@ public final class BlockWriter implements Closeable {
     BlockMeta meta = new BlockMeta(ulid, startMs, endMs, stats, compaction);
     segments.finishSegment();
     index.finish();
-    Tombstones.NONE.write(disk, directory.resolve(Block.TOMBSTONES));
+    TombstoneFile.writeEmpty(disk, directory.resolve(Block.TOMBSTONES));
     disk.write(directory.resolve(Block.META), meta.toJson());
     release();
     disk.forceDirectory(directory.resolve(Block.CHUNKS));

@@ -9,6 +9,9 @@ public record Intervals(List<Interval> ranges) {
 
   public static final Intervals NONE = new Intervals(List.of());
 
+  private static final long OBJECT_BYTES = 56;
+  private static final long RANGE_BYTES = 36;
+
   public record Interval(long minMs, long maxMs) {
     public Interval {
       if (minMs > maxMs) {
@@ -50,6 +53,9 @@ public record Intervals(List<Interval> ranges) {
   }
 
   public Intervals with(Intervals others) {
+    if (isEmpty() || others.isEmpty()) {
+      return isEmpty() ? others : this;
+    }
     List<Interval> all = new ArrayList<>(ranges);
     all.addAll(others.ranges);
     return of(all);
@@ -73,6 +79,11 @@ public record Intervals(List<Interval> ranges) {
       }
     }
     return new Intervals(rest);
+  }
+
+  /** With its list, and intervals that it shares with no other. */
+  long heapBytes() {
+    return OBJECT_BYTES + RANGE_BYTES * ranges.size();
   }
 
   public boolean isEmpty() {

@@ -1,14 +1,17 @@
 package io.rafttsdb.storage.block;
 
 import io.rafttsdb.storage.index.IndexReader;
+import io.rafttsdb.storage.index.PostingsList;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -55,17 +58,47 @@ final class LabelLookup {
       index.labelNames(found::add);
       return;
     }
+    if (selection.matchers().isEmpty() && query.hasDeletes()) {
+      addVisibleNames();
+      return;
+    }
     boolean[] needsAny = {false};
     index.labelNames(name -> needsAny[0] |= found.needs(name));
     if (needsAny[0]) {
       addSymbols(
-          index.select(selection.matchers(), budget),
+          query.candidates(selection, budget),
           symbols -> {
             for (int i = 0; i < cursor.labelCount(); i++) {
               symbols.set(cursor.nameSymbol(i));
             }
           });
     }
+  }
+
+  private void addVisibleNames() throws IOException {
+    List<String> names = new ArrayList<>();
+    index.labelNames(names::add);
+    budget.charge((long) BudgetScope.SLOT_BYTES * names.size());
+    for (String name : names) {
+      index.labelValues(
+          name,
+          (_, postings) -> {
+            if (found.needs(name) && isAnyVisibleAt(postings)) {
+              found.add(name);
+            }
+            return found.needs(name);
+          });
+    }
+  }
+
+  /** Keeps no ids, so that a lookup that fits without a delete also fits with it. */
+  private boolean isAnyVisibleAt(long postings) throws IOException {
+    boolean isVisible = false;
+    for (PostingsList ids = index.idsAt(postings); ids.remaining() > 0; ) {
+      long id = ids.next(); // to the end, where the checksum is
+      isVisible = isVisible || query.isVisible(query.moveTo(id, budget), selection);
+    }
+    return isVisible;
   }
 
   void addValues(String name) throws IOException {
@@ -104,7 +137,7 @@ final class LabelLookup {
   private void addSelectedValues(String name) throws IOException {
     int values = index.valueCount(name);
     if (!selection.matchers().isEmpty()) {
-      Refs matching = index.select(selection.matchers(), budget);
+      Refs matching = query.candidates(selection, budget);
       // The cost of a small selection must not depend on how many other series there are.
       if (matching.count() < values
           || POSTINGS_PER_SERIES * matching.count() < block.meta().stats().series()) {
@@ -116,7 +149,7 @@ final class LabelLookup {
             postings -> withSeries(postings, series -> isAnyVisible(series.intersect(matching))));
       }
     } else if (query.hasDeletes()) {
-      addValuesIf(name, postings -> withSeries(postings, this::isAnyVisible));
+      addValuesIf(name, this::isAnyVisibleAt);
     } else {
       budget.charge(ValueTimes.bytesOf(values));
       ValueTimes times = block.valueTimes.of(name, values, block.meta());

@@ -1,214 +1,105 @@
 package io.rafttsdb.storage.block;
 
 import io.rafttsdb.storage.block.Intervals.Interval;
-import io.rafttsdb.storage.file.ChannelFile;
-import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.DiskOutput;
-import io.rafttsdb.storage.file.FileScanner;
-import io.rafttsdb.storage.file.ReadableFile;
-import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.model.BudgetScope;
-import java.io.IOException;
-import java.nio.file.Path;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.regex.RegexSubset;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.LongStream;
+import java.util.Set;
 
 /**
- * The deleted intervals of a block's series. Immutable, and compact because one delete may affect
- * every series.
+ * Deletes that a block's files know nothing of. They stay selectors and are tested on each series
+ * that is read, since one of them may match millions. Immutable.
  */
-public final class Tombstones {
+public record Tombstones(List<Rule> rules) {
 
-  public static final Tombstones NONE = new Tombstones(Collections.emptySortedMap());
+  public static final Tombstones NONE = new Tombstones(List.of());
 
-  /** Memory of a series: its id, and a reference to its intervals. */
-  static final int SERIES_BYTES = Long.BYTES + Integer.BYTES;
-
-  /** Magic and version. */
-  static final int HEADER_BYTES = 5;
-
-  /** Limit on the different intervals that are remembered so that series can share them. */
-  private static final int SHARED_MAX = 256;
-
-  private static final int MAGIC = 0x0130ba30;
-  private static final int VERSION = 1;
-
-  /** Series ids in the block's index, ascending. */
-  private final long[] ids;
-
-  /** The intervals of each series, never empty. Many series may share one instance. */
-  private final Intervals[] deleted;
-
-  /** Takes non-empty intervals, keyed by series id in the block's index. */
-  public Tombstones(SortedMap<Long, Intervals> bySeries) {
-    this(
-        bySeries.keySet().stream().mapToLong(Long::longValue).toArray(),
-        bySeries.values().toArray(Intervals[]::new));
+  /** What is written to a {@link TombstoneFile} for a series. Both hide the same samples. */
+  public enum Extent {
+    /** As in Prometheus: the ranges that touch a chunk, cut to the span of the series. */
+    CLAMPED,
+    WHOLE
   }
 
-  private Tombstones(long[] ids, Intervals[] deleted) {
-    for (int i = 0; i < ids.length; i++) {
-      if (ids[i] < 0 || deleted[i].isEmpty()) {
-        throw new IllegalArgumentException(
-            "expected deleted ranges of series " + ids[i] + ", got none");
+  public record Rule(List<Matcher> matchers, Intervals ranges, Extent extent) {
+
+    /** The tombstones of a matching series. */
+    List<Interval> of(SeriesCursor series) {
+      if (extent == Extent.WHOLE) {
+        return ranges.ranges();
       }
+      List<Interval> clamped = new ArrayList<>();
+      for (Interval range : ranges.ranges()) {
+        if (!series.chunks(range.minMs(), range.maxMs()).isEmpty()) {
+          clamped.add(
+              new Interval(
+                  Math.max(range.minMs(), series.chunkMinMs(0)),
+                  Math.min(range.maxMs(), series.chunkMaxMs(series.chunkCount() - 1))));
+        }
+      }
+      return clamped;
     }
-    this.ids = ids;
-    this.deleted = deleted;
   }
 
-  static Tombstones of(Refs series, Intervals deleted) {
-    long[] ids = new long[series.count()];
-    Arrays.setAll(ids, series::get);
-    Intervals[] ofEach = new Intervals[ids.length];
-    Arrays.fill(ofEach, deleted);
-    return new Tombstones(ids, ofEach);
+  public Tombstones {
+    rules = List.copyOf(rules);
   }
 
-  public Intervals of(long seriesId) {
-    int place = Arrays.binarySearch(ids, seriesId);
-    return place < 0 ? Intervals.NONE : deleted[place];
-  }
-
-  public LongStream series() {
-    return Arrays.stream(ids);
+  /** Of one delete; both ends are included. */
+  public static Tombstones of(List<Matcher> matchers, long minMs, long maxMs) {
+    return new Tombstones(
+        List.of(new Rule(matchers, Intervals.NONE.with(minMs, maxMs), Extent.CLAMPED)));
   }
 
   public boolean isEmpty() {
-    return ids.length == 0;
+    return rules.isEmpty();
   }
 
-  public long count() {
-    return Arrays.stream(deleted).mapToLong(ranges -> ranges.ranges().size()).sum();
-  }
-
-  public Tombstones with(Tombstones more) {
-    return with(more, BudgetScope.unlimited());
-  }
-
-  /** As {@link #with(Tombstones)}, for a query. */
-  public Tombstones with(Tombstones more, BudgetScope budget) {
-    if (isEmpty() || more.isEmpty()) {
-      return isEmpty() ? more : this;
-    }
-    int count = ids.length + (int) more.series().filter(id -> of(id).isEmpty()).count();
-    budget.charge((long) SERIES_BYTES * count);
-    long[] allIds = new long[count];
-    Intervals[] all = new Intervals[count];
-    Map<List<Intervals>, Intervals> joined = new HashMap<>();
-    int mine = 0;
-    int its = 0;
-    for (int i = 0; i < count; i++) {
-      if (its == more.ids.length || (mine < ids.length && ids[mine] < more.ids[its])) {
-        allIds[i] = ids[mine];
-        all[i] = deleted[mine++];
-      } else if (mine == ids.length || more.ids[its] < ids[mine]) {
-        allIds[i] = more.ids[its];
-        all[i] = more.deleted[its++];
-      } else {
-        allIds[i] = ids[mine];
-        all[i] =
-            shared(
-                joined,
-                List.of(deleted[mine++], more.deleted[its++]),
-                both -> both.getFirst().with(both.getLast()));
+  /**
+   * The same for the series of a selector, without the rules and matchers that it decides already.
+   * So a query for one metric pays nothing for the deletes of another.
+   */
+  public Tombstones among(List<Matcher> selected, BudgetScope budget) {
+    Set<Matcher> given = new HashSet<>(selected);
+    Map<String, String> values = new HashMap<>();
+    for (Matcher matcher : selected) {
+      if (matcher.type() == Matcher.Type.EQUAL) {
+        values.put(matcher.name(), matcher.value());
       }
     }
-    return new Tombstones(allIds, all);
-  }
-
-  private static <K> Intervals shared(Map<K, Intervals> known, K key, Function<K, Intervals> make) {
-    if (known.size() == SHARED_MAX) {
-      known.clear();
-    }
-    return known.computeIfAbsent(key, make);
-  }
-
-  static Tombstones read(Path path) throws IOException {
-    try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
-      return read(file);
-    }
-  }
-
-  static Tombstones read(ReadableFile file) throws IOException {
-    FileScanner header = new FileScanner(file, 0, file.sizeBytes());
-    if (header.remaining() < HEADER_BYTES + Integer.BYTES) {
-      throw header.corrupt("tombstones of 9 bytes or more", header.remaining() + " bytes");
-    }
-    header.header(MAGIC, VERSION, "tombstones");
-    long end = file.sizeBytes() - Integer.BYTES;
-    FileScanner sum = new FileScanner(file, HEADER_BYTES, file.sizeBytes());
-    sum.startChecksum();
-    sum.skip(end - HEADER_BYTES);
-    sum.checkChecksum("the tombstones");
-    FileScanner in = new FileScanner(file, HEADER_BYTES, end);
-    // Our own files are sorted, so a series' first range needs no entry in a map.
-    LongStream.Builder ascending = LongStream.builder();
-    List<Intervals> firstRanges = new ArrayList<>();
-    Map<List<Interval>, Intervals> known = new HashMap<>();
-    long highestId = -1;
-    SortedMap<Long, List<Interval>> others = new TreeMap<>();
-    while (in.remaining() > 0) {
-      long id = in.uvarint();
-      long minMs = in.zigzag();
-      long maxMs = in.zigzag();
-      if (id < 0 || minMs > maxMs) {
-        throw in.corrupt("a valid deleted range", "[" + minMs + ", " + maxMs + "] of series " + id);
-      }
-      Interval range = new Interval(minMs, maxMs);
-      if (id > highestId) {
-        highestId = id;
-        ascending.add(id);
-        firstRanges.add(shared(known, List.of(range), Intervals::of));
-      } else {
-        others.computeIfAbsent(id, none -> new ArrayList<>()).add(range);
-      }
-    }
-    SortedMap<Long, Intervals> bySeries = new TreeMap<>();
-    others.forEach((id, ranges) -> bySeries.put(id, Intervals.of(ranges)));
-    return new Tombstones(ascending.build().toArray(), firstRanges.toArray(Intervals[]::new))
-        .with(new Tombstones(bySeries));
-  }
-
-  public void write(Disk disk, Path path) throws IOException {
-    try (DiskOutput out = new DiskOutput(disk.create(path))) {
-      out.putInt(MAGIC);
-      out.putByte(VERSION);
-      out.startChecksum();
-      for (int i = 0; i < ids.length; i++) {
-        for (Interval range : deleted[i].ranges()) {
-          out.putUvarint(ids[i]);
-          out.putZigzag(range.minMs());
-          out.putZigzag(range.maxMs());
+    List<Rule> left = new ArrayList<>();
+    for (Rule rule : rules) {
+      List<Matcher> open = new ArrayList<>();
+      boolean mayMatch = true;
+      for (Matcher matcher : rule.matchers) {
+        String value = values.get(matcher.name());
+        if (value != null) {
+          mayMatch = mayMatch && budget.matches(matcher, value);
+        } else if (!given.contains(matcher) || !isEvaluatedAsInQueries(matcher)) {
+          open.add(matcher);
         }
       }
-      out.putChecksum();
-      out.force();
+      if (mayMatch) {
+        left.add(new Rule(open, rule.ranges, rule.extent));
+      }
     }
+    return new Tombstones(left);
   }
 
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof Tombstones tombstones
-        && Arrays.equals(ids, tombstones.ids)
-        && Arrays.equals(deleted, tombstones.deleted);
+  private static boolean isEvaluatedAsInQueries(Matcher stored) {
+    return stored.literals() != null || RegexSubset.contains(stored.value());
   }
 
-  @Override
-  public int hashCode() {
-    return Arrays.hashCode(ids) * 31 + Arrays.hashCode(deleted);
-  }
-
-  @Override
-  public String toString() {
-    return count() + " deleted ranges of " + ids.length + " series";
+  /** Whether it is plain without a look at the series that none has a sample left. */
+  boolean hidesAllOf(BlockMeta block) {
+    return rules.stream()
+        .anyMatch(rule ->
+            rule.matchers.isEmpty() && rule.ranges.covers(block.minMs(), block.endMs() - 1));
   }
 }

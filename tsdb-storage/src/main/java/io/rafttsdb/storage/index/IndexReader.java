@@ -63,12 +63,7 @@ public final class IndexReader {
     return new SeriesCursor(file, toc, symbols);
   }
 
-  /** The ids of all series, ascending, which is the order of their labels. */
-  public Refs all() throws IOException {
-    return postings("", "", BudgetScope.unlimited());
-  }
-
-  /** As {@link #all}, without holding them. Read errors are {@link UncheckedIOException}s. */
+  /** The ids of all series, in label order. Read errors are {@link UncheckedIOException}s. */
   public LongStream streamAll() throws IOException {
     long position = table.postings("", "");
     if (position == PostingsTable.NONE) {
@@ -90,6 +85,18 @@ public final class IndexReader {
 
   public Refs select(List<Matcher> matchers, BudgetScope budget) throws IOException {
     return new IndexQuery<>(new Source(budget), budget).select(matchers);
+  }
+
+  public SeriesSearch search(BudgetScope budget) {
+    return new SeriesSearch(this, table, budget);
+  }
+
+  public PostingsList idsAt(long postings) throws IOException {
+    return new PostingsList(file, toc, postings);
+  }
+
+  int ordinalOf(String symbol) throws IOException {
+    return new SymbolSearch(symbols).find(symbol.getBytes(UTF_8));
   }
 
   public int symbolCount() {

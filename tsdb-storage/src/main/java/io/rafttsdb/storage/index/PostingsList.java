@@ -7,7 +7,7 @@ import io.rafttsdb.storage.index.IndexFormat.Toc;
 import java.io.IOException;
 
 /** Reads the series ids of one label in order, and its checksum with the last. Not thread-safe. */
-final class PostingsList {
+public final class PostingsList {
 
   /** Small, because each list gets a window, and a label with many values has short lists. */
   private static final int WINDOW_BYTES = 512;
@@ -39,11 +39,11 @@ final class PostingsList {
     }
   }
 
-  int remaining() {
+  public int remaining() {
     return remaining;
   }
 
-  long next() throws IOException {
+  public long next() throws IOException {
     long id = in.uint32();
     if (id <= previous) {
       throw in.corrupt("ascending series ids", id + " after " + previous);

@@ -4,6 +4,7 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
+import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
@@ -71,6 +72,7 @@ public record ExpiryScan(Blocks blocks, Manifest manifest, RetentionFilter filte
   }
 
   private boolean hasMatch(Block block, Piece kept, long fromMs, long upToMs) throws IOException {
-    return fromMs < upToMs && block.hasChunks(filter.matchers(), kept, fromMs, upToMs - 1);
+    return fromMs < upToMs
+        && block.hasChunks(filter.matchers(), kept, Intervals.NONE.with(fromMs, upToMs - 1));
   }
 }

@@ -9,8 +9,11 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.TombstoneFile;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.CorruptChunk;
+import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Sha256;
@@ -35,12 +38,10 @@ import java.util.TreeSet;
  */
 public final class ForeignBlock implements AutoCloseable {
 
-  /** Magic, version and checksum. */
-  private static final int NO_TOMBSTONES_BYTES = 9;
-
   private final Ulid id;
   private final Block block;
   private final Lease lease;
+  private final Scratch scratch;
   private final List<Piece> pieces;
 
   /** The block's series after relabeling. */
@@ -50,10 +51,11 @@ public final class ForeignBlock implements AutoCloseable {
 
   private final SortedSet<Integer> withSeries = new TreeSet<>();
 
-  private ForeignBlock(Ulid id, Block block, Lease lease, List<Piece> pieces) {
+  private ForeignBlock(Ulid id, Block block, Lease lease, List<Piece> pieces, Scratch scratch) {
     this.id = id;
     this.block = block;
     this.lease = lease;
+    this.scratch = scratch;
     this.pieces = List.copyOf(pieces);
     this.all = block;
     this.meta = block.meta();
@@ -62,21 +64,24 @@ public final class ForeignBlock implements AutoCloseable {
   /** Opens a block, and reads which shards its series belong to under these labels. */
   public static ForeignBlock open(Path directory, BlockLabels labels, int shards)
       throws IOException {
-    return open(directory, labels, Piece.WHOLE.split(shards));
+    return open(directory, labels, Piece.WHOLE.split(shards), Scratch.ofSystem());
   }
 
-  /** The same for some of a cluster's shards. The series of the others are ignored. */
-  public static ForeignBlock open(Path directory, BlockLabels labels, List<Piece> pieces)
-      throws IOException {
+  /**
+   * The same for some of a cluster's shards. The series of the others are ignored. The scratch
+   * space is closed with the block.
+   */
+  public static ForeignBlock open(
+      Path directory, BlockLabels labels, List<Piece> pieces, Scratch scratch) throws IOException {
     if (!Ulid.isUlid(String.valueOf(directory.getFileName()))) {
       throw new IOException(directory + " is not a block directory: its name is not a ULID");
     }
     Ulid id = idOf(directory, labels);
-    Block block = Block.openForeign(directory);
-    ForeignBlock foreign = new ForeignBlock(id, block, block.acquire(), pieces);
+    Block block = Block.openForeign(directory, scratch);
+    ForeignBlock foreign = new ForeignBlock(id, block, block.acquire(), pieces, scratch);
     try {
       if (!labels.isEmpty()) {
-        foreign.all = RelabeledBlock.of(block, labels::on, labels.strings());
+        foreign.all = RelabeledBlock.of(block, labels::on, labels.strings(), scratch);
       }
       foreign.widenRange();
       foreign.divide();
@@ -93,6 +98,13 @@ public final class ForeignBlock implements AutoCloseable {
    * once.
    */
   private void widenRange() throws IOException {
+    Intervals outside = Intervals.NONE.with(meta.endMs(), Long.MAX_VALUE);
+    if (meta.minMs() > Long.MIN_VALUE) {
+      outside = outside.with(Long.MIN_VALUE, meta.minMs() - 1);
+    }
+    if (!block.hasChunks(List.of(), Piece.WHOLE, outside)) {
+      return; // without reading labels or tombstones
+    }
     try {
       for (Iterator<ChunkSeries> each = block.series(); each.hasNext(); ) {
         ChunkSeries series = each.next();
@@ -126,7 +138,8 @@ public final class ForeignBlock implements AutoCloseable {
       return;
     }
     try {
-      for (Iterator<ChunkSeries> each = all.series(); each.hasNext(); ) {
+      for (Iterator<ChunkSeries> each = all.series();
+          withSeries.size() < pieces.size() && each.hasNext(); ) {
         Labels labels = each.next().labels();
         for (int shard = 0; shard < pieces.size(); shard++) {
           if (!withSeries.contains(shard) && piece(shard).contains(labels)) {
@@ -160,6 +173,11 @@ public final class ForeignBlock implements AutoCloseable {
     return pieces.get(shard);
   }
 
+  /** For temporary files, which go when this block is closed. */
+  public Scratch scratch() {
+    return scratch;
+  }
+
   public Path directory() {
     return block.directory();
   }
@@ -188,7 +206,7 @@ public final class ForeignBlock implements AutoCloseable {
     Ulid id = name.derived(sha256(directory.resolve(Block.META)));
     Path tombstones = directory.resolve(Block.TOMBSTONES);
     boolean hasTombstones =
-        Files.exists(tombstones) && Files.size(tombstones) > NO_TOMBSTONES_BYTES;
+        Files.exists(tombstones) && Files.size(tombstones) > TombstoneFile.EMPTY_BYTES;
     return hasTombstones ? id.derived(sha256(tombstones)) : id;
   }
 

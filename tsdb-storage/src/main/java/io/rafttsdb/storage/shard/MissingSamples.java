@@ -6,6 +6,8 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.block.merge.SeriesMerge.SortedMerge;
 import io.rafttsdb.storage.chunk.CorruptChunk;
+import io.rafttsdb.storage.file.Scratch;
+import io.rafttsdb.storage.file.Spool;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
@@ -14,39 +16,39 @@ import io.rafttsdb.storage.shard.part.OccupiedRanges;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * What a block that is being imported has, and a shard's blocks lack: the series with a missing
  * sample, and the block ranges with one. Only those are imported, so that undoing a delete from a
  * backup does not double the shard's size, which could make retention drop its oldest blocks.
  *
- * <p>Needs one bit per series. As a {@link BlockReader} it has those series in full, but for
- * samples that conflict with the Head. One that the Head has too still counts as missing.
+ * <p>As a {@link BlockReader} it has those series in full, but for samples that conflict with the
+ * Head. One that the Head has too still counts as missing.
  */
-public final class MissingSamples implements BlockReader {
+public final class MissingSamples implements BlockReader, AutoCloseable {
 
   private final BlockReader source;
   private final BlockMeta meta;
   private final HeadConflicts head;
   private final OccupiedRanges ranges;
 
-  /** By the series' position in the source. */
-  private final BitSet incomplete = new BitSet();
+  /** Lengths of the runs of series in the source: complete and incomplete ones in turns. */
+  private final Spool<Long> runs;
 
   private long chunks;
   private long equal;
   private long conflicts;
 
   private MissingSamples(
-      BlockReader source, BlockMeta meta, HeadConflicts head, long blockRangeMs) {
+      BlockReader source, BlockMeta meta, HeadConflicts head, long blockRangeMs, Scratch scratch)
+      throws IOException {
     this.source = source;
     this.meta = meta;
     this.head = head;
+    this.runs = new Spool<>(scratch, Spool.NUMBERS);
     this.ranges = new OccupiedRanges(blockRangeMs, meta.minMs(), meta.endMs());
   }
 
@@ -60,9 +62,10 @@ public final class MissingSamples implements BlockReader {
       BlockMeta meta,
       List<BlockReader> stored,
       HeadConflicts head,
-      long blockRangeMs)
+      long blockRangeMs,
+      Scratch scratch)
       throws IOException, InterruptedException {
-    MissingSamples missing = new MissingSamples(source, meta, head, blockRangeMs);
+    MissingSamples missing = new MissingSamples(source, meta, head, blockRangeMs, scratch);
     try {
       missing.compareWith(new StoredSeries(stored));
     } catch (UncheckedIOException e) {
@@ -74,8 +77,9 @@ public final class MissingSamples implements BlockReader {
   }
 
   private void compareWith(StoredSeries stored) throws IOException, InterruptedException {
-    int position = 0;
-    for (Iterator<ChunkSeries> all = source.series(); all.hasNext(); position++) {
+    long runLength = 0;
+    boolean wasIncomplete = false;
+    for (Iterator<ChunkSeries> all = source.series(); all.hasNext(); runLength++) {
       if (Thread.interrupted()) {
         throw new InterruptedException(
             "interrupted while comparing block " + meta.ulid() + " with stored samples");
@@ -84,11 +88,16 @@ public final class MissingSamples implements BlockReader {
       List<ChunkSeries> there = stored.advanceTo(series.labels());
       Overlap inHead = head.of(series);
       boolean isNew = there.isEmpty() && inHead.differing().isEmpty();
-      if (isNew ? ranges.add(series) : compare(series, there, inHead)) {
-        incomplete.set(position);
-        chunks += series.chunks().size();
+      boolean isIncomplete = isNew ? ranges.add(series) : compare(series, there, inHead);
+      if (isIncomplete != wasIncomplete) {
+        runs.add(runLength);
+        runLength = 0;
+        wasIncomplete = isIncomplete;
       }
+      chunks += isIncomplete ? series.chunks().size() : 0;
     }
+    runs.add(runLength);
+    runs.endSequence();
   }
 
   /**
@@ -154,13 +163,37 @@ public final class MissingSamples implements BlockReader {
 
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
-    AtomicInteger position = new AtomicInteger();
+    Replay replay = new Replay(runs.read(0));
     return BlockReader.stream(source.series())
-        .filter(_ -> incomplete.get(position.getAndIncrement()))
+        .filter(_ -> replay.isNextIncomplete())
         .map(each ->
             new ChunkSeries(
                 each.labels(), each.chunks(), each.deleted().with(head.of(each).differing())))
         .iterator();
+  }
+
+  @Override
+  public void close() {
+    runs.close();
+  }
+
+  private static final class Replay {
+    private final Iterator<Long> runs;
+    private boolean isIncomplete = true;
+    private long left;
+
+    Replay(Iterator<Long> runs) {
+      this.runs = runs;
+    }
+
+    boolean isNextIncomplete() {
+      while (left == 0) {
+        left = runs.next();
+        isIncomplete = !isIncomplete;
+      }
+      left--;
+      return isIncomplete;
+    }
   }
 
   /** Looks up series in several blocks, in the order of their labels. */

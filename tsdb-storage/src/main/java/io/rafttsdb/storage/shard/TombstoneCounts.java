@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.block.Block.Lease;
+import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -11,12 +12,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the deleted intervals of each block for the compaction planner. Counting scans the whole
- * block, so the result is cached until the next delete. Not thread-safe.
+ * Counts the deleted intervals of each block for the compaction planner. Counting reads every
+ * matching series, so each delete is counted only once. Not thread-safe.
  */
 public final class TombstoneCounts {
 
@@ -46,8 +48,8 @@ public final class TombstoneCounts {
       counts.remove(ulid);
       return 0;
     }
-    Counted counted = counts.get(ulid);
-    if (counted != null && counted.lastDelete == deletes.getLast().number()) {
+    Counted counted = counts.getOrDefault(ulid, new Counted(0, 0));
+    if (counted.lastDelete == deletes.getLast().number()) {
       return counted.intervals;
     }
     Optional<Lease> acquired = blocks.acquire(ulid);
@@ -55,11 +57,16 @@ public final class TombstoneCounts {
       return 0;
     }
     try (Lease lease = acquired.get()) {
-      long intervals = 0;
+      long intervals = counted.intervals;
       for (BlockDelete delete : deletes) {
-        intervals +=
-            lease.block().tombstonesOf(delete.matchers(), delete.minMs(), delete.maxMs()).count();
+        if (delete.number() > counted.lastDelete) {
+          Intervals range = Intervals.NONE.with(delete.minMs(), delete.maxMs());
+          intervals += lease.block().countSeries(delete.matchers(), range);
+        }
       }
+      counts
+          .keySet()
+          .retainAll(manifest.parts().stream().map(ManifestPart::ulid).collect(Collectors.toSet()));
       counts.put(ulid, new Counted(deletes.getLast().number(), intervals));
       return intervals;
     } catch (IOException e) {

@@ -79,9 +79,10 @@ class BlockFuzzTest {
         RandomSeries.write(
             new ForgetfulDisk(), directory, ULID, series, encoding, BlockWriter.SEGMENT_BYTES_MAX);
     try (Block block = Block.open(good)) {
-      block.delete(
+      block.deleteIn(
+          block.directory(),
           new ForgetfulDisk(),
-          block.tombstonesOf(SOME, RandomSeries.START_MS, RandomSeries.START_MS + 1_000_000));
+          Tombstones.of(SOME, RandomSeries.START_MS, RandomSeries.START_MS + 1_000_000));
     }
     expected = ask(good);
     assertThat(expected.all.keySet()).isEqualTo(series.keySet());

@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.block;
 
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
@@ -22,9 +22,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -209,7 +207,9 @@ class BlockVerifierTest {
         byte[] bad = good.clone();
         bad[at] ^= 1;
         Files.write(file, Damage.withChecksum(bad, part), StandardOpenOption.WRITE);
-        assertThat(catchThrowable(() -> BlockVerifier.verify(block, _ -> {}))).as("byte %d in %s", at, part).isInstanceOf(CorruptFile.class);
+        assertThat(catchThrowable(() -> BlockVerifier.verify(block, _ -> {})))
+            .as("byte %d in %s", at, part)
+            .isInstanceOf(CorruptFile.class);
       }
     }
   }
@@ -252,10 +252,8 @@ class BlockVerifierTest {
   @Test
   void findsTombstonesOfOtherSeries() throws IOException {
     Path block = write(1);
-    SortedMap<Long, Intervals> foreign = new TreeMap<>();
-    foreign.put(1L, Intervals.NONE.with(1, 2));
-    Files.delete(block.resolve("tombstones"));
-    new Tombstones(foreign).write(new ForgetfulDisk(), block.resolve("tombstones"));
+    TombstonesTest.writeInThisOrder(
+        block.resolve("tombstones"), List.of(new TombstoneFile.Entry(1, 1, 2)));
     assertFound(block, "tombstones", "series of this block");
   }
 
@@ -264,7 +262,8 @@ class BlockVerifierTest {
     Path path = write(1);
     final byte[] before = BlockVerifier.checksum(path, bytes -> {});
     try (Block block = Block.open(path)) {
-      block.delete(new ForgetfulDisk(), block.tombstonesOf(List.of(), 0, Long.MAX_VALUE));
+      block.deleteIn(
+          block.directory(), new ForgetfulDisk(), Tombstones.of(List.of(), 0, Long.MAX_VALUE));
     }
     try (Block block = Block.open(path)) {
       assertThat(block.meta().stats().tombstones()).isEqualTo(10);

@@ -129,13 +129,17 @@ class CrashTest {
   void tombstonesAreTheOldOrTheNewOnes() throws IOException {
     Path path = RandomSeries.write(root, FIRST, SERIES);
     try (Block block = Block.open(path)) {
-      block.delete(
-          new ForgetfulDisk(), block.tombstonesOf(List.of(), 0, RandomSeries.START_MS + 60_000));
+      block.deleteIn(
+          block.directory(),
+          new ForgetfulDisk(),
+          Tombstones.of(List.of(), 0, RandomSeries.START_MS + 60_000));
     }
     assertOldOrNew(disk -> {
       try (Block block = Block.open(path)) {
-        block.delete(
-            disk, block.tombstonesOf(List.of(), RandomSeries.START_MS + 600_000, Long.MAX_VALUE));
+        block.deleteIn(
+            block.directory(),
+            disk,
+            Tombstones.of(List.of(), RandomSeries.START_MS + 600_000, Long.MAX_VALUE));
       }
     });
   }
@@ -159,7 +163,8 @@ class CrashTest {
       default -> {
         try (Block block = Block.open(directory.of(some))) {
           long fromMs = RandomSeries.START_MS + random.nextLong(RandomSeries.RANGE_MS);
-          block.delete(disk, block.tombstonesOf(List.of(), fromMs, fromMs + 300_000));
+          block.deleteIn(
+              block.directory(), disk, Tombstones.of(List.of(), fromMs, fromMs + 300_000));
         }
       }
     }

@@ -9,7 +9,9 @@ import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.ForgetfulDisk;
+import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -17,8 +19,11 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -37,34 +42,48 @@ class TombstonesTest {
 
   @TempDir private Path directory;
 
-  private static Tombstones random(SplittableRandom random) {
-    SortedMap<Long, Intervals> all = new TreeMap<>();
-    for (int n = random.nextInt(20); n > 0; n--) {
-      long minMs = random.nextLong(-1_000, 1_000);
-      long maxMs = minMs + random.nextLong(300);
-      all.merge(
-          random.nextLong(10) << random.nextInt(33),
-          Intervals.NONE.with(minMs, maxMs),
-          (some, more) -> some.with(minMs, maxMs));
+  /** As Prometheus does, which walks a hash table. */
+  static void writeInThisOrder(Path file, Iterable<TombstoneFile.Entry> entries)
+      throws IOException {
+    Files.deleteIfExists(file);
+    try (DiskOutput out = new DiskOutput(new ForgetfulDisk().create(file))) {
+      out.putBytes(HexFormat.of().parseHex("0130ba3001"));
+      out.startChecksum();
+      for (TombstoneFile.Entry entry : entries) {
+        out.putUvarint(entry.id());
+        out.putZigzag(entry.minMs());
+        out.putZigzag(entry.maxMs());
+      }
+      out.putChecksum();
+      out.flush();
     }
-    return new Tombstones(all);
   }
 
   @SeededTest(10)
-  void returnsWhatWasWritten(long seed) throws IOException {
+  void findsWhatWasWrittenInAnyOrder(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
-    Tombstones some = random(random);
-    Tombstones more = random(random);
-    Tombstones both = some.with(more);
-    both.write(new ForgetfulDisk(), directory.resolve("tombstones"));
-    assertThat(Tombstones.read(directory.resolve("tombstones"))).isEqualTo(both);
-    assertThat(both.series().toArray())
-        .containsExactly(
-            LongStream.concat(some.series(), more.series()).sorted().distinct().toArray());
-    for (long id : both.series().toArray()) {
-      for (long at = -1_100; at < 1_500; at += 7) {
-        assertThat(both.of(id).contains(at))
-            .isEqualTo(some.of(id).contains(at) || more.of(id).contains(at));
+    List<TombstoneFile.Entry> entries = new ArrayList<>();
+    Map<Long, Intervals> expected = new TreeMap<>();
+    for (int n = random.nextInt(1, 2_000); n > 0; n--) {
+      long id = random.nextLong(500);
+      long minMs = random.nextLong(-100, 100);
+      long maxMs = minMs + random.nextLong(30);
+      entries.add(new TombstoneFile.Entry(id, minMs, maxMs));
+      expected.merge(id, Intervals.NONE.with(minMs, maxMs), Intervals::with);
+    }
+    if (seed % 2 == 0) {
+      entries.sort(Comparator.comparingLong(TombstoneFile.Entry::id));
+    }
+    Path path = directory.resolve("tombstones");
+    writeInThisOrder(path, entries);
+    try (Arena arena = Arena.ofConfined();
+        Scratch scratch = Scratch.in(new ForgetfulDisk(), directory)) {
+      TombstoneFile file = TombstoneFile.open(path, arena, scratch);
+      assertThat(file.seriesCount()).isEqualTo(expected.size());
+      TombstoneFile.Cursor cursor = file.cursor();
+      for (long id :
+          LongStream.concat(LongStream.range(0, 510), random.longs(500, 0, 510)).toArray()) {
+        assertThat(cursor.of(id)).isEqualTo(expected.getOrDefault(id, Intervals.NONE));
       }
     }
   }
@@ -72,13 +91,18 @@ class TombstonesTest {
   @Test
   void writesTheBytesOfPrometheus() throws IOException {
     Path empty = directory.resolve("empty");
-    Tombstones.NONE.write(new ForgetfulDisk(), empty);
+    TombstoneFile.writeEmpty(new ForgetfulDisk(), empty);
     assertThat(HexFormat.of().formatHex(Files.readAllBytes(empty))).isEqualTo("0130ba300100000000");
-    assertThat(Tombstones.read(empty).isEmpty()).isTrue();
+    assertThat(TombstoneFile.check(empty, _ -> {})).isZero();
 
     Path one = directory.resolve("one");
-    new Tombstones(new TreeMap<>(Map.of(393L, Intervals.NONE.with(1, 64))))
-        .write(new ForgetfulDisk(), one);
+    try (Scratch scratch = Scratch.in(new ForgetfulDisk(), directory);
+        TombstoneFile.Writer writer = new TombstoneFile.Writer(scratch);
+        DiskOutput out = new DiskOutput(new ForgetfulDisk().create(one))) {
+      writer.add(new TombstoneFile.Entry(393, 8, 64));
+      writer.add(new TombstoneFile.Entry(393, 1, 7));
+      assertThat(writer.writeTo(out)).isOne();
+    }
     assertThat(HexFormat.of().formatHex(Files.readAllBytes(one)))
         .startsWith("0130ba3001" + "8903" + "02" + "8001");
   }
@@ -87,10 +111,10 @@ class TombstonesTest {
   void rejectsUnsupportedVersionsAndInvalidRanges() throws IOException {
     Path file = directory.resolve("tombstones");
     Files.write(file, HexFormat.of().parseHex("0130ba300200000000"));
-    assertThatThrownBy(() -> Tombstones.read(file)).isInstanceOf(FormatTooNew.class);
+    assertThatThrownBy(() -> TombstoneFile.check(file, _ -> {})).isInstanceOf(FormatTooNew.class);
     byte[] reversed = HexFormat.of().parseHex("0130ba3001" + "050402" + "00000000");
     Files.write(file, Damage.withChecksum(reversed, new Damage.Checked(5, 8)));
-    assertThatThrownBy(() -> Tombstones.read(file))
+    assertThatThrownBy(() -> TombstoneFile.check(file, _ -> {}))
         .isInstanceOf(CorruptFile.class)
         .hasMessageContaining("[2, 1] of series 5");
   }
@@ -104,13 +128,16 @@ class TombstonesTest {
     series.put(Labels.of("a", "y"), samples);
     Path path = RandomSeries.write(directory, ULID, series);
     try (Block block = Block.open(path)) {
-      block.delete(new ForgetfulDisk(), block.tombstonesOf(List.of(x()), 0, START + 130_000));
+      block.deleteIn(
+          block.directory(), new ForgetfulDisk(), Tombstones.of(List.of(x()), 0, START + 130_000));
       assertThat(Files.readString(path.resolve("meta.json"))).contains("\"numTombstones\": 1");
     }
     try (Block block = Block.open(path)) {
       assertDeleted(block);
-      block.delete(
-          new ForgetfulDisk(), block.tombstonesOf(List.of(x()), START + 130_001, Long.MAX_VALUE));
+      block.deleteIn(
+          block.directory(),
+          new ForgetfulDisk(),
+          Tombstones.of(List.of(x()), START + 130_001, Long.MAX_VALUE));
     }
     try (Block block = Block.open(path)) {
       assertThat(

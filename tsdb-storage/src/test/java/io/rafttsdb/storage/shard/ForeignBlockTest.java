@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
+import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -153,6 +154,20 @@ class ForeignBlockTest {
     }
     assertThat(series).as("shard %d", shard).isNotEmpty();
     return series;
+  }
+
+  @Test
+  void addedLabelsKeepTheSamplesBeyondTheRangeInMetaJson() throws Exception {
+    Path meta = foreign.resolve(Block.META);
+    Files.writeString(
+        meta, Files.readString(meta).replace("" + (START_MS + 1001), "" + (START_MS + 1)));
+    assertThat(Block.readMeta(foreign).endMs()).isEqualTo(START_MS + 1);
+    BlockLabels external = BlockLabels.of(Map.of("cluster", "eu"), Map.of());
+    try (ForeignBlock block = ForeignBlock.open(foreign, external, 1)) {
+      assertThat(BlockReader.stream(block.part(0).series()))
+          .hasSize(SERIES)
+          .allMatch(series -> series.chunks().getLast().maxMs() == START_MS + 1000);
+    }
   }
 
   @Test

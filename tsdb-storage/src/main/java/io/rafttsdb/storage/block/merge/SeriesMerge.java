@@ -52,6 +52,11 @@ public final class SeriesMerge implements BlockReader {
     return PartChunks.samples(partChunks(parts, minMs, maxMs));
   }
 
+  /** Merges parts of one series over all time. It has no chunks if all samples are deleted. */
+  public static ChunkSeries whole(List<ChunkSeries> parts) {
+    return new SeriesMerge(List.of(), Long.MIN_VALUE, Long.MAX_VALUE).merged(parts);
+  }
+
   private static List<PartChunks> partChunks(List<ChunkSeries> parts, long minMs, long maxMs) {
     return parts.stream()
         .map(part -> new PartChunks(part, minMs, maxMs, UncheckedIOException::new))

@@ -6,7 +6,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockVerifier;
-import io.rafttsdb.storage.block.Tombstones;
+import io.rafttsdb.storage.block.TombstoneFile;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
@@ -121,12 +121,7 @@ public final class BlockFiles {
       Link link = (file, copy) -> linkOrCopy(disk, file, copy);
       link(disk, from, temporary, link);
       link.make(from.resolve(Block.TOMBSTONES), temporary.resolve(Block.TOMBSTONES));
-      if (!deletes.deletes().isEmpty()) {
-        try (Block linked = Block.open(temporary);
-            Lease _ = linked.acquire()) {
-          linked.delete(disk, deletes.tombstonesOf(linked));
-        }
-      }
+      lease.block().deleteIn(temporary, disk, deletes.tombstonesOf(lease.block()));
       disk.forceDirectory(temporary);
       disk.rename(temporary, target);
     } catch (IOException | RuntimeException e) {
@@ -165,7 +160,7 @@ public final class BlockFiles {
   public static void complete(Disk disk, Path directory) throws IOException {
     Path tombstones = directory.resolve(Block.TOMBSTONES);
     if (!Files.exists(tombstones)) {
-      Tombstones.NONE.write(disk, tombstones);
+      TombstoneFile.writeEmpty(disk, tombstones);
       disk.forceDirectory(directory);
     }
   }
@@ -182,7 +177,10 @@ public final class BlockFiles {
         meta.stats().samples());
   }
 
-  /** The {@link BlockFacts} checksum of a block as it is on disk, without verifying the block. That is enough for a certified one, whose bytes a majority has verified. */
+  /**
+   * The {@link BlockFacts} checksum of a block as it is on disk, without verifying the block. That
+   * is enough for a certified one, whose bytes a majority has verified.
+   */
   public static Digest checksum(Path directory, LongConsumer beforeRead) throws IOException {
     return Digest.of(BlockVerifier.checksum(directory, beforeRead));
   }

@@ -307,7 +307,7 @@ public final class BlocksView implements AutoCloseable {
       Member member, Selection asked, BudgetScope budget, Reading<T> reading) {
     Block block = member.lease.block();
     try {
-      return reading.of(block, member.deletes.hiddenIn(block, asked.matchers(), budget));
+      return reading.of(block, member.deletes.hiddenAmong(asked.matchers(), budget));
     } catch (IOException e) {
       throw member.failure(e);
     }

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.shard.part;
 
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.block.Block.HiddenSamples;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
@@ -18,7 +17,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The pending deletes of a part, ascending. They are predicates that are evaluated on read, so
@@ -27,9 +26,6 @@ import java.util.Optional;
 public record PartDeletes(List<BlockDelete> deletes) {
 
   public static final PartDeletes NONE = new PartDeletes(List.of());
-
-  /** A query reads labels for at most this fraction of a block's series; more fill the cache. */
-  private static final int FEW_DIVISOR = 64;
 
   public PartDeletes {
     deletes = List.copyOf(deletes);
@@ -53,83 +49,58 @@ public record PartDeletes(List<BlockDelete> deletes) {
     return Piece.WHOLE;
   }
 
-  /**
-   * What they hide of the selected series of a block, and perhaps of others, apart from {@link
-   * #kept}. The result for all series is cached on the block, so only the first query looks a
-   * delete up. A retention filter may match millions of series and stay pending for weeks, so a
-   * small query tests its own instead.
-   */
-  Tombstones hiddenIn(Block block, List<Matcher> selected, BudgetScope budget) throws IOException {
-    if (deletes.isEmpty()) {
-      return Tombstones.NONE;
-    }
-    if (isInherited()) {
-      return new PartDeletes(deletes.stream().filter(each -> !each.isBySplit()).toList())
-          .hiddenIn(block, selected, budget);
-    }
-    List<Long> numbers = deletes.stream().map(BlockDelete::number).toList();
-    HiddenSamples known = block.cachedHidden();
-    if (known.numbers().equals(numbers)) {
-      return known.hidden();
-    }
-    if (!selected.isEmpty() && deletes.stream().anyMatch(BlockDelete::isByFilter)) {
-      Map<List<Matcher>, Intervals> ranges = bySelector(deletes);
-      long seriesMax = block.meta().stats().series() / FEW_DIVISOR / ranges.size();
-      Optional<Tombstones> few = block.hiddenAmong(selected, seriesMax, ranges, budget);
-      if (few.isPresent()) {
-        return few.get();
-      }
-    }
-    int knownCount = known.numbers().size();
-    boolean extendsCached =
-        knownCount < numbers.size() && numbers.subList(0, knownCount).equals(known.numbers());
-    Tombstones hidden = extendsCached ? known.hidden() : Tombstones.NONE;
-    for (int i = extendsCached ? knownCount : 0; i < deletes.size(); i++) {
-      BlockDelete delete = deletes.get(i);
-      try (BudgetScope lookup = budget.nested()) {
-        Tombstones more = block.hiddenBy(delete.matchers(), delete.minMs(), delete.maxMs(), lookup);
-        hidden = hidden.with(more, lookup);
-      }
-      // After each delete, so that a query that times out leaves less to do for the next.
-      block.cacheHidden(new HiddenSamples(numbers.subList(0, i + 1), hidden));
-    }
-    return hidden;
+  /** What they hide of the selected series, apart from {@link #kept}. */
+  Tombstones hiddenAmong(List<Matcher> selected, BudgetScope budget) {
+    return deletes.isEmpty()
+        ? Tombstones.NONE
+        : new Tombstones(bySelector(each -> !each.isBySplit())).among(selected, budget);
   }
 
-  /** The ranges of filters are not clamped to each series, so that all can share one instance. */
-  Tombstones tombstonesOf(Block block) throws IOException {
+  /**
+   * Whether they hide a sample or a series of a block, on which the caller has a lease. It reads
+   * only the index, up to the first hit. True in case of doubt: for a range that falls between the
+   * samples of a chunk, and for an inherited block.
+   */
+  public boolean hidesAnything(Block block) throws IOException {
+    if (isInherited()) {
+      return true;
+    }
+    for (Tombstones.Rule rule : bySelector(_ -> true)) {
+      if (block.hasChunks(rule.matchers(), Piece.WHOLE, rule.ranges())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** For a backup. The many steps of a filter are looked up together. */
+  Tombstones tombstonesOf(Block block) {
     if (isInherited()) {
       throw new IllegalStateException(
           block + " is inherited, and must be rewritten to be exported");
     }
-    Tombstones all = Tombstones.NONE;
+    List<Tombstones.Rule> rules = bySelector(BlockDelete::isByFilter);
     for (BlockDelete delete : deletes) {
       if (!delete.isByFilter()) {
-        all = all.with(block.tombstonesOf(delete.matchers(), delete.minMs(), delete.maxMs()));
+        rules.addAll(Tombstones.of(delete.matchers(), delete.minMs(), delete.maxMs()).rules());
       }
     }
-    List<BlockDelete> steps = deletes.stream().filter(BlockDelete::isByFilter).toList();
-    for (Map.Entry<List<Matcher>, Intervals> filter : bySelector(steps).entrySet()) {
-      for (Interval range : filter.getValue().ranges()) {
-        all =
-            all.with(
-                block.hiddenBy(
-                    filter.getKey(), range.minMs(), range.maxMs(), BudgetScope.unlimited()));
-      }
-    }
-    return all;
+    return new Tombstones(rules);
   }
 
-  private static Map<List<Matcher>, Intervals> bySelector(List<BlockDelete> deletes) {
+  private List<Tombstones.Rule> bySelector(Predicate<BlockDelete> isWanted) {
     Map<List<Matcher>, List<Interval>> found = new LinkedHashMap<>();
     for (BlockDelete delete : deletes) {
-      found
-          .computeIfAbsent(delete.matchers(), _ -> new ArrayList<>())
-          .add(new Interval(delete.minMs(), delete.maxMs()));
+      if (isWanted.test(delete)) {
+        found
+            .computeIfAbsent(delete.matchers(), _ -> new ArrayList<>())
+            .add(new Interval(delete.minMs(), delete.maxMs()));
+      }
     }
-    Map<List<Matcher>, Intervals> ranges = new LinkedHashMap<>();
-    found.forEach((matchers, all) -> ranges.put(matchers, Intervals.of(all)));
-    return ranges;
+    List<Tombstones.Rule> rules = new ArrayList<>();
+    found.forEach((matchers, all) ->
+        rules.add(new Tombstones.Rule(matchers, Intervals.of(all), Tombstones.Extent.WHOLE)));
+    return rules;
   }
 
   private Intervals of(Labels labels) {

@@ -5,149 +5,131 @@ import io.rafttsdb.storage.block.Block.BlockTable;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
+import io.rafttsdb.storage.block.merge.SeriesMerge.SortedMerge;
+import io.rafttsdb.storage.file.ObjectSort;
+import io.rafttsdb.storage.file.Scratch;
+import io.rafttsdb.storage.file.Spool;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A view of a block with changed labels, sorted by the new labels. Series that end up with equal
  * labels are merged; on equal timestamps the first series wins.
  *
- * <p>Needs 24 bytes per series during construction, then 4. For one thread, which must hold a lease
- * on the block.
+ * <p>The order is kept in temporary files, which take at most ten bytes a series: they hold only
+ * ids, and the labels are read from the block again. For one thread, which must hold a lease on the
+ * block.
  */
-public final class RelabeledBlock {
+public final class RelabeledBlock implements BlockReader {
 
   /** Limit on the series that merge into one, since they are all read side by side. */
   static final int SAME_MAX = 1000;
 
-  private RelabeledBlock() {}
+  private record Renamed(Labels labels, long id) {
+    static final int HEAP_BYTES = 24;
+    static final Comparator<Renamed> ORDER =
+        Comparator.comparing(Renamed::labels).thenComparingLong(Renamed::id);
+  }
+
+  private final Block block;
+  private final UnaryOperator<Labels> change;
+  private final List<String> added;
+
+  /** Each id times two, plus one if the next series gets the same labels. */
+  private final Spool<Long> order;
+
+  private RelabeledBlock(
+      Block block, UnaryOperator<Labels> change, List<String> added, Spool<Long> order) {
+    this.block = block;
+    this.change = change;
+    this.added = added;
+    this.order = order;
+  }
 
   /**
    * Reads all labels and sorts the series. Also throws {@link IOException} if too many would merge
    * into one. {@code strings} are the names and values that the change introduces.
    */
   public static BlockReader of(
-      Block block, UnaryOperator<Labels> change, Collection<String> strings) throws IOException {
-    List<BlockReader> parts = new ArrayList<>();
-    parts.add(new Strings(block));
-    List<String> added = strings.stream().distinct().sorted(Bytewise.ORDER).toList();
-    for (int[] positions : new Order(block.table(), change).distinct()) {
-      parts.add(new Part(block, change, positions, added));
-      added = List.of();
-    }
-    return new SeriesMerge(parts, block.meta().minMs(), block.meta().endMs());
-  }
-
-  /** The positions of a block's series in the order of their new labels. */
-  private static final class Order {
-
-    /** A small cache suffices, since sorting mostly compares neighbours. */
-    private static final int CACHE_SLOTS = 1 << 8;
-
-    private final BlockTable table;
-    private final UnaryOperator<Labels> change;
-    private final int[] cachedPositions = new int[CACHE_SLOTS];
-    private final @Nullable Labels[] cached = new Labels[CACHE_SLOTS];
-
-    Order(BlockTable table, UnaryOperator<Labels> change) {
-      this.table = table;
-      this.change = change;
-    }
-
-    private Labels labels(int position) {
-      int slot = position & (CACHE_SLOTS - 1);
-      Labels labels = cached[slot];
-      if (labels == null || cachedPositions[slot] != position) {
-        labels = change.apply(table.labels(position));
-        cached[slot] = labels;
-        cachedPositions[slot] = position;
+      Block block, UnaryOperator<Labels> change, Collection<String> strings, Scratch scratch)
+      throws IOException {
+    BlockTable table = block.table();
+    LongFunction<Renamed> rename = id -> new Renamed(change.apply(table.labels(id)), id);
+    Spool.Codec<Renamed> byId =
+        new Spool.Codec<>((out, each) -> out.putUvarint(each.id), in -> rename.apply(in.uvarint()));
+    try (ObjectSort<Renamed> sort = new ObjectSort<>(scratch, byId, Renamed.ORDER)) {
+      for (Iterator<Long> ids = table.ids(); ids.hasNext(); ) {
+        Renamed series = rename.apply(ids.next());
+        sort.add(series, Renamed.HEAP_BYTES + BudgetScope.bytesOf(series.labels));
       }
-      return labels;
+      List<String> added = strings.stream().distinct().sorted(Bytewise.ORDER).toList();
+      return new RelabeledBlock(block, change, added, orderOf(sort.sorted(), scratch));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
+  }
 
-    /**
-     * Splits the series into lists without repeated labels: list n has each label set's nth series.
-     */
-    List<int[]> distinct() throws IOException {
-      try {
-        int[] sorted =
-            IntStream.range(0, table.count())
-                .boxed()
-                .sorted((a, b) -> labels(a).compareTo(labels(b)))
-                .mapToInt(Integer::intValue)
-                .toArray();
-        List<IntStream.Builder> lists = new ArrayList<>();
-        Labels previous = null;
-        int same = 0;
-        for (int position : sorted) {
-          Labels labels = labels(position);
-          same = previous != null && previous.equals(labels) ? same + 1 : 0;
-          previous = labels;
-          if (same == SAME_MAX) {
-            throw new IOException(
-                "more than "
-                    + SAME_MAX
-                    + " series would be merged into "
-                    + labels
-                    + " by the label changes");
-          }
-          if (same == lists.size()) {
-            lists.add(IntStream.builder());
-          }
-          lists.get(same).add(position);
-        }
-        return lists.stream().map(list -> list.build().toArray()).toList();
-      } catch (UncheckedIOException e) {
-        throw e.getCause();
+  private static Spool<Long> orderOf(Iterator<Renamed> sorted, Scratch scratch) throws IOException {
+    Spool<Long> order = new Spool<>(scratch, Spool.NUMBERS);
+    Renamed series = sorted.hasNext() ? sorted.next() : null;
+    int same = 0;
+    while (series != null) {
+      Renamed next = sorted.hasNext() ? sorted.next() : null;
+      same = next != null && next.labels.equals(series.labels) ? same + 1 : 0;
+      if (same == SAME_MAX) {
+        throw new IOException(
+            "more than "
+                + SAME_MAX
+                + " series would be merged into "
+                + series.labels
+                + " by the label changes");
       }
+      order.add(2 * series.id + Math.min(same, 1));
+      series = next;
     }
+    order.endSequence();
+    return order;
   }
 
-  /** Contributes only the symbols of the original labels. */
-  private record Strings(Block block) implements BlockReader {
-    @Override
-    public Iterator<String> symbols() throws IOException {
-      return block.symbols();
-    }
-
-    @Override
-    public Iterator<ChunkSeries> series() {
-      return Collections.emptyIterator();
-    }
+  @Override
+  public Iterator<String> symbols() throws IOException {
+    List<Iterator<String>> both = List.of(block.symbols(), added.iterator());
+    return BlockReader.stream(new SortedMerge<>(both, symbol -> symbol, Bytewise.ORDER))
+        .map(List::getFirst)
+        .iterator();
   }
 
-  /** Some of the series, and the symbols that relabeling adds. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Part(
-      Block block, UnaryOperator<Labels> change, int[] positions, List<String> strings)
-      implements BlockReader {
+  @Override
+  public Iterator<ChunkSeries> series() throws IOException {
+    BlockTable table = block.table();
+    Iterator<Long> entries = order.read(0);
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return entries.hasNext();
+      }
 
-    @Override
-    public Iterator<String> symbols() {
-      return strings.iterator();
-    }
-
-    @Override
-    public Iterator<ChunkSeries> series() throws IOException {
-      return Arrays.stream(positions)
-          .mapToObj(block.table()::series)
-          .map(this::relabeled)
-          .iterator();
-    }
-
-    private ChunkSeries relabeled(ChunkSeries series) {
-      return new ChunkSeries(change.apply(series.labels()), series.chunks(), series.deleted());
-    }
+      @Override
+      public ChunkSeries next() {
+        List<ChunkSeries> same = new ArrayList<>();
+        long entry;
+        do {
+          entry = entries.next();
+          same.add(table.series(entry / 2));
+        } while (entry % 2 != 0);
+        ChunkSeries one = same.size() == 1 ? same.getFirst() : SeriesMerge.whole(same);
+        return new ChunkSeries(change.apply(one.labels()), one.chunks(), one.deleted());
+      }
+    };
   }
 }

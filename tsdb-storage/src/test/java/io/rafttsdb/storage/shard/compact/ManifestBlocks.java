@@ -9,7 +9,6 @@ import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.BlockVerifier;
 import io.rafttsdb.storage.block.Intervals;
-import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.block.merge.MemorySource;
 import io.rafttsdb.storage.block.merge.RandomParts.Part;
@@ -94,18 +93,15 @@ final class ManifestBlocks {
   /** Deletes what of the part is deleted; returns the meta that says so. */
   private BlockMeta delete(Part part, Ulid ulid) throws IOException {
     Block block = Block.open(path.resolve(ulid.toString()));
-    try (Lease lease = block.acquire()) {
-      Tombstones tombstones = Tombstones.NONE;
+    try (Lease _ = block.acquire()) {
+      List<Tombstones.Rule> rules = new ArrayList<>();
       for (Map.Entry<Labels, Intervals> deletion : part.deletions().entrySet()) {
         List<Matcher> matchers = new ArrayList<>();
         deletion.getKey().forEach((name, value) -> matchers.add(new Matcher(EQUAL, name, value)));
-        for (Interval range : deletion.getValue().ranges()) {
-          tombstones =
-              tombstones.with(lease.block().tombstonesOf(matchers, range.minMs(), range.maxMs()));
-        }
+        rules.add(new Tombstones.Rule(matchers, deletion.getValue(), Tombstones.Extent.CLAMPED));
       }
-      block.delete(DISK, tombstones);
-      return block.meta().withTombstones(tombstones.count());
+      block.deleteIn(block.directory(), DISK, new Tombstones(rules));
+      return Block.readMeta(block.directory());
     } finally {
       block.close();
     }

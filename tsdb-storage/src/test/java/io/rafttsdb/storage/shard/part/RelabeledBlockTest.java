@@ -14,6 +14,7 @@ import io.rafttsdb.storage.block.merge.RandomParts.SeriesSamples;
 import io.rafttsdb.storage.block.merge.Sample;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
@@ -100,8 +101,9 @@ class RelabeledBlockTest {
 
     write(BLOCK, new MemorySource(part));
     try (Block block = Block.open(directory.resolve(BLOCK.toString()));
+        Scratch scratch = Scratch.in(new LocalDisk(), directory);
         Lease _ = block.acquire()) {
-      write(AGAIN, RelabeledBlock.of(block, change, strings));
+      write(AGAIN, RelabeledBlock.of(block, change, strings, scratch));
     }
     try (Block block = Block.open(directory.resolve(AGAIN.toString()));
         Lease _ = block.acquire()) {
@@ -122,9 +124,10 @@ class RelabeledBlockTest {
     }
     write(BLOCK, new MemorySource(new Part(series).withoutDeletions()));
     try (Block block = Block.open(directory.resolve(BLOCK.toString()));
+        Scratch scratch = Scratch.in(new LocalDisk(), directory);
         Lease _ = block.acquire()) {
-      assertThatThrownBy(
-              () -> RelabeledBlock.of(block, labels -> labels.without("instance"), List.of()))
+      assertThatThrownBy(() ->
+              RelabeledBlock.of(block, labels -> labels.without("instance"), List.of(), scratch))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("more than 1000 series would be merged into {__name__=\"up\"}");
     }
