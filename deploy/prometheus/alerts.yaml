@@ -205,6 +205,44 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't take snapshots because a block is missing"
           description: Its Raft log grows until it has the block again. The node's log output names the block.
+      - alert: RaftTsdbCutsPending
+        expr: min by (job, shard) (raft_tsdb_blocks_pending_cuts) > 0
+        for: 1h
+        labels: { severity: critical }
+        annotations:
+          summary: "Shard {{ $labels.shard }} has not turned its oldest samples into a block for an hour"
+          description: The Head grows until new series are refused. Check the logs, the disk space and storage.background-bytes-per-second on a majority of the nodes.
+      # A merge may take many hours, so only one that no node works on counts.
+      - alert: RaftTsdbBlocksPending
+        expr: |-
+          min by (job, shard) (raft_tsdb_blocks_pending - raft_tsdb_blocks_pending_cuts) > 0
+          unless on (job, shard) raft_tsdb_blocks_merging == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "A merge of shard {{ $labels.shard }} is pending, and no node works on it"
+          description: The nodes lack disk space or a source block, or their results differ. Their logs say which.
+      # A long merge fails only once in hours, and a single failure is usually cured by the retry.
+      - alert: RaftTsdbBlocksFail
+        expr: increase(raft_tsdb_blocks_failures_total[1h]) > 0 and increase(raft_tsdb_blocks_failures_total[1d]) >= 3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has repeatedly failed to build or fetch a block of shard {{ $labels.shard }}"
+          description: Its log names the block and the reason. raft-tsdb drop-block lists the blocks that no node has.
+      - alert: RaftTsdbBlocksDamaged
+        expr: increase(raft_tsdb_blocks_damaged_total[1h]) > 0 or increase(raft_tsdb_blocks_differing_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has quarantined a damaged block of shard {{ $labels.shard }}"
+          description: It replaces the block by itself if another node has it. Check its disk and memory, and run raft-tsdb verify.
+      - alert: RaftTsdbScrubOverdue
+        expr: max by (job, instance) (raft_tsdb_blocks_scrub_age_seconds) > 3 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not checked all its blocks for {{ $value | humanizeDuration }}"
+          description: Damage may go unnoticed. Search its log for blocks that it failed to read, or raise storage.background-bytes-per-second.
       - alert: RaftTsdbBackupOld
         expr: |-
           time() - raft_tsdb_backup_newest_timestamp_seconds > 2 * raft_tsdb_backup_interval_seconds

@@ -29,6 +29,19 @@ RaftTsdbClockOff: { raft_tsdb_clock_fit: 1 0x4 }
 RaftTsdbClockDrifts: { raft_tsdb_clock_offset_seconds: -6x12 }
 RaftTsdbSnapshotsFail: { 'raft_tsdb_snapshots_failed_total{shard="0"}': 0 1 1 }
 RaftTsdbSnapshotsUncovered: { 'raft_tsdb_snapshots_uncovered_total{shard="0"}': 0+1x34 }
+RaftTsdbCutsPending: { raft_tsdb_blocks_pending: 1x122, raft_tsdb_blocks_pending_cuts: 1x122 }
+RaftTsdbBlocksPending: { raft_tsdb_blocks_pending: 1x122, raft_tsdb_blocks_pending_cuts: "0x122", raft_tsdb_blocks_merging: "0x122" }
+"quiet: a long merge on one node, with a cut and one failure meanwhile":
+  raft_tsdb_blocks_pending: 1x9 2x9 1x110
+  raft_tsdb_blocks_pending_cuts: 0x9 1x9 0x110
+  raft_tsdb_blocks_merging: "0x130"
+  raft_tsdb_blocks_merging{instance="b"}: 1x130
+  raft_tsdb_blocks_failures_total: 0 1x129
+  raft_tsdb_blocks_scrub_age_seconds: 86400+30x130
+RaftTsdbBlocksFail: { raft_tsdb_blocks_failures_total: 0+1x16 }
+RaftTsdbBlocksDamaged: { raft_tsdb_blocks_damaged_total: 0 1 1 }
+"RaftTsdbBlocksDamaged: a build unlike the majority's": { raft_tsdb_blocks_differing_total: 0 1 1 }
+RaftTsdbScrubOverdue: { raft_tsdb_blocks_scrub_age_seconds: 259200+30x33 }
 RaftTsdbBackupOld: { raft_tsdb_backup_newest_timestamp_seconds: "0x66", raft_tsdb_backup_interval_seconds: 30x66 }
 RaftTsdbAlertsUntold:
   prometheus_notifications_errors_total{alertmanager="m"}: 0+1x14

@@ -8,6 +8,8 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -56,6 +58,8 @@ final class StatusCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
+  private final List<String> scrubs = new ArrayList<>();
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (toStop != null) {
@@ -78,6 +82,10 @@ final class StatusCommand implements Callable<Integer> {
     // Nodes of earlier cluster versions report no copies.
     if (Integer.parseInt(own.getOrDefault("clusterVersion", "0")) >= ClusterVersions.SCALE_OUT) {
       allServe &= printCopies(out, own.containsKey("scaledOut"));
+    }
+    if (!scrubs.isEmpty()) {
+      out.flush();
+      command.commandLine().getErr().println("Last full scrub: " + String.join(", ", scrubs));
     }
     if (report.members().size() == 1) {
       out.flush();
@@ -152,6 +160,7 @@ final class StatusCommand implements Callable<Integer> {
     String health;
     try {
       status = status(line.member(), own);
+      noteScrub(line.member(), status);
       health = status.getOrDefault("ready", "").equals("true") ? ready(status) : reason(status);
     } catch (IOException e) {
       status = Map.of();
@@ -192,6 +201,14 @@ final class StatusCommand implements Callable<Integer> {
     } catch (IOException e) { // the node is too old to forward, or can't reach the member
       URI direct = cluster.member(member.httpAddress());
       return cluster.request("GET", ClusterOptions.STATUS).to(direct).json().texts();
+    }
+  }
+
+  private void noteScrub(Member node, Map<String, String> status) {
+    String scrubbedMs = status.get("scrubbedMs");
+    if (scrubbedMs != null && !"0".equals(status.get("blocks"))) {
+      long seconds = Long.parseLong(scrubbedMs) / 1000;
+      scrubs.add(node.name() + " " + (seconds == 0 ? "none yet" : Instant.ofEpochSecond(seconds)));
     }
   }
 

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -43,6 +44,11 @@ final class VerifyCommand implements Callable<Integer> {
 
   private static final Duration PAUSE = Duration.ofMillis(200);
 
+  private static final Duration STANDSTILL_MAX = Duration.ofDays(1);
+
+  /** A check takes hours for a terabyte, and should outlast a short fault of the network. */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+
   private static final int HASH_SHOWN = 12;
   private static final List<String> HEAD =
       List.of("NODE", "SHARD", "ENTRY", "STATE", "BLOCKS READ", "DAMAGED", "RESULT");
@@ -53,9 +59,9 @@ final class VerifyCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
-      defaultValue = "1d",
-      description = "How long to wait for all nodes (default: ${DEFAULT-VALUE}).")
-  private Duration timeout;
+      description =
+          "How long to wait for all nodes (default: until they have read nothing for a day).")
+  private @Nullable Duration timeout;
 
   @Mixin private ClusterOptions cluster;
 
@@ -111,19 +117,33 @@ final class VerifyCommand implements Callable<Integer> {
   }
 
   private void await(List<ShardCheck> checks) throws InterruptedException {
-    long deadline = System.nanoTime() + timeout.toNanos();
+    long deadline = System.nanoTime() + (timeout == null ? STANDSTILL_MAX : timeout).toNanos();
+    long workBefore = 0;
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
       while (System.nanoTime() - deadline < 0) {
         long waiting = 0;
         long read = 0;
+        long bytes = 0;
         for (ShardCheck check : checks) {
           waiting += check.isOver() ? 0 : 1;
           read += check.blocksRead();
+          bytes += check.bytesRead();
         }
         if (waiting == 0) {
           return;
         }
-        progress.step(read + " blocks read, waiting for " + waiting + " of " + checks.size());
+        if (timeout == null && read + bytes != workBefore) { // earlier releases report no bytes
+          workBefore = read + bytes;
+          deadline = System.nanoTime() + STANDSTILL_MAX.toNanos();
+        }
+        progress.step(
+            read
+                + " blocks read ("
+                + (bytes >> 20)
+                + " MiB), waiting for "
+                + waiting
+                + " of "
+                + checks.size());
         Pause.of(PAUSE);
       }
     }
@@ -158,6 +178,8 @@ final class VerifyCommand implements Callable<Integer> {
 
     private long scrubNumber;
     private long damagedBefore;
+    private long bytesBefore;
+    private @Nullable Long silentSinceNanos;
     private Map<String, String> scrub = Map.of();
     private String entry = "?";
     private String hash = "";
@@ -183,6 +205,7 @@ final class VerifyCommand implements Callable<Integer> {
           scrub = request("POST", SCRUB).json().texts();
           scrubNumber = scrubbed("asked");
           damagedBefore = scrubbed("damaged");
+          bytesBefore = scrubbed("readBytes");
         }
         if (!"leader".equals(request("GET", ClusterOptions.STATUS).json().texts().get("role"))) {
           return false;
@@ -209,12 +232,23 @@ final class VerifyCommand implements Callable<Integer> {
           }
         }
         if (!isScrubbed()) {
-          scrub = request("GET", SCRUB).json().texts();
+          Map<String, String> report = request("GET", SCRUB).json().texts();
+          if (Long.parseLong(report.getOrDefault("asked", "0")) < scrubNumber) {
+            failure = "restarted meanwhile; run the command again";
+            return true;
+          }
+          scrub = report;
         }
+        silentSinceNanos = null;
         return !hash.isEmpty() && isScrubbed();
       } catch (IOException e) {
-        failure = "does not answer: " + e.getMessage();
-        return true;
+        if (silentSinceNanos == null) {
+          silentSinceNanos = System.nanoTime();
+        }
+        if (isScrubbed() || System.nanoTime() - silentSinceNanos > SILENCE_MAX.toNanos()) {
+          failure = "does not answer: " + e.getMessage();
+        }
+        return !failure.isEmpty();
       }
     }
 
@@ -257,6 +291,10 @@ final class VerifyCommand implements Callable<Integer> {
 
     long blocksRead() {
       return scrubbed("read");
+    }
+
+    long bytesRead() {
+      return scrubbed("readBytes") - bytesBefore;
     }
 
     long damaged() {

@@ -86,6 +86,7 @@ import io.rafttsdb.raft.OpenFiles;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.ServedFiles;
+import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -128,6 +129,7 @@ public final class Node implements AutoCloseable {
   private final ConnectionLimiter connections =
       new ConnectionLimiter(HttpLimits.DEFAULT.connections(), OpenFiles::left);
   private final HeadGauge head;
+  private final HeapShares shares;
   private final PeerMonitor monitor;
   private final Instruments instruments = new Instruments();
   private final ShardLocator locator;
@@ -187,6 +189,7 @@ public final class Node implements AutoCloseable {
 
     this.clockGauge = new ClockGauge(clock, System::nanoTime);
     this.head = new HeadGauge(table::localReplicas, config.headBytesMax(), System::nanoTime);
+    this.shares = shares(config, table);
     this.monitor =
         new PeerMonitor(
             table,
@@ -214,7 +217,7 @@ public final class Node implements AutoCloseable {
             config.queries(),
             config.slowQueryThreshold(),
             config.queryCacheBytesMax(),
-            HeapPlan.ofThisProcess(config.headBytesMax()));
+            shares::readBytesMax);
     this.shardReads = queries.shardServer(locator.served(), random);
     this.rules =
         new Rules(
@@ -230,14 +233,7 @@ public final class Node implements AutoCloseable {
             tracker);
     this.shardJobs = new ShardJobs(table, transport, monitor::answering);
     Backups localBackups =
-        new Backups(
-            directory.path(),
-            table,
-            shardJobs,
-            peers,
-            disk,
-            clock,
-            config.blockPolicy().bytesPerSecond());
+        new Backups(directory.path(), table, shardJobs, peers, disk, clock, shares.background());
     this.backups =
         new BackupEndpoints(
             table,
@@ -275,6 +271,7 @@ public final class Node implements AutoCloseable {
             new RaftLifecycle.Resources(
                 new UlidSource(clock, random, clockGauge::isTrusted),
                 disk,
+                shares.background(),
                 replicaReports,
                 fatal,
                 security == null ? null : security.ofRaft()),
@@ -282,6 +279,13 @@ public final class Node implements AutoCloseable {
             this::end);
     this.router = router();
     this.server = listen(); // last, because requests arrive from here on
+  }
+
+  private static HeapShares shares(NodeConfig config, ShardTable table) {
+    HeapPlan plan = HeapPlan.ofThisProcess(config.headBytesMax());
+    long rate = config.blockPolicy().bytesPerSecond();
+    return new HeapShares(
+        plan, table, new BackgroundWork(plan.backgroundJobs(), rate, System::nanoTime));
   }
 
   private DiskMonitor diskMonitor(FreeSpace freeSpace, RandomGenerator random) {
@@ -303,6 +307,7 @@ public final class Node implements AutoCloseable {
             replicaReports,
             new ResourceMetrics(disk, clockGauge, cpu, connections, head),
             monitor,
+            shares,
             write.messageMemory(),
             instruments,
             replicas,

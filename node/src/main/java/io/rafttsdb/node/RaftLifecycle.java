@@ -31,6 +31,7 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
+import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
@@ -70,6 +71,7 @@ final class RaftLifecycle implements AutoCloseable {
   record Resources(
       UlidSource ulids,
       DiskRoom disk,
+      BackgroundWork background,
       ReplicaReports reports,
       FatalHandler fatal,
       @Nullable RaftTls tls) {}
@@ -110,7 +112,8 @@ final class RaftLifecycle implements AutoCloseable {
         table.waiting("checking the log and the snapshots");
         ReplicaDirectories directories = new ReplicaDirectories(directory.path());
         ReplicaSetups setups =
-            new ReplicaSetups(config, limits(config), joined, transport, resources.disk);
+            new ReplicaSetups(
+                config, limits(config), joined, transport, resources.disk, resources.background);
         List<CheckedShard> checked =
             CheckedShard.all(setups.atStart(directories, starts.hasSeenOthers()));
         table.waiting("checking with the other members that this disk was not rolled back");

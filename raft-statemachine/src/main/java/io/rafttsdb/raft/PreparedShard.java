@@ -53,6 +53,7 @@ final class PreparedShard {
   final CommandApplier applier;
   final StateHashes hashes = new StateHashes();
   final StampWatch stamps;
+  final ScrubRounds scrub;
   final SnapshotInstaller installer;
   final SnapshotRequests snapshotRequests;
   final TsdbStateMachine machine;
@@ -78,7 +79,9 @@ final class PreparedShard {
     this.lock = DirectoryLock.take(directory);
     try {
       this.storage =
-          Shard.open(storageSetup(setup, () -> peers.get(), () -> share, snapshotThread()::start));
+          Shard.open(
+              storageSetup(setup, () -> peers.get(), () -> share, snapshotThread()::start),
+              setup.background());
     } catch (IOException | RuntimeException | Error e) {
       lock.close();
       throw e;
@@ -101,9 +104,9 @@ final class PreparedShard {
       }
       this.installer =
           new SnapshotInstaller(config, storage, setup.source(), () -> peers.get(), fatal);
-      this.snapshotRequests =
-          new SnapshotRequests(hashes, storage, () -> config.policy().bytesPerSecond() * share);
+      this.snapshotRequests = new SnapshotRequests(hashes, storage, setup.background());
       this.stamps = new StampWatch(storage);
+      this.scrub = new ScrubRounds(storage.blocks(), directory, names.clock(), System::nanoTime);
       this.machine =
           new TsdbStateMachine(
               storage, applier, stamps, installer, snapshotRequests, fatal, () -> wake.run());

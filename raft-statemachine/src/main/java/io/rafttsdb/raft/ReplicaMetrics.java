@@ -45,6 +45,7 @@ public final class ReplicaMetrics {
     list.addApply(batcher, shard.machine, shard.applier);
     list.addSnapshots(shard.storage, shard.installer);
     list.addBlocks(shard.storage, leader);
+    list.addProgress(shard.storage, shard.scrub);
     list.addCheck(check, decisions, shard.hashes, shard.consistency);
     list.addFsync(division);
     list.counter(
@@ -254,6 +255,25 @@ public final class ReplicaMetrics {
         "retention_filter_pending_blocks",
         "Blocks that wait to be rewritten without the samples that retention filters deleted.",
         work::filterRewrites);
+  }
+
+  private void addProgress(Shard shard, ScrubRounds scrub) {
+    gauge(
+        "blocks_pending_cuts",
+        "Pending blocks whose samples were cut off the Head, and are still in memory.",
+        () -> shard.waiting().size());
+    gauge(
+        "blocks_merging",
+        "1 while this node merges blocks of the shard, or waits for the merges of other shards.",
+        () -> shard.blocks().isMerging() ? 1 : 0);
+    gauge(
+        "blocks_scrub_completed_timestamp_seconds",
+        "When the last full round of the scrub ended; 0 without one.",
+        () -> scrub.completedMs() / 1e3);
+    gauge(
+        "blocks_scrub_age_seconds",
+        "Time since the last full round of the scrub or, without one, since the first began.",
+        () -> scrub.ageMs() / 1e3);
   }
 
   private void addCheck(

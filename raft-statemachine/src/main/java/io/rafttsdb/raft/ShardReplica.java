@@ -45,6 +45,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -72,8 +73,8 @@ public final class ShardReplica implements AutoCloseable {
   /** Samples and time make cuts and drops due, and wake nobody. */
   private static final Duration LEADER_REST_PAUSE = Duration.ofSeconds(2);
 
-  /** Pause between two scrubs of all blocks. */
-  private static final Duration SCRUB_PAUSE = Duration.ofDays(1);
+  /** How often to look whether a scrub is due. */
+  private static final Duration SCRUB_PAUSE = Duration.ofMinutes(10);
 
   private static final String DIVERGED =
       "this node's state has diverged from the majority's, and is being replaced";
@@ -100,7 +101,7 @@ public final class ShardReplica implements AutoCloseable {
   private final DecisionCheck decisions;
   private final PeriodicTask stallChecks;
   private final PeriodicTask scrubbing;
-  private final PeriodicTask keeping;
+  private final List<PeriodicTask> keeping;
   private final PeriodicTask leading;
 
   /** The threads that a stop interrupts first, in this order. */
@@ -155,7 +156,10 @@ public final class ShardReplica implements AutoCloseable {
     this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, this::watch);
     this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, this::scrub);
     this.keeping =
-        prepared.task("blocks", BLOCKS_PAUSE, this::blocksRestPause, storage.blocks()::keep);
+        List.of(
+            keeper("cut-blocks", storage.blocks()::keepCuts),
+            keeper("merge-blocks", storage.blocks()::keepMerges),
+            keeper("repair-blocks", storage.blocks()::repair));
     this.leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRestPause, this::leaderRound);
     this.tasks = tasks();
     prepared.peers = raft::blockSources;
@@ -173,7 +177,7 @@ public final class ShardReplica implements AutoCloseable {
         prepared.task("version", VERSION_PAUSE, this::versionRestPause, this::raiseVersion);
     PeriodicTask comparing = prepared.task("digests", Duration.ZERO, decisions::round);
     check.wakes(checks::wake);
-    storage.blocks().watchReads(keeping::wake);
+    storage.blocks().watchReads(() -> keeping.forEach(PeriodicTask::wake));
     prepared.wake =
         () -> {
           versions.wake();
@@ -183,11 +187,26 @@ public final class ShardReplica implements AutoCloseable {
           wakeBlockWork();
         };
     prepared.applier.afterChange = this::wakeBlockWork;
-    return List.of(comparing, checks, versions, keeping, scrubbing, leading);
+    return Stream.of(List.of(comparing, checks, versions), keeping, List.of(scrubbing, leading))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private PeriodicTask keeper(String name, PeriodicTask.Round step) {
+    return prepared.task(
+        name, BLOCKS_PAUSE, this::blocksRestPause, () -> wakeKeepersIf(step.run()));
+  }
+
+  /** A block that was built, fetched or found damaged may give the other threads work. */
+  private boolean wakeKeepersIf(boolean hasWorked) {
+    if (hasWorked) {
+      keeping.forEach(PeriodicTask::wake);
+    }
+    return hasWorked;
   }
 
   private void wakeBlockWork() {
-    keeping.endRest();
+    keeping.forEach(PeriodicTask::endRest);
     leading.endRest();
     maintenance.endRest();
   }
@@ -215,9 +234,7 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   private boolean scrub() throws InterruptedException {
-    boolean goesOn = storage.blocks().scrub();
-    keeping.endRest(); // a damaged block has to be replaced
-    return goesOn;
+    return wakeKeepersIf(prepared.scrub.step());
   }
 
   private boolean watch() {
@@ -480,6 +497,11 @@ public final class ShardReplica implements AutoCloseable {
     long number = storage.blocks().requestScrub();
     scrubbing.wake();
     return number;
+  }
+
+  /** When the last full round of the scrub ended; 0 without one. */
+  public long scrubbedMs() {
+    return prepared.scrub.completedMs();
   }
 
   public ScrubReport scrubReport() {

@@ -65,13 +65,33 @@ final class ShardSettings {
       }
     } else if (isCaughtUp && !compared && !proposing.get()) {
       compare();
+    } else if (compared && !proposing.get()) {
+      recordShards(present);
+    }
+  }
+
+  /** Shards that were never split learn their share of the exemplars from the settings alone. */
+  private SettingsChange missingShards(Settings present) {
+    int shards = prepared.config.policy().shards();
+    return storage.clusterVersion() < ClusterVersions.LONG_HISTORY
+            || present.ingest().shards() >= shards
+        ? SettingsChange.NONE
+        : new SettingsChange(
+            null, null, null, null, Map.of(IngestSettings.SHARDS, Integer.toString(shards)));
+  }
+
+  /** After an upgrade. If it fails, the next check tries again. */
+  private void recordShards(Settings present) {
+    SettingsChange missing = missingShards(present);
+    if (!missing.equals(SettingsChange.NONE) && storage.seal().isEmpty() && raft.leads()) {
+      var _ = change(missing);
     }
   }
 
   private void proposeFirst() {
     int version = storage.clusterVersion();
     Settings wanted = prepared.config.firstSettings().with(IngestSettings.NEW_CLUSTER);
-    if (!propose(wanted.knownAt(version), () -> {})) {
+    if (!propose(missingShards(wanted).over(wanted).knownAt(version), () -> {})) {
       return;
     }
     if (version < ClusterVersions.HISTORY

@@ -3,7 +3,9 @@ package io.rafttsdb.raft;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.api.RateLimiter;
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.BackgroundWork.Kind;
+import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,16 +26,14 @@ public final class SnapshotRequests {
 
   private final StateHashes hashes;
   private final Shard storage;
-  private final RateLimiter writing; // of backups
-  private final RateLimiter reading;
+  private final BackgroundWork background;
   private volatile long replayTo = Long.MAX_VALUE;
   private volatile @Nullable Ticket ticket;
 
-  SnapshotRequests(StateHashes hashes, Shard storage, DoubleSupplier bytesPerSecond) {
+  SnapshotRequests(StateHashes hashes, Shard storage, BackgroundWork background) {
     this.hashes = hashes;
     this.storage = storage;
-    this.writing = new RateLimiter(bytesPerSecond, System::nanoTime);
-    this.reading = new RateLimiter(bytesPerSecond, System::nanoTime);
+    this.background = background;
   }
 
   /** A claim on the snapshot at a future Freeze entry; closing it releases the snapshot. */
@@ -68,7 +67,16 @@ public final class SnapshotRequests {
     /** Writes the state, after {@link #await}, as {@link ShardSnapshot#writeBackup} does. */
     public ShardBackup write(Path directory, Optional<Ulid> headName)
         throws IOException, InterruptedException {
-      return snapshot.join().writeBackup(term, directory, headName, writing, reading);
+      try (Permit _ = background.begin(Kind.BACKUP)) {
+        return snapshot
+            .join()
+            .writeBackup(
+                term,
+                directory,
+                headName,
+                background.writing(Kind.BACKUP),
+                background.reading(Kind.BACKUP));
+      }
     }
 
     @Override

@@ -58,10 +58,31 @@ public final class BlockWork {
 
   /**
    * Builds, verifies or fetches one block that the manifest asks for; false if there was nothing to
-   * do. An interrupt leaves nothing half done.
+   * do. An interrupt leaves nothing half done. For an owner with a single thread: a node runs
+   * {@link #keepCuts}, {@link #keepMerges} and {@link #repair} side by side instead.
    */
   public boolean keep() throws InterruptedException {
     return directory.keeper.step();
+  }
+
+  /** The part of {@link #keep} that builds the blocks of immutable heads. */
+  public boolean keepCuts() throws InterruptedException {
+    return directory.keeper.cutStep();
+  }
+
+  /** The part of {@link #keep} that builds blocks from other blocks. */
+  public boolean keepMerges() throws InterruptedException {
+    return directory.keeper.mergeStep();
+  }
+
+  /** The part of {@link #keep} that gets the blocks that a majority has already. */
+  public boolean repair() throws InterruptedException {
+    return directory.keeper.repairStep();
+  }
+
+  /** Whether a merge runs here, or waits for those of other shards. Any thread. */
+  public boolean isMerging() {
+    return directory.keeper.isMerging();
   }
 
   /**
@@ -122,7 +143,11 @@ public final class BlockWork {
     }
     directory.sweeper.hold(ulid);
     try {
-      if (!has(ulid) || !directory.builder.factsOf(ulid).equals(facts)) {
+      if (!has(ulid)
+          || !directory
+              .puller
+              .checksumOf(directory.store.directory().of(ulid))
+              .equals(facts.checksum())) {
         directory.puller.pull(ulid, facts, List.of(from));
       }
     } finally {
@@ -137,6 +162,16 @@ public final class BlockWork {
     return directory.scrubber.step();
   }
 
+  /** The last block that {@link #scrub} has passed; empty between rounds. On its thread. */
+  public Optional<Ulid> scrubPlace() {
+    return directory.scrubber.place();
+  }
+
+  /** Continues the round of an earlier process. Call it before the first {@link #scrub}. */
+  public void resumeScrub(Ulid place) {
+    directory.scrubber.resumeAfter(place);
+  }
+
   /**
    * Requests a new round, complete once {@link ScrubReport#done} reaches the result. Any thread.
    */
@@ -147,9 +182,16 @@ public final class BlockWork {
   /** Any thread. */
   public ScrubReport scrubReport() {
     BlockScrubber scrubber = directory.scrubber;
+    long done = scrubber.done(); // first, so that the counts include all of a finished round
     Stats stats = stats();
+    long skipped = scrubber.skipped.sum();
     return new ScrubReport(
-        scrubber.asked(), scrubber.done(), scrubber.read(), stats.differing + stats.quarantined);
+        scrubber.asked(),
+        done,
+        scrubber.read(),
+        stats.differing + stats.quarantined + skipped,
+        skipped,
+        scrubber.readBytes.sum());
   }
 
   /**

@@ -8,5 +8,8 @@ package io.rafttsdb.storage;
  * @param read blocks read in the current or last round
  * @param damaged blocks found damaged, unreadable or different from the majority's since the node
  *     started
+ * @param skipped those of them that stay unchecked, because a file could not be opened
+ * @param readBytes since the node started
  */
-public record ScrubReport(long asked, long done, long read, long damaged) {}
+public record ScrubReport(
+    long asked, long done, long read, long damaged, long skipped, long readBytes) {}

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -179,7 +180,12 @@ public final class Shard implements ShardReader, Closeable {
 
   /** Opens the blocks, and loads the newest usable snapshot. Damaged files are not fatal. */
   public static Shard open(Setup setup) throws IOException {
-    return new Shard(ShardDirectory.open(setup));
+    return open(setup, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()));
+  }
+
+  /** The same for one of a node's shards, which share the limits on background work. */
+  public static Shard open(Setup setup, BackgroundWork background) throws IOException {
+    return new Shard(ShardDirectory.open(setup, background));
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.BackgroundWork.Kind;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.api.RemoteShard;
@@ -32,6 +34,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -58,14 +61,14 @@ final class ShardDirectory implements Closeable {
   /** Limit on blocks queued for unmapping; beyond it the closing thread unmaps the block itself. */
   private static final int UNMAPPINGS_MAX = 1024;
 
-  /** Scrubbing reads at the background rate divided by this. */
-  private static final int SCRUB_RATE_DIVISOR = 8;
-
   final Shard.Setup setup;
   final ShardState state;
   final PartStore store;
   final SnapshotDirectory snapshots;
+
+  /** For imports. */
   final PartBuilder builder;
+
   final BlockPuller puller;
   final BlockSweeper sweeper;
   final BlockKeeper keeper;
@@ -74,6 +77,8 @@ final class ShardDirectory implements Closeable {
   final SnapshotPull pull;
   final SnapshotTaker taker;
   final ServedFiles served;
+  final BackgroundWork background;
+  private final Closeable scrubDemand;
 
   /**
    * What a simulation replaces.
@@ -82,29 +87,41 @@ final class ShardDirectory implements Closeable {
    */
   record Machine(Disk disk, long chunkFileBytes, Executor unmapper, Pace building) {}
 
-  static ShardDirectory open(Shard.Setup setup) throws IOException {
+  static ShardDirectory open(Shard.Setup setup, BackgroundWork background) throws IOException {
     Executor unmapper = unmapper(setup.threadName());
     return open(
-        setup, new Machine(new LocalDisk(), HeadChunkFiles.FILE_BYTES, unmapper, Pace.UNBOUNDED));
+        setup,
+        new Machine(new LocalDisk(), HeadChunkFiles.FILE_BYTES, unmapper, Pace.UNBOUNDED),
+        background);
   }
 
   static ShardDirectory open(Shard.Setup setup, Machine machine) throws IOException {
+    return open(setup, machine, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()));
+  }
+
+  static ShardDirectory open(Shard.Setup setup, Machine machine, BackgroundWork background)
+      throws IOException {
     Path path = setup.path();
     Disk disk = machine.disk;
     SnapshotDirectory snapshots =
         SnapshotDirectory.open(path.resolve(SNAPSHOTS), setup.id(), disk, setup.isOutOfFiles());
-    PartStore store = openBlocks(path, disk, machine.unmapper);
+    LongAdder quarantined = new LongAdder();
+    PartStore store = openBlocks(path, disk, machine.unmapper, quarantined);
     try {
       ChunksHead chunks =
           new ChunksHead(disk, path.resolve(CHUNKS_HEAD), machine.chunkFileBytes, machine.unmapper);
-      return new ShardDirectory(setup, machine, snapshots, store, chunks);
+      ShardDirectory opened =
+          new ShardDirectory(setup, machine, snapshots, store, chunks, background);
+      opened.keeper.counts.quarantined.add(quarantined.sum());
+      return opened;
     } catch (IOException | RuntimeException | Error e) {
       store.close();
       throw e;
     }
   }
 
-  private static PartStore openBlocks(Path path, Disk disk, Executor unmapper) throws IOException {
+  private static PartStore openBlocks(
+      Path path, Disk disk, Executor unmapper, LongAdder quarantined) throws IOException {
     Path blocks = path.resolve(BLOCKS);
     if (disk.createIfMissing(blocks)) {
       disk.forceDirectory(path);
@@ -112,13 +129,15 @@ final class ShardDirectory implements Closeable {
     return PartStore.open(
         new BlockDirectory(blocks, disk),
         unmapper,
-        refused ->
-            LOG.error(
-                "failed to open block {}, so the node rebuilds or fetches it if it is still"
-                    + " needed; its files are in {}",
-                refused.ulid(),
-                refused.movedTo().map(Path::toString).orElse("its original directory"),
-                refused.reason()));
+        refused -> {
+          refused.movedTo().ifPresent(_ -> quarantined.increment());
+          LOG.error(
+              "failed to open block {}, so the node rebuilds or fetches it if it is still"
+                  + " needed; its files are in {}",
+              refused.ulid(),
+              refused.movedTo().map(Path::toString).orElse("its original directory"),
+              refused.reason());
+        });
   }
 
   /**
@@ -142,8 +161,10 @@ final class ShardDirectory implements Closeable {
       Machine machine,
       SnapshotDirectory snapshots,
       PartStore store,
-      ChunksHead chunks)
+      ChunksHead chunks,
+      BackgroundWork background)
       throws IOException {
+    this.background = background;
     this.setup = setup;
     this.state = LoadedSnapshot.newest(snapshots, store, chunks).state();
     this.store = store;
@@ -158,14 +179,28 @@ final class ShardDirectory implements Closeable {
     this.taker = new SnapshotTaker(state, store, snapshots, setup);
     this.served = new ServedFiles(snapshots, store, nanoTime);
     long rate = setup.policy().bytesPerSecond();
-    Compactor compactor = compactor(machine, limiter(rate));
-    this.builder = new PartBuilder(store, compactor, reading(rate), this::blockRangeMs);
-    this.keeper = new BlockKeeper(state, store, builder, this::fetch, setup.room(), nanoTime);
-    PartBuilder slow =
-        new PartBuilder(
-            store, compactor, reading(Math.max(1, rate / SCRUB_RATE_DIVISOR)), this::blockRangeMs);
-    this.scrubber = new BlockScrubber(state, store, slow, keeper);
+    this.builder = builder(machine, Kind.IMPORT);
+    this.keeper =
+        new BlockKeeper(
+            state,
+            store,
+            background,
+            kind -> builder(machine, kind),
+            reading(rate),
+            this::fetch,
+            setup.room(),
+            nanoTime);
+    this.scrubber = new BlockScrubber(state, store, background, keeper);
     this.missing = new MissingBlocks(state, store, snapshots, keeper, setup.room(), reading(rate));
+    this.scrubDemand = background.addScrubDemand(scrubber::demand);
+  }
+
+  private PartBuilder builder(Machine machine, Kind kind) {
+    return new PartBuilder(
+        store,
+        compactor(machine, background.writing(kind)),
+        background.reading(kind)::beforeRead,
+        this::blockRangeMs);
   }
 
   private long blockRangeMs() {
@@ -207,7 +242,8 @@ final class ShardDirectory implements Closeable {
 
   @Override
   public void close() throws IOException {
-    try (store) {
+    try (store;
+        scrubDemand) {
       state.close();
     }
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Piece;
@@ -86,6 +87,11 @@ public final class ShardFiles {
       throws IOException {
     return new BlockConverter(new LocalDisk(), encoding, Settings.BLOCK_RANGE_DEFAULT_MS, pace)
         .measure(block, scratch);
+  }
+
+  /** The limits that all shards of this node share. */
+  public BackgroundWork background() {
+    return directory.background;
   }
 
   /** The blocks of the manifest that this node can neither read nor rebuild. */

@@ -1,8 +1,11 @@
 package io.rafttsdb.node.admission;
 
+import io.rafttsdb.storage.api.BackgroundWork;
+
 /**
  * How the Java heap is divided: two Heads, since a follower that receives a snapshot holds its old
- * one too; a part for writes, the log and the JVM; and the rest for reads.
+ * one too; a part for writes, the log and the JVM; background jobs and cached tombstones; exemplars
+ * and metadata; and the rest for reads.
  *
  * <p>All reads share one {@link MemoryPool}, because limits per query don't keep a node alive: one
  * query of 3,000 series and 10,900 steps took 1 GiB, running out of memory ends the process, and
@@ -41,6 +44,19 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   /** The share of all pooled request buffers. */
   private static final int KEPT_BUFFERS_SHARE = 16;
 
+  /** A smaller heap runs the fewest background jobs. Some collectors report less than -Xmx256m. */
+  private static final long ALL_JOBS_HEAP_BYTES = 240L << 20;
+
+  /** One cut and one merge run at a time for this much heap. */
+  private static final long HEAP_BYTES_PER_MERGE = 2L << 30;
+
+  private static final int MERGES_MAX = 8;
+
+  /** The most that is kept free for background jobs that are not running. */
+  private static final int IDLE_JOBS_SHARE = 16;
+
+  private static final int TOMBSTONES_SHARE = 64;
+
   public static HeapPlan ofThisProcess(long headBytesMax) {
     return new HeapPlan(Runtime.getRuntime().maxMemory(), headBytesMax);
   }
@@ -66,10 +82,35 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
     return Math.min(heapBytes / OTHERS_SHARE, OTHERS_BYTES_MAX);
   }
 
-  /** Leaves room for the Heads to reach their limit, or to double during an install. */
-  public long readBytesMax(long headBytes) {
+  /** How many background jobs the node runs at once, however many shards it has. */
+  public int backgroundJobs() {
+    int merges = Math.clamp(heapBytes / HEAP_BYTES_PER_MERGE, 1, MERGES_MAX);
+    return heapBytes < ALL_JOBS_HEAP_BYTES
+        ? BackgroundWork.JOBS_MIN
+        : BackgroundWork.JOBS_OF_ALL_KINDS + 2 * (merges - 1);
+  }
+
+  public long backgroundBytesMax() {
+    return backgroundJobs() * BackgroundWork.JOB_BYTES;
+  }
+
+  /** The limit of the cached tombstones of all blocks. */
+  public long tombstoneBytesMax() {
+    return heapBytes / TOMBSTONES_SHARE;
+  }
+
+  /**
+   * Leaves room for the Heads to reach their limit, or to double during an install. A small heap
+   * lends reads a part of the background's share while no job needs it.
+   *
+   * @param attachmentBytes of exemplars and metadata
+   * @param jobBytes of the background jobs that are running
+   */
+  public long readBytesMax(long headBytes, long attachmentBytes, long jobBytes) {
+    long jobs = Math.max(jobBytes, Math.min(backgroundBytesMax(), heapBytes / IDLE_JOBS_SHARE));
     long heads = Math.max(headBytesMax, 2 * Math.min(headBytes, headBytesMax));
-    long left = heapBytes - heapBytes / COLLECTOR_SHARE - othersBytes() - heads;
+    long kept = heads + attachmentBytes + jobs + tombstoneBytesMax();
+    long left = heapBytes - heapBytes / COLLECTOR_SHARE - othersBytes() - kept;
     return Math.max(left, heapBytes / READS_SHARE_MIN);
   }
 

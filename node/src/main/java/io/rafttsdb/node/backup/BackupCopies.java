@@ -9,6 +9,7 @@ import io.rafttsdb.storage.BackupTurn.EarlierCopy;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.model.Ulid;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -58,6 +59,12 @@ public final class BackupCopies {
 
   /** Another writer's last heartbeat, and when this node first saw it. */
   private record Beat(FileTime time, long seenNanos) {}
+
+  /** Limits the conversions that run at once. */
+  @FunctionalInterface
+  interface Conversions {
+    Closeable begin() throws IOException;
+  }
 
   private record Copy(Path path, Instant time, BackupDescription description) {}
 
@@ -205,6 +212,12 @@ public final class BackupCopies {
     /** Copies a backup, reusing the blocks that the newest one in the directory already has. */
     public Path copy(byte[] description, BackupSource source, BackupEncoding encoding)
         throws IOException {
+      return copy(description, source, encoding, () -> () -> {});
+    }
+
+    Path copy(
+        byte[] description, BackupSource source, BackupEncoding encoding, Conversions conversions)
+        throws IOException {
       BackupDescription backup = BackupDescription.parse(description);
       if (!backup.clusterId().equals(cluster)) {
         throw new IOException(
@@ -228,7 +241,9 @@ public final class BackupCopies {
           turn.add(block, source, reusable.map(EarlierCopy::backup));
           blocks.add(block);
         } else {
-          turn.addConverted(block, source, reusable).ifPresent(blocks::add);
+          try (Closeable _ = conversions.begin()) {
+            turn.addConverted(block, source, reusable).ifPresent(blocks::add);
+          }
         }
       }
       byte[] described = converts ? backup.withBlocks(blocks).toBytes() : description;

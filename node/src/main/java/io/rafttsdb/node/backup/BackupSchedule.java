@@ -218,7 +218,9 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       Path staged = backups.stage();
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
-        Path copy = turn.copy(description, backups.sourceOf(staged), policy.encoding());
+        Path copy =
+            turn.copy(
+                description, backups.sourceOf(staged), policy.encoding(), backups::beginConversion);
         log.info("created backup {}; copied {} new bytes", copy, turn.copiedBytes());
       } finally {
         copiedBytes.addAndGet(turn.copiedBytes());

@@ -14,11 +14,14 @@ import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -94,6 +97,7 @@ public final class Backups {
   private final ShareWriter writer;
   private final InstantSource clock;
   private final RateLimiter limiter;
+  private final BackgroundWork background;
   private final Semaphore exclusive = new Semaphore(1);
 
   /** Of the staged backups that have any, by name. */
@@ -110,7 +114,6 @@ public final class Backups {
     WITHOUT_HEAD
   }
 
-  /** {@code bytesPerSecond} limits reading when a backup is copied elsewhere. */
   public Backups(
       Path data,
       ShardTable table,
@@ -118,7 +121,7 @@ public final class Backups {
       PeerClient peers,
       DiskGauge disk,
       InstantSource clock,
-      long bytesPerSecond) {
+      BackgroundWork background) {
     this.root = data.resolve(DIRECTORY);
     this.directory = ShardFiles.backups(root);
     this.staged = ShardFiles.backups(root.resolve(STAGED));
@@ -126,7 +129,18 @@ public final class Backups {
     this.jobs = jobs;
     this.writer = new ShareWriter(new ShardCommands(table, peers), disk);
     this.clock = clock;
-    this.limiter = new RateLimiter(bytesPerSecond, System::nanoTime);
+    this.limiter = background.reading(BackgroundWork.Kind.BACKUP);
+    this.background = background;
+  }
+
+  /** Waits for the memory to convert one block. */
+  Permit beginConversion() throws InterruptedIOException {
+    try {
+      return background.begin(BackgroundWork.Kind.BACKUP);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting to convert a block");
+    }
   }
 
   void beforeRead(long bytes) {
@@ -215,7 +229,7 @@ public final class Backups {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "this node is busy with another backup; try again");
     }
-    try {
+    try (Permit _ = beginConversion()) {
       return ShardFiles.sizeAs(
           encoding, block, Files.createDirectories(root.resolve(STAGED)), this::beforeRead);
     } finally {

@@ -8,6 +8,8 @@ import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.model.Ulid;
@@ -69,7 +71,11 @@ final class ShardImport {
           Kind.NOT_NOW,
           "timed out waiting for another import on this node; retry when it has finished");
     }
-    try (BlockImport foreign = ShardFiles.beginImport(directory, labels, files, pieces)) {
+    try (Permit _ =
+            files.isEmpty()
+                ? null
+                : files.getFirst().background().begin(BackgroundWork.Kind.IMPORT);
+        BlockImport foreign = ShardFiles.beginImport(directory, labels, files, pieces)) {
       Instant end = Instant.ofEpochMilli(foreign.endMs());
       if (end.isAfter(clock.instant().plus(AHEAD_MAX))) {
         throw new BackupFailure(

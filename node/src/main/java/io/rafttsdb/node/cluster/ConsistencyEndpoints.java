@@ -139,6 +139,8 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
             + report.read()
             + ",\"damaged\":"
             + report.damaged()
+            + ",\"readBytes\":"
+            + report.readBytes()
             + "}\n";
     return HttpReply.of(200, HttpReply.JSON, json.getBytes(UTF_8));
   }

@@ -102,6 +102,7 @@ public record StatusEndpoint(
           .with("blocks", blocks(shards).size())
           .with("bytesPerSample", bytesPerSample(shards))
           .with("agreedIndex", replica.agreedIndex())
+          .with("scrubbedMs", owners(shards).mapToLong(ShardReplica::scrubbedMs).min().orElse(0))
           .with("warning", warning(shards));
     }
     String version = StatusEndpoint.class.getPackage().getImplementationVersion();

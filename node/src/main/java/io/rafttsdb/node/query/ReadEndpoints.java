@@ -1,6 +1,5 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.admission.MemoryPool;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
@@ -26,6 +25,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** Wires up a node's read endpoints, and reports their metrics. */
@@ -54,11 +54,11 @@ public final class ReadEndpoints implements MetricSource {
       QueryPolicy policy,
       Duration slowThreshold,
       long cacheBytesMax,
-      HeapPlan heap) {
+      LongSupplier memoryBytes) {
     this(
         new Reads(
             Reads.Gate.of(table, locator, clock),
-            new MemoryPool(() -> readBytesMax(heap, table, cacheBytesMax)),
+            new MemoryPool(() -> readBytesMax(memoryBytes.getAsLong(), cacheBytesMax)),
             policy),
         clock,
         features,
@@ -81,13 +81,8 @@ public final class ReadEndpoints implements MetricSource {
   }
 
   /** The cache's size is subtracted from the read memory, up to half of it. */
-  private static long readBytesMax(HeapPlan heap, ShardTable table, long cacheBytesMax) {
-    long all = heap.readBytesMax(headBytes(table));
+  private static long readBytesMax(long all, long cacheBytesMax) {
     return all - Math.min(cacheBytesMax, all / 2);
-  }
-
-  private static long headBytes(ShardTable table) {
-    return table.localReplicas().stream().mapToLong(shard -> shard.storage().memoryBytes()).sum();
   }
 
   /** Helpers get half of the cores, so that queries can't starve the apply thread. */

@@ -12,6 +12,7 @@ import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.ReplicaLimits;
 import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.KeyValue;
 import java.nio.file.Path;
@@ -28,7 +29,8 @@ public record ReplicaSetups(
     ReplicaLimits limits,
     Identity.Joined joined,
     PeerTransport transport,
-    DiskRoom disk) {
+    DiskRoom disk,
+    BackgroundWork background) {
 
   /**
    * The replicas with which the node starts. It needs neither a majority nor the placement table.
@@ -86,7 +88,7 @@ public record ReplicaSetups(
             config.blockPolicy().ofOne(initialShards()),
             limits.ofOne(initialShards()),
             voters.isEmpty() ? FirstRole.LISTENER : FirstRole.VOTER);
-    return new ShardSetup(replica, peers, peers, disk);
+    return new ShardSetup(replica, peers, peers, disk, background);
   }
 
   Member self() {

@@ -23,16 +23,17 @@ final class HeapPlanTest {
     long heap = heapMiB * MIB;
     long head = HeapPlan.headBytesMaxOf(heap);
     HeapPlan plan = new HeapPlan(heap, head);
-    assertThat(2 * head + plan.othersBytes() + plan.readBytesMax(head)).isLessThanOrEqualTo(heap);
-    assertThat(head + plan.othersBytes() + plan.readBytesMax(0)).isLessThan(heap);
+    assertThat(2 * head + plan.othersBytes() + plan.readBytesMax(head, 0, 0))
+        .isLessThanOrEqualTo(heap);
+    assertThat(head + plan.othersBytes() + plan.readBytesMax(0, 0, 0)).isLessThan(heap);
   }
 
   @Test
   void readsGetTheMemoryThatHeadsDoNotUse() {
     HeapPlan plan = new HeapPlan(4096 * MIB, 1536 * MIB);
-    assertThat(plan.readBytesMax(100 * MIB)).isEqualTo(1536 * MIB);
-    assertThat(plan.readBytesMax(1000 * MIB)).isEqualTo(1072 * MIB);
-    assertThat(plan.readBytesMax(9000 * MIB)).isEqualTo(256 * MIB);
+    assertThat(plan.readBytesMax(100 * MIB, 0, 0)).isEqualTo(1360 * MIB);
+    assertThat(plan.readBytesMax(1000 * MIB, 0, 0)).isEqualTo(896 * MIB);
+    assertThat(plan.readBytesMax(9000 * MIB, 0, 0)).isEqualTo(256 * MIB);
   }
 
   @ParameterizedTest
@@ -54,5 +55,34 @@ final class HeapPlanTest {
   void keptBuffersFitIntoTheHeap(long heapMiB, int processors, int buffers) {
     HeapPlan plan = new HeapPlan(heapMiB * MIB, 16 * MIB);
     assertThat(plan.keptBuffers(processors, 12 * MIB)).isEqualTo(buffers);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"128, 3", "256, 5", "1024, 5", "4096, 7", "65536, 19"})
+  void allBackgroundJobsFitBesideTheRest(long heapMiB, int jobs) {
+    long heap = heapMiB * MIB;
+    HeapPlan plan = new HeapPlan(heap, HeapPlan.headBytesMaxOf(heap));
+    assertThat(plan.backgroundJobs()).isEqualTo(jobs);
+    long background = plan.backgroundBytesMax();
+    long kept = plan.headBytesMax() + plan.othersBytes() + plan.tombstoneBytesMax();
+    assertThat(kept + background + plan.readBytesMax(0, 0, background)).isLessThan(heap);
+  }
+
+  @Test
+  void aSmallHeapLendsReadsWhatNoJobUses() {
+    HeapPlan plan = new HeapPlan(128 * MIB, 32 * MIB);
+    assertThat(plan.readBytesMax(0, 0, 0)).isEqualTo(38 * MIB);
+    assertThat(plan.readBytesMax(0, 0, 32 * MIB)).isEqualTo(14 * MIB);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {10, 520, 1000, 5000, 50_000})
+  void theFormulaOfTheManualHasRoomForAllShares(long headMiB) {
+    long heap = (long) ((3.4 * headMiB + 0.8 * 1024) * MIB);
+    HeapPlan plan = new HeapPlan(heap, HeapPlan.headBytesMaxOf(heap));
+    long limit = headMiB * MIB * 10 / 7;
+    long background = plan.backgroundBytesMax() + plan.tombstoneBytesMax();
+    assertThat(plan.headBytesMax()).isGreaterThan(limit);
+    assertThat(2 * limit + plan.othersBytes() + background + 80 * MIB).isLessThan(heap / 8 * 7);
   }
 }

@@ -129,6 +129,9 @@ public final class LeaderDuties {
   /** The first command that is due. ULIDs are drawn only for that one. */
   private Optional<LogCommand> next(Settings settings) throws InterruptedException {
     Manifest manifest = storage.manifest();
+    if (blocks.isMerging()) {
+      overdue.extend();
+    }
     Set<Ulid> late = overdue.in(manifest);
     BlockVotes votes = votes(manifest);
     countSplit(manifest, votes);
@@ -308,7 +311,7 @@ public final class LeaderDuties {
 
     private static final Logger LOG = LoggerFactory.getLogger(OverdueCompactions.class);
 
-    /** Even the largest blocks take less on a healthy disk. */
+    /** Counted from when this node last worked on a merge, since one may take many hours. */
     static final Duration LIMIT = Duration.ofHours(1);
 
     private final LongSupplier nanoTime;
@@ -324,6 +327,11 @@ public final class LeaderDuties {
       overdue = Set.of();
     }
 
+    /** Restarts the time of those that are not overdue yet. */
+    void extend() {
+      seenNanos.keySet().retainAll(overdue);
+    }
+
     /** The ULIDs of the overdue results; call regularly while this node leads. */
     Set<Ulid> in(Manifest manifest) {
       long now = nanoTime.getAsLong();
@@ -334,8 +342,8 @@ public final class LeaderDuties {
       ordered.removeIf(each -> now - seenNanos.getOrDefault(each, now) < LIMIT.toNanos());
       for (Ulid each : ordered) {
         if (!overdue.contains(each) && !manifest.compaction(each).orElseThrow().isBuilt()) {
-          LOG.error(
-              "block {} was scheduled {} ago, but no majority has built it: search the"
+          LOG.warn(
+              "no majority has built block {}, and this node has not worked on it for {}: search the"
                   + " nodes' logs for it; other compactions continue",
               each,
               LIMIT);

@@ -86,4 +86,19 @@ class OverdueCompactionsTest {
     overdue.forget();
     assertThat(order()).isEmpty();
   }
+
+  @Test
+  void aMergeIsNotOverdueWhileThisNodeWorksOnIt() {
+    enterBlocks(6);
+    assertThat(order()).isNotEmpty();
+    for (int hour = 0; hour < 7; hour++) {
+      nanos += OverdueCompactions.LIMIT.toNanos();
+      overdue.extend();
+      assertThat(overdue.in(manifest)).isEmpty();
+    }
+    nanos += OverdueCompactions.LIMIT.toNanos();
+    assertThat(overdue.in(manifest)).hasSize(1);
+    overdue.extend();
+    assertThat(overdue.in(manifest)).as("while other merges run").hasSize(1);
+  }
 }

@@ -35,7 +35,10 @@ final class ExemplarBuffer {
   /** In an image, replaces the series number for a series that has not appeared yet. */
   private static final int NEW_SERIES = 0;
 
-  /** Per shard; the counterpart of Prometheus's storage.exemplars.exemplars-limit. */
+  /**
+   * For all shards that share it; the counterpart of Prometheus's
+   * storage.exemplars.exemplars-limit.
+   */
   static final int EXEMPLARS_MAX = 100_000;
 
   static final long BYTES_MAX = 64 << 20;
@@ -85,7 +88,13 @@ final class ExemplarBuffer {
     this.bytesMax = bytesMax;
   }
 
+  /** Within the whole limit, which is all that an image has to keep to. */
   Verdict add(Labels labels, Exemplar exemplar) {
+    return add(labels, exemplar, 1);
+  }
+
+  /** Storing an exemplar evicts all that exceeds the share of one among so many shards. */
+  Verdict add(Labels labels, Exemplar exemplar, int shards) {
     if (exemplar.isTooLong()) {
       return Verdict.TOO_LONG;
     }
@@ -104,7 +113,7 @@ final class ExemplarBuffer {
     kept.count++;
     put(new SeriesExemplar(kept.labels, exemplar));
     bytes += exemplarBytes(exemplar);
-    while (end - start > 1 && (end - start > countMax || bytes > bytesMax)) {
+    while (end - start > 1 && (end - start > countMax / shards || bytes > bytesMax / shards)) {
       dropOldest();
     }
     slice = null;

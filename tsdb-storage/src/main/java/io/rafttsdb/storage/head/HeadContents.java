@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
@@ -94,6 +95,15 @@ final class HeadContents {
     totals.setRangeMs(wanted.blockRangeMs());
     changed();
     return true;
+  }
+
+  /** Among how many shards the limit on exemplars is divided, like those on series. */
+  int exemplarSharers() {
+    Settings present = settings;
+    if (present == null || clusterVersion < ClusterVersions.LONG_HISTORY) {
+      return 1;
+    }
+    return manifest.piece().map(Piece::count).orElse(Math.max(1, present.ingest().shards()));
   }
 
   /** Stores metric metadata, and returns how many entries were rejected. */

@@ -1,25 +1,32 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.BackgroundWork.Kind;
+import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.file.Files;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,7 +37,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +52,11 @@ import org.slf4j.LoggerFactory;
  * queries, but needs a schedule that survives leader changes.
  *
  * <p>Keeps no durable state: a restarted node works out what is left to do, and verifies a block
- * before anything relies on it; the scrubber verifies the rest. Not thread-safe unless stated.
+ * before anything relies on it; the scrubber verifies the rest.
+ *
+ * <p>Cuts, merges and repairs have a step each, for one thread each, so that none waits for
+ * another. A step chooses and claims a block under the lock of this, and works on it without the
+ * lock.
  */
 public final class BlockKeeper {
 
@@ -55,7 +69,9 @@ public final class BlockKeeper {
 
   private final ShardState state;
   private final PartStore store;
-  private final PartBuilder builder;
+  private final BackgroundWork background;
+  private final Function<Kind, PartBuilder> builders;
+  private final LongConsumer beforeRead;
   private final BlockFetcher fetcher;
   private final DiskRoom room;
   private final LongSupplier nanoTime;
@@ -72,7 +88,14 @@ public final class BlockKeeper {
    */
   private final Set<Ulid> unbuildable = ConcurrentHashMap.newKeySet();
 
-  private final Map<Ulid, Long> retryAtNanos = new HashMap<>();
+  /** Certified blocks whose build failed, perhaps on unreadable input. A fetch is tried next. */
+  private final Set<Ulid> failedBuilds = ConcurrentHashMap.newKeySet();
+
+  /** The blocks that a step is working on. */
+  private final Set<Ulid> claimed = new HashSet<>();
+
+  private volatile boolean isMerging;
+  private final Map<Ulid, Long> retryAtNanos = new ConcurrentHashMap<>();
 
   private final Set<Ulid> postponed = new HashSet<>();
 
@@ -82,16 +105,21 @@ public final class BlockKeeper {
    */
   private final Map<Ulid, Long> forgottenAt = new HashMap<>();
 
+  /** {@code beforeRead} paces {@link #verify(ManifestPart)}. */
   public BlockKeeper(
       ShardState state,
       PartStore store,
-      PartBuilder builder,
+      BackgroundWork background,
+      Function<Kind, PartBuilder> builders,
+      LongConsumer beforeRead,
       BlockFetcher fetcher,
       DiskRoom room,
       LongSupplier nanoTime) {
     this.state = state;
     this.store = store;
-    this.builder = builder;
+    this.background = background;
+    this.builders = builders;
+    this.beforeRead = beforeRead;
     this.fetcher = fetcher;
     this.room = room;
     this.nanoTime = nanoTime;
@@ -104,54 +132,152 @@ public final class BlockKeeper {
     return Map.copyOf(pending);
   }
 
+  private enum Need {
+    CUT,
+    MERGE,
+    /** The merge of a block that is certified already. */
+    REBUILD,
+    /** A download or a checksum, which take only a buffer. */
+    REPAIR
+  }
+
+  private record Task(Ulid ulid, Need need, Work work) {}
+
   /**
-   * Does one unit of work and returns whether there was any. An interrupt leaves nothing half done.
+   * Does one unit of any work and returns whether there was any, for an owner with a single thread.
+   * In all steps, an interrupt leaves nothing half done.
    */
   public boolean step() throws InterruptedException {
+    return run(EnumSet.allOf(Need.class), Kind.MERGE);
+  }
+
+  /** Builds or checks the block of one immutable head. */
+  public boolean cutStep() throws InterruptedException {
+    Set<Need> needs = EnumSet.of(Need.CUT);
+    return next(needs).isPresent() && runInTurn(needs, Kind.CUT);
+  }
+
+  /** Builds or checks one block that is made of others. */
+  public boolean mergeStep() throws InterruptedException {
+    Set<Need> needs = EnumSet.of(Need.MERGE, Need.REBUILD);
+    isMerging = next(needs).isPresent();
+    try {
+      return isMerging && runInTurn(needs, Kind.MERGE);
+    } finally {
+      isMerging = false;
+    }
+  }
+
+  /**
+   * Fetches or verifies one certified block, or rebuilds one that would wait behind other merges.
+   * Its parents stand in for it only until the majority has merged it again.
+   */
+  public boolean repairStep() throws InterruptedException {
+    if (run(EnumSet.of(Need.REPAIR), Kind.REBUILD)) {
+      return true;
+    }
+    Set<Need> needs = EnumSet.of(Need.REBUILD);
+    Optional<Permit> permit =
+        isMerging && next(needs).isPresent() ? background.tryBegin(Kind.REBUILD) : Optional.empty();
+    if (permit.isEmpty()) {
+      return false;
+    }
+    try (Permit _ = permit.get()) {
+      return run(needs, Kind.REBUILD);
+    }
+  }
+
+  /** Whether a merge runs, or waits for those of other shards. Any thread. */
+  public boolean isMerging() {
+    return isMerging;
+  }
+
+  /** Chooses the task after the wait, during which the manifest and the free space change. */
+  private boolean runInTurn(Set<Need> needs, Kind kind) throws InterruptedException {
+    try (Permit _ = background.begin(kind)) {
+      return run(needs, kind);
+    }
+  }
+
+  private boolean run(Set<Need> needs, Kind kind) throws InterruptedException {
+    Optional<Task> task = claim(needs);
+    if (task.isEmpty()) {
+      return false;
+    }
+    try {
+      attempt(task.get(), builders.apply(kind));
+      return true;
+    } finally {
+      release(task.get());
+    }
+  }
+
+  private synchronized Optional<Task> claim(Set<Need> needs) {
+    Optional<Task> task = next(needs);
+    task.ifPresent(each -> claimed.add(each.ulid));
+    return task;
+  }
+
+  private synchronized void release(Task task) {
+    claimed.remove(task.ulid);
+  }
+
+  private synchronized Optional<Task> next(Set<Need> needs) {
     Manifest manifest = state.manifest();
-    for (ManifestPart part : manifest.parts()) {
-      if (isDue(part.ulid()) && reconcile(part)) {
-        return true;
-      }
+    Optional<Task> next =
+        Stream.concat(
+                manifest.parts().stream().filter(part -> isDue(part.ulid())).map(this::reconcile),
+                manifest.compactions().stream()
+                    .filter(ordered -> isDue(ordered.result()))
+                    .map(ordered -> reconcile(manifest, ordered)))
+            .flatMap(Optional::stream)
+            .filter(task -> needs.contains(task.need))
+            .findFirst();
+    if (next.isEmpty()) {
+      forgetOthers(manifest);
     }
-    for (OrderedCompaction ordered : manifest.compactions()) {
-      if (isDue(ordered.result()) && reconcile(manifest, ordered)) {
-        return true;
-      }
-    }
-    forgetOthers(manifest);
-    return false;
+    return next;
   }
 
   private boolean isDue(Ulid ulid) {
     Long atNanos = retryAtNanos.get(ulid);
-    return atNanos == null || nanoTime.getAsLong() - atNanos >= 0;
+    return !claimed.contains(ulid) && (atNanos == null || nanoTime.getAsLong() - atNanos >= 0);
   }
 
-  private boolean reconcile(ManifestPart part) throws InterruptedException {
+  private Optional<Task> reconcile(ManifestPart part) {
     Ulid ulid = part.ulid();
     BlockFacts found = known.get(ulid);
     if (store.has(ulid) && found == null) {
-      return needsVerification(part, state, store) && attempt(ulid, () -> check(ulid));
+      return needsVerification(part, state, store) ? Optional.of(checking(part)) : Optional.empty();
     }
     BlockFacts certified = part.facts();
     if (found == null || (certified != null && !store.has(ulid))) {
-      return hasRoomFor(part) && attempt(ulid, () -> make(part));
+      boolean awaitsParent = part.parents().stream().map(Parent::ulid).anyMatch(claimed::contains);
+      return !awaitsParent && hasRoomFor(part) ? Optional.of(making(part)) : Optional.empty();
     }
     if (certified == null) {
-      return false;
+      return Optional.empty();
     }
     if (!found.equals(certified)) {
       // The cached facts may be those of an earlier block of this name: only the disk can tell.
-      return attempt(
-          ulid,
-          () -> {
-            boolean _ = verify(part);
-          });
+      return Optional.of(checking(part));
     }
     forget(ulid);
     part.parents().forEach(parent -> forget(parent.ulid()));
-    return false;
+    return Optional.empty();
+  }
+
+  private Task checking(ManifestPart part) {
+    Ulid ulid = part.ulid();
+    if (!part.isBuilt()) {
+      return new Task(ulid, Need.CUT, builder -> check(ulid, builder));
+    }
+    return new Task(
+        ulid,
+        immutableHead(ulid).isPresent() ? Need.CUT : Need.REPAIR,
+        builder -> {
+          boolean _ = verify(part, builder.beforeRead());
+        });
   }
 
   private boolean hasRoomFor(ManifestPart part) {
@@ -202,36 +328,44 @@ public final class BlockKeeper {
         && (found == null ? !needsVerification(part, state, store) : found.equals(part.facts()));
   }
 
-  private void check(Ulid ulid) throws IOException {
+  private void check(Ulid ulid, PartBuilder builder) throws IOException {
     known.put(ulid, builder.factsOf(ulid));
   }
 
-  private void make(ManifestPart part) throws IOException, InterruptedException {
+  private Task making(ManifestPart part) {
+    Ulid ulid = part.ulid();
+    if (!unbuildable.contains(ulid) && !failedBuilds.contains(ulid)) {
+      Optional<ImmutableHead> head = immutableHead(ulid).or(() -> parentToBuild(part));
+      if (head.isPresent() || isRebuildable(part)) {
+        return new Task(
+            ulid, head.isPresent() ? Need.CUT : Need.REBUILD, builder -> make(part, head, builder));
+      }
+    }
+    return new Task(ulid, Need.REPAIR, _ -> fetch(part));
+  }
+
+  /**
+   * {@code head} is the part's own immutable head or a parent's; without one, the parents are
+   * merged.
+   */
+  private void make(ManifestPart part, Optional<ImmutableHead> head, PartBuilder builder)
+      throws IOException, InterruptedException {
     Ulid ulid = part.ulid();
     BlockFacts certified = part.facts();
-    Optional<ImmutableHead> immutableHead = immutableHead(ulid);
-    Optional<ImmutableHead> parent = parentToBuild(part);
     setAsideUnopened(ulid);
-    if (parent.isPresent()) {
-      setAsideUnopened(parent.get().range().ulid());
-    }
-    boolean canBuild = immutableHead.isPresent() || parent.isPresent() || isRebuildable(part);
-    if (canBuild && !unbuildable.contains(ulid)) {
-      try {
-        build(part, immutableHead, parent);
-      } catch (CorruptFile e) {
-        unbuildable.add(ulid);
+    try {
+      build(part, head, builder);
+    } catch (CorruptFile e) {
+      unbuildable.add(ulid);
+      throw e;
+    } catch (ClosedByInterruptException e) {
+      throw e;
+    } catch (IOException e) {
+      if (certified == null) {
         throw e;
-      } catch (ClosedByInterruptException e) {
-        throw e;
-      } catch (IOException e) { // its input may be unreadable
-        if (!fetched(part)) {
-          throw e;
-        }
       }
-    } else if (!fetched(part)) {
-      throw new MissingBlock(
-          ulid, "the block cannot be built on this node, and fetching it from other nodes failed");
+      LOG.warn("building block {} failed; trying to fetch it from another node", ulid, e);
+      failedBuilds.add(ulid);
     }
     BlockFacts found = known.get(ulid);
     if (certified != null && found != null && !certified.equals(found) && !store.has(ulid)) {
@@ -239,17 +373,19 @@ public final class BlockKeeper {
     }
   }
 
-  private boolean fetched(ManifestPart part) throws IOException, InterruptedException {
+  private void fetch(ManifestPart part) throws IOException, InterruptedException {
     Ulid ulid = part.ulid();
     BlockFacts certified = part.facts();
+    failedBuilds.remove(ulid);
+    setAsideUnopened(ulid);
     if (certified == null || !fetcher.fetch(ulid, certified)) {
-      return false;
+      throw new MissingBlock(
+          ulid, "the block cannot be built on this node, and fetching it from other nodes failed");
     }
     known.put(ulid, certified);
     unbuildable.remove(ulid);
     counts.fetched.increment();
     LOG.info("block {} was fetched from another node", ulid);
-    return true;
   }
 
   /** Quarantines a block directory that could not be opened, to make way for a good copy. */
@@ -261,15 +397,15 @@ public final class BlockKeeper {
     }
   }
 
-  private void build(
-      ManifestPart part, Optional<ImmutableHead> immutableHead, Optional<ImmutableHead> parent)
+  private void build(ManifestPart part, Optional<ImmutableHead> head, PartBuilder builder)
       throws IOException, InterruptedException {
-    if (immutableHead.isPresent()) {
-      built(part.ulid(), builder.build(immutableHead.get()));
-    } else if (parent.isPresent()) {
-      builder.build(parent.get());
-    } else {
+    if (head.isEmpty()) {
       built(part.ulid(), builder.rebuild(part));
+    } else if (head.get().range().ulid().equals(part.ulid())) {
+      built(part.ulid(), builder.build(head.get()));
+    } else {
+      setAsideUnopened(head.get().range().ulid());
+      builder.build(head.get());
     }
   }
 
@@ -300,65 +436,80 @@ public final class BlockKeeper {
    * Returns whether it is here and intact. Any thread.
    */
   public boolean verify(ManifestPart part) throws IOException {
-    Ulid ulid = part.ulid();
+    return verify(part, beforeRead);
+  }
+
+  /** The majority has verified these bytes, so their checksum is enough, and takes no permit. */
+  boolean verify(ManifestPart part, LongConsumer pace) throws IOException {
     BlockFacts certified = part.facts();
-    if (certified == null || !store.has(ulid)) {
+    Block block = store.instance(part.ulid()).orElse(null);
+    if (certified == null || block == null) {
       return false;
     }
+    Digest found;
     try {
-      BlockFacts found = builder.factsOf(ulid);
-      if (found.equals(certified)) {
-        known.put(ulid, found);
-        return true;
-      }
-      setAsideDiffering(ulid, found, certified);
-    } catch (CorruptFile e) {
-      LOG.error("block {} is damaged", ulid, e);
-      setAsideDamaged(e);
+      var _ = Tombstones.read(block.directory().resolve(Block.TOMBSTONES));
+      found = BlockFiles.checksum(block.directory(), pace);
     } catch (NoSuchFileException e) {
-      LOG.error("a file of block {} is missing", ulid, e);
-      known.remove(ulid);
-      if (Files.exists(store.directory().of(ulid))) {
-        counts.quarantined.increment();
-        store.quarantine(ulid, "incomplete");
-      } else {
-        store.remove(ulid);
-      }
+      setAside(block, "incomplete", e.toString(), counts.quarantined);
+      return false;
+    } catch (ClosedByInterruptException | FileSystemException e) {
+      throw e; // the latter means that a file was not opened, perhaps for lack of descriptors
+    } catch (IOException e) {
+      setAside(block, "corrupt", e.toString(), counts.quarantined);
+      return false;
+    }
+    if (found.equals(certified.checksum())) {
+      known.put(part.ulid(), certified);
+      return true;
+    }
+    String problem = "its checksum is " + found + ", but a majority has " + certified.checksum();
+    BlockFacts built = known.get(part.ulid());
+    if (built != null && built.checksum().equals(found)) {
+      unbuildable.add(part.ulid());
+      setAside(block, "differs", problem, counts.differing);
+    } else {
+      setAside(block, "corrupt", problem, counts.quarantined);
     }
     return false;
   }
 
-  /** Quarantines a block that differs from the majority's, so that it is fetched. Any thread. */
-  void setAsideDiffering(Ulid ulid, BlockFacts found, BlockFacts certified) throws IOException {
-    LOG.error(
-        "block {} differs from the copy on a majority of the nodes: {}, expected"
-            + " {}; quarantining it and fetching it from another node",
-        ulid,
-        found,
-        certified);
-    counts.differing.increment();
-    unbuildable.add(ulid);
-    known.remove(ulid);
-    store.quarantine(ulid, "differs");
+  /** A block that was deleted or replaced while it was read is not damaged. */
+  private void setAside(Block block, String reason, String problem, LongAdder count)
+      throws IOException {
+    Ulid ulid = block.meta().ulid();
+    if (store.quarantine(block, reason)) {
+      known.remove(ulid);
+      count.increment();
+      LOG.error(
+          "block {} is damaged and was quarantined; the node will rebuild or fetch it: {}",
+          ulid,
+          problem);
+    }
   }
 
-  private boolean reconcile(Manifest manifest, OrderedCompaction ordered)
-      throws InterruptedException {
+  private Optional<Task> reconcile(Manifest manifest, OrderedCompaction ordered) {
     Ulid result = ordered.result();
     if (known.containsKey(result)) {
-      return false;
+      return Optional.empty();
     }
     if (store.has(result)) {
-      return attempt(result, () -> check(result));
+      return Optional.of(new Task(result, Need.MERGE, builder -> check(result, builder)));
     }
-    return ordered.sources().stream().allMatch(store::has)
-        && hasRoomForMerge(result, bytesToBuild(manifest, ordered))
-        && attempt(
+    boolean hasSources =
+        ordered.sources().stream()
+            .allMatch(source -> manifest.part(source).filter(this::isVerified).isPresent());
+    if (!hasSources || !hasRoomForMerge(result, bytesToBuild(manifest, ordered))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Task(
             result,
-            () -> {
+            Need.MERGE,
+            builder -> {
               setAsideUnopened(result);
               built(result, builder.build(manifest, ordered));
-            });
+            }));
   }
 
   /**
@@ -429,6 +580,7 @@ public final class BlockKeeper {
     known.keySet().retainAll(named);
     retryAtNanos.keySet().retainAll(named);
     unbuildable.retainAll(named);
+    failedBuilds.retainAll(named);
     postponed.retainAll(named);
     forgottenAt.keySet().removeIf(ulid -> immutableHead(ulid).isEmpty());
   }
@@ -436,14 +588,14 @@ public final class BlockKeeper {
   /** Work that may fail on disk or network errors, and is then retried later. */
   @FunctionalInterface
   private interface Work {
-    void run() throws IOException, InterruptedException;
+    void run(PartBuilder builder) throws IOException, InterruptedException;
   }
 
-  private boolean attempt(Ulid ulid, Work work) throws InterruptedException {
+  private void attempt(Task task, PartBuilder builder) throws InterruptedException {
+    Ulid ulid = task.ulid;
     try {
-      work.run();
+      task.work.run(builder);
       retryAtNanos.remove(ulid);
-      return true;
     } catch (ClosedByInterruptException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedException("interrupted while building or fetching block " + ulid);
@@ -453,7 +605,6 @@ public final class BlockKeeper {
     } catch (IOException | MissingBlock e) {
       failed(ulid, e);
     }
-    return true;
   }
 
   private void failed(Ulid ulid, Exception problem) {
@@ -464,7 +615,7 @@ public final class BlockKeeper {
   }
 
   /** Quarantines the block with the damaged file, so that it is fetched again. Any thread. */
-  void setAsideDamaged(CorruptFile problem) {
+  private void setAsideDamaged(CorruptFile problem) {
     try {
       for (Ulid ulid : store.directory().list()) {
         if (problem.path().startsWith(store.directory().of(ulid))) {

@@ -196,8 +196,8 @@ public final class BlockPuller {
       throws IOException, InterruptedException {
     IOException wrong;
     try {
-      BlockFacts found = BlockFiles.verify(partial, beforeRead);
-      if (found.checksum().equals(checksum)) {
+      Digest found = checksumOf(partial);
+      if (found.equals(checksum)) {
         return;
       }
       wrong =
@@ -206,7 +206,7 @@ public final class BlockPuller {
                   Locale.ROOT,
                   "the downloaded block (last source: %s) has checksum %s, expected %s",
                   peer.name(),
-                  found.checksum(),
+                  found,
                   checksum));
     } catch (IOException e) {
       wrong = e;

@@ -1,9 +1,14 @@
 package io.rafttsdb.storage.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.BackgroundWork.Kind;
+import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.Settings;
@@ -13,6 +18,7 @@ import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
@@ -20,6 +26,7 @@ import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -27,11 +34,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a node does about one immutable head: builds it, and where it can't, fetches it. */
 class BlockKeeperTest {
@@ -67,6 +80,11 @@ class BlockKeeperTest {
         }
       };
   private long nowNanos;
+  private final BackgroundWork background =
+      BackgroundWork.ofOneShard(BlockPolicy.DEFAULT, System::nanoTime);
+
+  /** Merges and downloads wait here while a test has taken the permit. */
+  private final Semaphore gate = new Semaphore(1);
 
   @BeforeEach
   void cutAPart() throws IOException {
@@ -103,7 +121,25 @@ class BlockKeeperTest {
 
   private BlockKeeper keeper(PartBuilder by) {
     return new BlockKeeper(
-        state, store, by, (ulid, facts) -> !asked.add(ulid), room, () -> nowNanos);
+        state,
+        store,
+        background,
+        kind ->
+            kind == Kind.MERGE
+                ? new PartBuilder(store, by.compactor(), _ -> passGate(), by.blockRangeMs())
+                : by,
+        _ -> {},
+        (ulid, _) -> {
+          passGate();
+          return !asked.add(ulid);
+        },
+        room,
+        () -> nowNanos);
+  }
+
+  private void passGate() {
+    gate.acquireUninterruptibly();
+    gate.release();
   }
 
   @AfterEach
@@ -268,7 +304,7 @@ class BlockKeeperTest {
     Files.delete(index);
     Files.createDirectory(index);
 
-    assertThat(new BlockScrubber(state, store, builder, keeper).step()).isTrue();
+    assertThat(new BlockScrubber(state, store, background, keeper).step()).isTrue();
     assertThat(store.has(PART)).isFalse();
     assertThat(keeper.counts.quarantined.sum()).isEqualTo(1);
     assertThat(keeper.step()).isTrue();
@@ -284,5 +320,137 @@ class BlockKeeperTest {
     keeper = keeper(builder(directory.resolve("nowhere")));
     workUntilNothingIsLeft();
     assertThat(asked).containsExactly(merged);
+  }
+
+  private static FutureTask<Boolean> start(Callable<Boolean> step) {
+    FutureTask<Boolean> task = new FutureTask<>(step);
+    Thread _ = Thread.ofPlatform().daemon().start(task);
+    return task;
+  }
+
+  private void assertACutIsBuiltDuring(Callable<Boolean> step) throws Exception {
+    gate.acquire();
+    FutureTask<Boolean> slow = start(step);
+    await().until(gate::hasQueuedThreads);
+    Ulid third = new Ulid(1, 5);
+    append(5 * RANGE_MS);
+    assertThat(tsdb.cut(4 * RANGE_MS, third)).isInstanceOf(CutResult.Done.class);
+    tsdb.publish(1010);
+    assertThat(start(keeper::cutStep).get(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(tsdb.built(third, builtFacts(third))).isInstanceOf(ManifestChange.Accepted.class);
+    tsdb.publish(1011);
+    assertThat(keeper.cutStep()).isFalse();
+    tsdb.publish(1012);
+    assertThat(state.published().parts()).isEmpty();
+    assertThat(keeper.step()).as("no block is worked on twice").isFalse();
+    gate.release();
+    assertThat(slow.get()).isTrue();
+  }
+
+  @Test
+  void aCutDoesNotWaitForAMerge() throws Exception {
+    orderMerge(new Ulid(1, 4));
+    assertThat(keeper.cutStep()).isFalse();
+    assertACutIsBuiltDuring(keeper::mergeStep);
+    assertThat(keeper.pendingFacts()).containsOnlyKeys(new Ulid(1, 4));
+  }
+
+  @Test
+  void aCutDoesNotWaitForADownload() throws Exception {
+    ManifestPart _ = certified();
+    store.remove(PART);
+    assertThat(keeper.cutStep()).isFalse();
+    assertACutIsBuiltDuring(keeper::repairStep);
+    assertThat(asked).containsExactly(PART);
+  }
+
+  @Test
+  void aMergeWaitsForThatOfAnotherShardUntilAMajorityHasBuiltIt() throws Exception {
+    Ulid merged = new Ulid(1, 4);
+    orderMerge(merged);
+    BlockFacts facts = builder.build(tsdb.manifest(), tsdb.manifest().compactions().getFirst());
+    store.remove(merged);
+    FutureTask<Boolean> queued;
+    try (Permit _ = background.begin(Kind.MERGE)) {
+      queued = start(keeper::mergeStep);
+      await().until(() -> background.waiting(Kind.MERGE) == 1);
+      assertThat(keeper.isMerging()).isTrue();
+      assertThat(keeper.repairStep()).isFalse();
+      assertThat(tsdb.built(merged, facts)).isInstanceOf(ManifestChange.Accepted.class);
+      tsdb.publish(1004);
+      assertThat(keeper.repairStep()).isTrue();
+      assertThat(store.has(merged)).isTrue();
+    }
+    assertThat(queued.get()).isFalse();
+    assertThat(keeper.isMerging()).isFalse();
+    assertThat(background.memoryBytes()).isZero();
+  }
+
+  @Test
+  void aMergeWaitsUntilItsSourcesAreVerified() throws Exception {
+    orderMerge(new Ulid(1, 4));
+    keeper = keeper(builder); // as after a restart
+    assertThat(keeper.mergeStep()).isFalse();
+    assertThat(keeper.cutStep()).isTrue();
+    assertThat(keeper.mergeStep()).isTrue();
+  }
+
+  private ManifestPart certified() throws InterruptedException {
+    workUntilNothingIsLeft();
+    certify(builtFacts(PART));
+    workUntilNothingIsLeft();
+    tsdb.publish(1002);
+    return tsdb.manifest().part(PART).orElseThrow();
+  }
+
+  @Test
+  void theScrubReadsABlockOnceAtARateThatFollowsItsSize() throws Exception {
+    long bytes = certified().sizeBytes();
+    BlockScrubber scrubber = new BlockScrubber(state, store, background, keeper);
+    long _ = scrubber.ask();
+    assertThat(scrubber.step()).isTrue();
+    assertThat(scrubber.demand()).isInfinite();
+    assertThat(scrubber.step()).isFalse();
+    assertThat(scrubber.demand()).isEqualTo((double) bytes / BlockScrubber.ROUND.toSeconds());
+    assertThat(scrubber.readBytes.sum()).isEqualTo(bytes);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"index", "chunks/000001", "meta.json", "tombstones"})
+  void theScrubFindsDamageInEveryFile(String name) throws Exception {
+    Path file = store.directory().of(certified().ulid()).resolve(name);
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[0] ^= 1;
+    Files.write(file, bytes, StandardOpenOption.WRITE);
+    assertTheScrubFindsDamage();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"index", "chunks/000001", "chunks", "tombstones", ""})
+  void theScrubFindsMissingFiles(String name) throws Exception {
+    new LocalDisk().delete(store.directory().of(certified().ulid()).resolve(name));
+    assertTheScrubFindsDamage();
+  }
+
+  private void assertTheScrubFindsDamage() throws InterruptedException {
+    assertThat(new BlockScrubber(state, store, background, keeper).step()).isTrue();
+    assertThat(store.has(PART)).isFalse();
+    assertThat(keeper.counts.quarantined.sum()).isEqualTo(1);
+  }
+
+  @Test
+  void aBlockThatIsDeletedWhileItIsReadIsNotDamaged() throws Exception {
+    boolean isHere =
+        keeper.verify(
+            certified(),
+            _ -> {
+              try {
+                store.remove(PART);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
+    assertThat(isHere).isFalse();
+    assertThat(keeper.counts.quarantined.sum()).isZero();
   }
 }

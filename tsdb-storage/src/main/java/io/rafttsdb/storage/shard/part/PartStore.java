@@ -70,6 +70,11 @@ public final class PartStore implements Blocks, Closeable {
     return blocks.containsKey(ulid);
   }
 
+  /** Names the present copy of a block for {@link #quarantine(Block, String)}; not for reading. */
+  public Optional<Block> instance(Ulid ulid) {
+    return Optional.ofNullable(blocks.get(ulid));
+  }
+
   @Override
   public Optional<Lease> acquire(Ulid ulid) {
     Block block = blocks.get(ulid);
@@ -247,7 +252,7 @@ public final class PartStore implements Blocks, Closeable {
         return false;
       }
       block.close();
-      directory.quarantine(ulid, reason);
+      var _ = quarantineUnopened(ulid, reason); // its directory may be gone
       return true;
     }
   }

@@ -1,0 +1,73 @@
+package io.rafttsdb.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Seal;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.model.Exemplar;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ExemplarShareTest {
+
+  @TempDir private Path root;
+
+  private static int write(BlockShard shard, int from, int count) {
+    SampleBatch.Builder batch =
+        new SampleBatch.Builder().series(Labels.of("__name__", "m")).sample(from, 0);
+    for (int i = 0; i < count; i++) {
+      batch.exemplar(new Exemplar(Labels.EMPTY, from + i, 0));
+    }
+    var _ = shard.entry(tsdb -> tsdb.append(batch.build()));
+    return shard.tsdb().attachmentStats().exemplarCount();
+  }
+
+  @Test
+  void theLimitIsDividedAfterTheUpgradeAndARestartDecidesTheSame() throws IOException {
+    Settings settings =
+        new Settings(BlockShard.RANGE_MS, 0)
+            .with(IngestSettings.DEFAULT.with(Map.of(IngestSettings.SHARDS, "16")));
+    String hash;
+    try (BlockShard shard = BlockShard.open(root)) {
+      shard.raiseVersionTo(ClusterVersions.SCALE_OUT);
+      var _ = shard.entry(tsdb -> tsdb.configure(settings));
+      assertThat(write(shard, 0, 7000)).isEqualTo(7000);
+      shard.raiseVersionTo(ClusterVersions.LONG_HISTORY);
+      var _ = shard.snapshot();
+      assertThat(write(shard, 7000, 1)).isEqualTo(6250);
+      hash = shard.stateHash();
+    }
+    try (BlockShard shard = BlockShard.open(root)) {
+      assertThat(shard.tsdb().attachmentStats().exemplarCount()).isEqualTo(7000);
+      assertThat(write(shard, 7000, 1)).isEqualTo(6250);
+      assertThat(shard.stateHash()).isEqualTo(hash);
+    }
+  }
+
+  @Test
+  void aChildKeepsTheShareOfItsPiece() throws IOException {
+    Seal seal = new Seal(Piece.WHOLE, List.of(1, 2, 3, 4));
+    int owner =
+        seal.children().stream()
+            .filter(each -> seal.pieceOf(each).contains(Labels.of("__name__", "m")))
+            .findFirst()
+            .orElseThrow();
+    try (BlockShard parent = BlockShard.open(root.resolve("parent"))) {
+      parent.raiseVersionTo(ClusterVersions.LONG_HISTORY);
+      assertThat(write(parent, 0, 26_000)).isEqualTo(26_000);
+      assertThat(parent.seal(seal)).isEmpty();
+      try (BlockShard child = parent.child(seal, owner)) {
+        assertThat(write(child, 26_000, 1)).isEqualTo(25_000);
+      }
+    }
+  }
+}
