@@ -59,6 +59,12 @@ final class ScaleOutCommand implements Callable<Integer> {
       description = "Split even if a node's Head would then be too full for new series.")
   private boolean isForced;
 
+  @Option(
+      names = "--accept-loss",
+      description =
+          "Split even if the blocks may outgrow retention_size, which deletes the oldest.")
+  private boolean acceptsLoss;
+
   @Option(names = "--cancel", description = "Stop the scale-out in progress.")
   private boolean cancels;
 
@@ -138,6 +144,9 @@ final class ScaleOutCommand implements Callable<Integer> {
     if (plan.has("forecast")) {
       showForecast(plan.list("forecast", each -> each));
     }
+    if (plan.has("retention") && !plan.object("retention").text("warning").isEmpty()) {
+      cluster.say("Warning: " + plan.object("retention").text("warning") + ".");
+    }
     cluster.say("During a pause senders get 503 and retry. Queries and alerts continue.");
     cluster.say("Shards can't be merged again.");
   }
@@ -180,6 +189,9 @@ final class ScaleOutCommand implements Callable<Integer> {
       // Only on demand, since a node of release 0.2 rejects the parameter.
       if (isForced && answer.statusCode() == 409 && answer.body().contains("force=true")) {
         answer = request.with("force", true).send();
+      }
+      if (acceptsLoss && answer.statusCode() == 409 && answer.body().contains("accept_loss=true")) {
+        answer = request.with("accept_loss", true).send();
       }
       String text = answer.body().strip();
       switch (answer.statusCode()) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import java.time.Instant;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.MembersReport.Line;
 import io.rafttsdb.node.text.JsonObject;
@@ -86,6 +87,11 @@ final class StatusCommand implements Callable<Integer> {
     if (!scrubs.isEmpty()) {
       out.flush();
       command.commandLine().getErr().println("Last full scrub: " + String.join(", ", scrubs));
+    }
+    String beginningMs = own.get("beginningMs");
+    if (beginningMs != null) {
+      out.flush();
+      command.commandLine().getErr().println("History begins at " + Instant.ofEpochMilli(Long.parseLong(beginningMs)) + ".");
     }
     if (report.members().size() == 1) {
       out.flush();

@@ -60,6 +60,7 @@ import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.query.AdminEndpoints;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.query.ServerStatusEndpoints;
+import io.rafttsdb.node.read.RetentionLoop;
 import io.rafttsdb.node.read.ShardLocator;
 import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.replica.ReplicaReports;
@@ -151,6 +152,7 @@ public final class Node implements AutoCloseable {
   private final ShardMembershipReconciler shardMembers;
   private final PlacementMetrics placementMetrics;
   private final PlannerLoop planner;
+  private final RetentionLoop retention;
   private final SplitCoordinator splits;
   private final Router router;
   private final HttpServer server;
@@ -257,6 +259,8 @@ public final class Node implements AutoCloseable {
             store,
             peers,
             new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts));
+    UlidSource names = new UlidSource(clock, random, clockGauge::isTrusted);
+    this.retention = new RetentionLoop(table, transport, names::trustedNowMs);
     this.replicaReports = new ReplicaReports(table, disk, head, config.zone());
     this.metrics = metrics();
 
@@ -269,7 +273,7 @@ public final class Node implements AutoCloseable {
             table,
             transport,
             new RaftLifecycle.Resources(
-                new UlidSource(clock, random, clockGauge::isTrusted),
+                names,
                 disk,
                 shares.background(),
                 replicaReports,
@@ -371,6 +375,7 @@ public final class Node implements AutoCloseable {
       node.starts.start();
       node.shardMembers.start();
       node.planner.start();
+      node.retention.start();
       node.raft.start();
       node.backupSchedule.start();
       node.rules.start();
@@ -577,6 +582,7 @@ public final class Node implements AutoCloseable {
     cpu.close();
     shardMembers.close();
     planner.close();
+    retention.close();
     SelfMonitor self = selfMonitor;
     if (self != null) {
       self.close();

@@ -1,5 +1,7 @@
 package io.rafttsdb.command;
 
+import io.rafttsdb.storage.manifest.Beginning;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.command.ByteReader.Decoder;
 import io.rafttsdb.command.ByteReader.MalformedBytes;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -53,6 +55,7 @@ public final class CommandCodec {
   private static final int KIND_SEAL = 16;
   private static final int KIND_UNSEAL = 17;
   private static final int KIND_RELEASE = 18;
+  private static final int KIND_RETAIN = 19;
 
   private static final int KEY_GOES = 0;
   private static final int KEY_HAS_VALUE = 1;
@@ -159,6 +162,11 @@ public final class CommandCodec {
           encoded(KIND_COMMIT, out -> encode(transaction, out));
       case LogCommand.SealShard(Seal seal) -> encoded(KIND_SEAL, out -> encode(seal, out));
       case LogCommand.UnsealShard(Seal seal) -> encoded(KIND_UNSEAL, out -> encode(seal, out));
+      case LogCommand.Retain(RetentionStep(Beginning.Step step, long upToMs)) -> encoded(KIND_RETAIN, out -> {
+ out.signed(step.number());
+ out.signed(step.upToMs());
+ out.signed(upToMs);
+});
       case LogCommand.ReleaseShard _ -> encoded(KIND_RELEASE, _ -> {});
       case LogCommand.Malformed(String reason) ->
           throw new IllegalArgumentException("a malformed command can't be encoded: " + reason);
@@ -296,10 +304,11 @@ public final class CommandCodec {
             case KIND_COMMIT -> new LogCommand.Commit(transaction(in));
             case KIND_SPLIT -> valid("split: ", () -> split(in));
             case KIND_EXPIRE -> valid("expiry: ", () -> expire(in));
+case KIND_RETAIN -> valid("retention: ", () -> retain(in));
             case KIND_SEAL -> new LogCommand.SealShard(seal(in));
             case KIND_UNSEAL -> new LogCommand.UnsealShard(seal(in));
             case KIND_RELEASE -> new LogCommand.ReleaseShard();
-            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_RELEASE);
+            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_RETAIN);
           };
       in.expectEnd("the entry");
       return command;
@@ -423,6 +432,10 @@ public final class CommandCodec {
   private static LogCommand expire(ByteReader in) throws MalformedBytes, UnknownFormat {
     return new LogCommand.Expire(
         new Expiry(RetentionFilter.decode(in.text()), in.signed(), in.signed(), ulids(in)));
+  }
+
+  private static LogCommand retain(ByteReader in) throws MalformedBytes {
+    return new LogCommand.Retain(new RetentionStep(new Beginning.Step(in.signed(), in.signed()), in.signed()));
   }
 
   private static Seal seal(ByteReader in) throws MalformedBytes, UnknownFormat {

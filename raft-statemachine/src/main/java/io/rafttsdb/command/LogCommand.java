@@ -1,5 +1,6 @@
 package io.rafttsdb.command;
 
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
@@ -92,6 +93,9 @@ public sealed interface LogCommand {
 
   /** One step of a retention filter; from {@link ClusterVersions#HISTORY} on. */
   record Expire(Expiry expiry) implements LogCommand {}
+
+  /** One step of the retention of several shards; from {@link ClusterVersions#LONG_HISTORY} on. */
+  record Retain(RetentionStep step) implements LogCommand {}
 
   /** Raises the cluster version by one, once every member supports it. */
   record ClusterVersion(int version) implements LogCommand {

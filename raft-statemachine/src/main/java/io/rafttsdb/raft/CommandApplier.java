@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
@@ -136,6 +137,7 @@ final class CommandApplier {
           reported(index, command, result(tsdb.drop(ulids)));
       case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
           reported(index, command, result(tsdb.delete(matchers, minMs, maxMs)));
+case LogCommand.Retain(RetentionStep step) -> reported(index, command, result(tsdb.retain(step)));
       case LogCommand.Expire(Expiry expiry) ->
           reported(index, command, result(tsdb.expire(expiry)));
       case LogCommand.ClusterVersion(int version) ->

@@ -65,6 +65,7 @@ final class CommandText {
       case LogCommand.Delete(var matchers, long minMs, long maxMs) ->
           new Action(
               "delete", "deleted", "the samples of {" + list(matchers) + "} " + span(minMs, maxMs));
+case LogCommand.Retain(var step) -> new Action("delete", "deleted", "the samples before " + time(step.upToMs()) + " for the cluster's retention");
       case LogCommand.Expire(var expiry) ->
           new Action(
               "delete",

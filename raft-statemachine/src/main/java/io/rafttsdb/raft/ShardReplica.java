@@ -8,6 +8,7 @@ import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.raft.duty.RetentionDuty;
 import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.raft.ratis.PeerWatch;
@@ -561,6 +562,10 @@ public final class ShardReplica implements AutoCloseable {
     if (wanted) {
       leading.endRest();
     }
+  }
+
+  public RetentionDuty retention() {
+    return leaderDuties.retention();
   }
 
   /** Whether this shard may get settings now, be it its first ones. */

@@ -1,5 +1,6 @@
 package io.rafttsdb.command;
 
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,10 +17,12 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.storage.api.Transaction.Condition;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.Exemplar;
@@ -553,6 +556,21 @@ class CommandCodecTest {
     assertThat(CommandCodec.encode(command)).isEqualTo(entry);
     assertThat(CommandCodec.decode(entry)).isEqualTo(command);
     entry[3] = 'x';
+    assertThat(CommandCodec.decode(entry)).isInstanceOf(LogCommand.Malformed.class);
+  }
+
+  @Test void sparedBlocksHaveAFixedForm() throws UnknownFormat {
+LogCommand command = new LogCommand.Spare(new SparedBlocks(7, List.of(new Ulid(2, 3))));
+byte[] entry = {1, 20, 7, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3};
+assertThat(CommandCodec.encode(command)).isEqualTo(entry); assertThat(CommandCodec.decode(entry)).isEqualTo(command); }
+
+@Test
+  void aStepOfTheClustersRetentionHasAFixedForm() throws UnknownFormat {
+    LogCommand command = new LogCommand.Retain(new RetentionStep(new Beginning.Step(1, 3), 2));
+    byte[] entry = {1, 19, 2, 6, 4};
+    assertThat(CommandCodec.encode(command)).isEqualTo(entry);
+    assertThat(CommandCodec.decode(entry)).isEqualTo(command);
+    entry[4] = 8;
     assertThat(CommandCodec.decode(entry)).isInstanceOf(LogCommand.Malformed.class);
   }
 

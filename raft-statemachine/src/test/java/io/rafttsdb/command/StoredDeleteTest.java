@@ -3,6 +3,7 @@ package io.rafttsdb.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -81,7 +82,7 @@ class StoredDeleteTest {
   private static Matcher throughManifest(Matcher matcher) {
     BlockDelete delete = new BlockDelete(1, List.of(matcher), 0, 1);
     Manifest manifest =
-        new Manifest(List.of(PART), List.of(), List.of(delete), 1, List.of(), Optional.empty());
+        new Manifest(List.of(PART), List.of(), List.of(delete), 1, List.of(), Optional.empty(), Beginning.NONE);
     Manifest read = ManifestCodec.decode(ManifestCodec.encode(manifest, ClusterVersions.KNOWN));
     return read.deletes().getFirst().matchers().getFirst();
   }

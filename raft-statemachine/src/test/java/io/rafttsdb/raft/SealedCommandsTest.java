@@ -2,6 +2,8 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.manifest.Beginning;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
@@ -65,6 +67,7 @@ final class SealedCommandsTest {
         new LogCommand.DropBlocks(others),
         new LogCommand.Delete(matchers, 0, Long.MAX_VALUE),
         new LogCommand.Expire(new Expiry(new RetentionFilter("a", matchers, 5), 0, 1, List.of())),
+new LogCommand.Retain(new RetentionStep(new Beginning.Step(1, 1), 1)),
         new LogCommand.ImportBlock(ulid, 0, 1, facts),
         new LogCommand.Restore(2, 1));
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.HeadStats;
@@ -252,6 +253,11 @@ public final class BlockWork {
         names);
   }
 
+  /** Whether {@link Shard#retain} takes the place of {@link #dueDrops}. Any thread. */
+  public boolean isRetentionShared() {
+    return state.published().clusterVersion() >= ClusterVersions.LONG_HISTORY && directory.policy().shards() > 1;
+  }
+
   /** The blocks to {@linkplain Shard#drop drop}, by a time that other nodes agree with. */
   public Retention dueDrops(Settings settings, long trustedNowMs) {
     Manifest manifest = state.manifest();
@@ -334,6 +340,7 @@ public final class BlockWork {
     BlockEncoding wanted = settings.history().blockEncoding();
     return new RetentionSplit(manifest, limits, splits)
         .due(retentionOf(manifest, settings), version)
+.filter(_ -> !isRetentionShared())
         .or(() ->
             CompactionPlanner.next(
                 manifest,

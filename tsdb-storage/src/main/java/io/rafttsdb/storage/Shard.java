@@ -1,5 +1,7 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.manifest.Beginning;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -75,7 +77,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseClusterVersion}, {@link
  * #append}, {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link
- * #expire}, {@link #built}, {@link #compact}, {@link #split}, {@link #drop}, {@link #importBlock},
+ * #expire}, {@link #retain}, {@link #built}, {@link #compact}, {@link #split}, {@link #drop}, {@link #importBlock},
  * {@link #restore}, {@link #applySeal}, {@link #unseal}, {@link #release}, {@link #publish}, {@link
  * #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All other methods may be
  * called on any thread, and answer from the state after the last published entry, never from a
@@ -218,7 +220,17 @@ public final class Shard implements ShardReader, Closeable {
    * current version plus one, because members are checked one version at a time.
    */
   public boolean raiseClusterVersion(int clusterVersion) {
-    return state.head().raiseClusterVersion(clusterVersion);
+    Head head = state.head();
+    if (!head.raiseClusterVersion(clusterVersion)) {
+      return false;
+    }
+    if (clusterVersion == ClusterVersions.LONG_HISTORY) {
+      Beginning found = uncoordinatedBeginning();
+      if (!found.equals(Beginning.NONE)) {
+        head.setManifestWithSameSamples(head.manifest().withBeginning(found));
+      }
+    }
+    return true;
   }
 
   /**
@@ -345,6 +357,24 @@ public final class Shard implements ShardReader, Closeable {
       head.delete(expiry.filter().matchers(), expiry.fromMs(), expiry.upToMs() - 1);
     }
     return applySampleChange(change, expiry.fromMs(), expiry.upToMs() - 1);
+  }
+
+  /** Takes a step of the cluster's retention: deletes all samples before its time. */
+  public ManifestChange retain(RetentionStep step) {
+    Head head = state.head();
+    if (head.clusterVersion() < ClusterVersions.LONG_HISTORY) {
+      return new Refused("not all members can share the retention: upgrade them");
+    }
+    long upToMs = step.upToMs();
+    ManifestChange change = step.applyTo(head.manifest());
+    // It visits every series, so only if some replica may have such samples in memory.
+    if (change instanceof Accepted(Manifest rest)
+        && (rest.hasPartBefore(upToMs)
+            || stats().minMs() < upToMs
+            || state.published().outOfOrderRanges().stream().anyMatch(ms -> ms < upToMs))) {
+      head.delete(List.of(), Long.MIN_VALUE, upToMs - 1);
+    }
+    return applySampleChange(change);
   }
 
   /** Records that a majority of the nodes has built a planned block with identical results. */
@@ -699,6 +729,17 @@ public final class Shard implements ShardReader, Closeable {
   @Override
   public Manifest manifest() {
     return state.manifest();
+  }
+
+  @Override
+  public Beginning beginning() {
+    return clusterVersion() < ClusterVersions.LONG_HISTORY ? uncoordinatedBeginning() : manifest().beginning();
+  }
+
+  private Beginning uncoordinatedBeginning() {
+    // The Head is read first, so that samples that are cut off meanwhile are in the manifest.
+    long headMinMs = stats().minMs();
+    return Beginning.ofUncoordinated(manifest(), settings(), headMinMs, cutUpToMs());
   }
 
   @Override

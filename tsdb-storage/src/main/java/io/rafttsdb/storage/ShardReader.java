@@ -14,6 +14,8 @@ import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.merge.EncodedSeries;
 import io.rafttsdb.storage.block.merge.JoinedSeries;
+import io.rafttsdb.storage.block.merge.ReencodedSeries;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.HaSender;
@@ -53,6 +55,11 @@ public interface ShardReader {
   static SeriesView ofChunks(
       Labels labels, List<SeriesView.EncodedChunk> chunks, Selection selection) {
     return EncodedSeries.of(labels, chunks, selection);
+  }
+
+  /** The same series, whose chunks have no sample outside the selected range. */
+  static SeriesView reencoded(SeriesView series) {
+    return new ReencodedSeries(series);
   }
 
   long publishedIndex();
@@ -105,6 +112,9 @@ public interface ShardReader {
   List<ImmutableHeadRange> waiting();
 
   Manifest manifest();
+
+  /** That of the manifest or, during an upgrade, what the manifest would get now. */
+  Beginning beginning();
 
   /** Whether samples that were cut off are still in memory. */
   boolean hasImmutableHead();

@@ -284,7 +284,8 @@ public final class ShardRecovery implements Closeable {
             manifest.deletes(),
             lastDelete,
             manifest.marks(),
-            manifest.piece());
+            manifest.piece(),
+            manifest.beginning());
     loaded.state.head().setManifestWithSameSamples(skipped);
   }
 

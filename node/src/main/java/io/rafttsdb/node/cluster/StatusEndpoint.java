@@ -126,6 +126,7 @@ public record StatusEndpoint(
         .with("cpuWait", Math.round(wait.share() * 100) / 100.0)
         .with("shards", shards(shards))
         .with("members", replica == null ? members(identity) : members(replica));
+    owners(shards).mapToLong(shard -> shard.storage().manifest().beginning().atMs()).filter(ms -> ms != Long.MIN_VALUE).min().ifPresent(ms -> status.with("beginningMs", ms));
     if (shards.hasStoredPlacement()) {
       status.with("scaledOut", true);
     }

@@ -203,22 +203,25 @@ record LookupEndpoints(PromQl engine, Reads reads) {
           List<List<Matcher>> matcherSets = parameters.matcherSets(engine, budget);
           return read -> {
             List<T> found = List.of();
+List<String> warnings = new ArrayList<>();
             if (startMs <= endMs) {
               found =
                   lookup.in(
                       read,
                       withLimit(ReadParameters.selections(matcherSets, startMs, endMs), limit));
             }
-            return read.mark(reply(found, limit, writer), read.storage().indexes());
+            return read.mark(reply(found, limit, warnings, writer), read.storage().indexes());
           };
         });
   }
 
   private static <T> HttpReply reply(
-      List<T> found, int limit, Function<JsonOutput, JsonOutput.Fragment<T>> writer) {
+      List<T> found, int limit, List<String> warnings, Function<JsonOutput, JsonOutput.Fragment<T>> writer) {
     boolean isTruncated = found.size() > limit;
     List<T> sent = isTruncated ? found.subList(0, limit) : found;
-    List<String> warnings = isTruncated ? List.of(PrometheusApi.TRUNCATED) : List.of();
+    if (isTruncated) {
+warnings.add(PrometheusApi.TRUNCATED);
+}
     return PrometheusApi.success(json -> json.array(sent, writer.apply(json)), warnings, List.of());
   }
 

@@ -2,6 +2,8 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.ArrayList;
+import java.util.List;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
@@ -185,8 +187,10 @@ record QueryEndpoint(
       ResultJson.@Nullable Stats shown =
           stats.isEmpty() ? null : new ResultJson.Stats(stats.equals("all"), waitedNanos);
       ResultJson json = new ResultJson(query, answer, limit, shown);
+      List<String> warnings = new ArrayList<>(json.warnings());
+      read.storage().unevenness(() -> engine.selections(query.expr, query.startMs, query.endMs, query.stepMs, query.within)).ifPresent(warnings::add);
       return read.mark(
-          PrometheusApi.success(json::write, json.warnings(), json.infos()),
+          PrometheusApi.success(json::write, warnings, json.infos()),
           answer.holdsAfter().isEmpty() ? series.indexes() : answer.holdsAfter());
     }
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import java.util.function.Supplier;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.read.FindFirst;
@@ -199,6 +200,11 @@ final class ShardedStorage {
   /** See {@link ShardSet#indexes}. */
   List<Long> indexes() {
     return shards.indexes();
+  }
+
+  /** See {@link ShardSet#unevenness}. */
+  Optional<String> unevenness(Supplier<List<Selection>> selections) {
+    return shards.unevenness(selections);
   }
 
   /** See {@link ShardSet#marks}. */

@@ -10,6 +10,7 @@ import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
@@ -132,6 +133,14 @@ final class ClusterRead implements ShardSet.Home {
   @Override
   public Optional<Placement> placement() {
     return atStart.hasStoredPlacement() ? Optional.of(atStart.placement()) : Optional.empty();
+  }
+
+  /** Any replica proves it, since no shard's version is raised before that of shard 0. */
+  @Override
+  public boolean tellsBeginnings() {
+    return !mayAskOthers(atStart)
+        || atStart.localReplicas().stream()
+            .anyMatch(each -> each.storage().clusterVersion() >= ClusterVersions.LONG_HISTORY);
   }
 
   @Override

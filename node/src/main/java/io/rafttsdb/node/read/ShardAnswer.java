@@ -1,6 +1,7 @@
 package io.rafttsdb.node.read;
 
 import io.rafttsdb.storage.model.BudgetScope;
+import java.util.function.Function;
 
 /** One shard's result, with the memory, files or connection that it holds until it is closed. */
 public final class ShardAnswer<T> implements AutoCloseable {
@@ -20,6 +21,11 @@ public final class ShardAnswer<T> implements AutoCloseable {
 
   public T result() {
     return result;
+  }
+
+  /** An answer with a part of the result, to be closed in place of this one. */
+  <U> ShardAnswer<U> map(Function<T, U> part) {
+    return new ShardAnswer<>(part.apply(result), moment, charges, release);
   }
 
   ShardMoment moment() {

@@ -99,7 +99,9 @@ public final class ShardReadServer {
     decoders.put(FindUnchanged.NAME, FindUnchanged::readRequest);
     decoders.put(FindLabels.NAME, FindLabels::readRequest);
     decoders.put(FindExemplars.NAME, FindExemplars::readRequest);
+    decoders.put(ReadHistory.NAME, ReadHistory::readRequest);
     decoders.putAll(operations);
+    decoders.put(ReadFrom.NAME, ReadFrom.decoder(Map.copyOf(decoders)));
   }
 
   public void register(Router.Builder router) {

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Selection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,11 @@ public final class ShardSet {
     @Nullable Settings settings();
 
     Optional<Placement> placement();
+
+    /** Whether every node that may be asked knows {@link ReadFrom}. */
+    default boolean tellsBeginnings() {
+      return true;
+    }
 
     /** Waits until the local replica is fresh enough for the read. */
     ShardReader await() throws ApiError, InterruptedException;
@@ -53,6 +60,7 @@ public final class ShardSet {
   }
 
   private final Home home;
+  private final CommonBeginning beginning = new CommonBeginning();
 
   /** In the order of their pieces. */
   private final List<ShardSource> sources;
@@ -146,6 +154,29 @@ public final class ShardSet {
    * @param receiver gets the answers on this thread in the order of the pieces, and must close them
    */
   public <T> void ask(
+      ShardOperation<T> operation,
+      @Nullable UserLabel label,
+      RequestBudget budget,
+      Consumer<ShardAnswer<T>> receiver) {
+    if (!home.tellsBeginnings()) {
+      askOnce(operation, label, budget, receiver);
+      return;
+    }
+    for (ShardSource source : sources) {
+      ShardReader local = source.local();
+      if (local != null) {
+        beginning.expect(local.beginning());
+      }
+    }
+    beginning.ask(operation, (asked, to) -> askOnce(asked, label, budget, to), receiver);
+  }
+
+  /** After the shards have answered: a warning if some may lack a time that was selected. */
+  public Optional<String> unevenness(Supplier<List<Selection>> selections) {
+    return sources.size() == 1 ? Optional.empty() : beginning.warning(selections);
+  }
+
+  private <T> void askOnce(
       ShardOperation<T> operation,
       @Nullable UserLabel label,
       RequestBudget budget,

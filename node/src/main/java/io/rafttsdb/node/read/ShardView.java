@@ -3,6 +3,7 @@ package io.rafttsdb.node.read;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -18,15 +19,31 @@ public final class ShardView {
 
   private final ShardReader shard;
   private final @Nullable Matcher only;
+  private final HiddenPast past;
 
   /** Shows only the series with the label; all series if it is null. */
   public ShardView(ShardReader shard, @Nullable UserLabel label) {
     this.shard = shard;
     this.only = label == null ? null : new Matcher(Matcher.Type.EQUAL, label.name(), label.value());
+    this.past = new HiddenPast(Long.MIN_VALUE);
+  }
+
+  private ShardView(ShardView whole, HiddenPast past) {
+    this.shard = whole.shard;
+    this.only = whole.only;
+    this.past = past;
+  }
+
+  ShardView without(HiddenPast hidden) {
+    return new ShardView(this, hidden);
+  }
+
+  Beginning beginning() {
+    return shard.beginning();
   }
 
   public SelectedSeries select(List<Selection> selections, int seriesMax, RequestBudget budget) {
-    return shard.select(visible(selections), seriesMax, budget);
+    return past.withExactChunks(shard.select(visible(selections), seriesMax, budget));
   }
 
   List<String> labelNames(List<Selection> selections, BudgetScope budget) {
@@ -55,7 +72,8 @@ public final class ShardView {
     return shard;
   }
 
-  private List<Selection> visible(List<Selection> selections) {
+  private List<Selection> visible(List<Selection> asked) {
+    List<Selection> selections = past.narrowed(asked);
     return only == null
         ? selections
         : selections.stream().map(each -> each.withMatchers(visibleBy(each.matchers()))).toList();

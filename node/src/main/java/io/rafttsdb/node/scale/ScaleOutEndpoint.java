@@ -29,7 +29,7 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   public static final String PATH = "/api/v1/cluster/scale-out";
 
   private static final Set<String> PARAMETERS =
-      Set.of("shards", "replicas", "pause_max", "dry_run", "force");
+      Set.of("shards", "replicas", "pause_max", "dry_run", "force", "accept_loss");
   private static final String STATUS_PATH = "/api/v1/cluster/status";
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
 
@@ -106,7 +106,7 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     ScaleGoal present = placement.goal();
     if (present.isPending()) {
       return present.shards() == goal.shards() && present.replicas() == goal.replicas()
-          ? preview(view, present, SplitForecast.of(present, view, upgraded(shards)))
+          ? preview(shards, view, present, SplitForecast.of(present, view, upgraded(shards)))
           : HttpReply.text(
               409,
               "a scale-out to "
@@ -129,13 +129,17 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     if (harm.isPresent() && !"true".equals(request.parameter("force"))) {
       return HttpReply.text(409, harm.get().reason());
     }
+    String loss = RetentionForecast.of(goal, view, shards).warning();
+    if (!loss.isEmpty() && !"true".equals(request.parameter("accept_loss"))) {
+      return HttpReply.text(409, loss + ". To split anyway, add --accept-loss (accept_loss=true)");
+    }
     boolean isReached = parents.isEmpty() && goal.replicas() == placement.replicas();
     if (isReached || "true".equals(request.parameter("dry_run"))) {
-      return preview(view, goal, forecast);
+      return preview(shards, view, goal, forecast);
     }
     Placement started = placement.withGoal(goal);
     return store.update(started)
-        ? preview(view.with(started), goal, forecast)
+        ? preview(shards, view.with(started), goal, forecast)
         : HttpReply.unavailable(OVERTAKEN);
   }
 
@@ -151,7 +155,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     return names;
   }
 
-  private static HttpReply preview(ClusterView view, ScaleGoal goal, List<SplitForecast> forecast) {
+  private static HttpReply preview(
+      ShardMap shards, ClusterView view, ScaleGoal goal, List<SplitForecast> forecast) {
     Placement placement = view.placement();
     return HttpReply.json(
         new JsonObject()
@@ -163,7 +168,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
                 "splits",
                 placement.rows().stream().filter(goal::splits).toList(),
                 row -> split(view, goal, row))
-            .with("forecast", forecast, SplitForecast::toJson));
+            .with("forecast", forecast, SplitForecast::toJson)
+            .with("retention", RetentionForecast.of(goal, view, shards).toJson()));
   }
 
   private static JsonObject shape(int shards, int replicas) {
@@ -191,9 +197,9 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   private static ScaleGoal goal(HttpRequest request, Placement present) {
     if (!PARAMETERS.containsAll(request.parameters().keySet())) {
       throw new IllegalArgumentException(
-          "expected only the parameters shards, replicas, pause_max, dry_run and force");
+          "expected only the parameters shards, replicas, pause_max, dry_run, force and accept_loss");
     }
-    for (String flag : List.of("dry_run", "force")) {
+    for (String flag : List.of("dry_run", "force", "accept_loss")) {
       if (!Set.of("true", "false").containsAll(request.parameterValues(flag))) {
         throw new IllegalArgumentException(flag + " must be true or false");
       }

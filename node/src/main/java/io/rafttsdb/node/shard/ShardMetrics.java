@@ -45,6 +45,10 @@ public record ShardMetrics(ShardTable table, long headBytesMax) implements Metri
         head(own, storage.stats());
         own.gauge(PREFIX + "head_bytes", "Memory used by the Head.", storage.memoryBytes());
         exemplars(own, storage.attachmentStats());
+        own.gauge(
+            PREFIX + "retention_beginning_seconds",
+            "Time at which the retention of several shards lets history begin; 0 before it has deleted any.",
+            Math.max(0, storage.manifest().beginning().atMs()) / MS);
       }
       metadata(own, storage.attachmentStats());
       replica.metrics().stream()

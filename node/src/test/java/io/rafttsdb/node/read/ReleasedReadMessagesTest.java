@@ -9,12 +9,14 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
+import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -56,6 +58,18 @@ final class ReleasedReadMessagesTest {
     assertThat(ask("label-names", new FindLabels(null, SELECTIONS)))
         .containsExactly("__name__", "id");
     assertThat(ask("label-values", new FindLabels("id", SELECTIONS))).containsExactly("1");
+  }
+
+  @Test
+  void theBeginningAndTheHistory() throws IOException {
+    assertThat(ask("from", new ReadFrom<>(1_000, new FindLabels("id", SELECTIONS))))
+        .isEqualTo(new ReadFrom.Result<>(served.shard.beginning(), -5, List.of("1")));
+    served.shard.importBlock(
+        new Ulid(1, 2), 3, 4, new BlockFacts(new BlockFacts.Digest(0, 0, 0, 0), 5, 1, 1, 1));
+    served.shard.publish(2);
+    ReadHistory history = new ReadHistory(2);
+    assertThat(ask("history", history))
+        .isEqualTo(history.run(new ShardView(served.shard, null), RequestBudget.UNLIMITED));
   }
 
   @Test

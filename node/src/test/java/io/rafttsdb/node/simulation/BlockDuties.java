@@ -2,6 +2,11 @@ package io.rafttsdb.node.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.manifest.ClusterRetention;
+import java.util.Objects;
+import io.rafttsdb.storage.manifest.RetentionStep;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.manifest.ShardHistory;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.duty.LeaderDuties;
@@ -31,6 +36,11 @@ record BlockDuties(TwinShard shard, List<TwinShard> onNode, Chance chance, UlidS
       var _ = duties.cleanTombstones();
     }
     duties.round();
+    if (duties.retention().isOnSharedDuty()) {
+      List<ShardHistory> all = onNode.stream().map(each -> historyOf(each.leader(), onNode.size())).toList();
+      long rangeMs = Objects.requireNonNull(shard.leader().settings()).blockRangeMs();
+      duties.retention().carryOut(new ClusterRetention(all, rangeMs, names.trustedNowMs()));
+    }
     assertThat(duties.splitBlocks()).as("blocks that the replicas built differently").isZero();
   }
 
@@ -44,6 +54,10 @@ record BlockDuties(TwinShard shard, List<TwinShard> onNode, Chance chance, UlidS
     if (command instanceof LogCommand.Expire(Expiry expiry)) {
       return CompletableFuture.completedFuture(expire(expiry));
     }
+    if (command instanceof LogCommand.Retain(RetentionStep step)) {
+      shard.checkAnswers();
+      shard.ledger.deleted(place -> place.timestampMs() < step.upToMs());
+    }
     Manifest before = shard.leader().manifest();
     CommandResult result = shard.commit(command).command();
     if (command instanceof LogCommand.DropBlocks(List<Ulid> dropped)) {
@@ -53,6 +67,10 @@ record BlockDuties(TwinShard shard, List<TwinShard> onNode, Chance chance, UlidS
       shard.checkAnswers(); // what is left of the range must stay from now on
     }
     return CompletableFuture.completedFuture(result);
+  }
+
+  static ShardHistory historyOf(Shard storage, int shards) {
+    return ShardHistory.of(storage.manifest(), Objects.requireNonNull(storage.settings()), storage.stats(), storage.cutUpToMs(), shards);
   }
 
   private List<List<ManifestPart>> inherited() {

@@ -210,6 +210,7 @@ record Operator(
         || command instanceof LogCommand.Compact
         || command instanceof LogCommand.Split
         || command instanceof LogCommand.DropBlocks
+        || command instanceof LogCommand.Retain
         || command instanceof LogCommand.Restore
         || command instanceof LogCommand.ClusterVersion;
   }

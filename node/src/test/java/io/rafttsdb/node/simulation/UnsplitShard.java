@@ -102,7 +102,10 @@ final class UnsplitShard {
   private void followChange(LogCommand command) {
     switch (command) {
       case LogCommand.Configure(Settings settings) -> configure(settings);
-      case LogCommand.CutHead _, LogCommand.CutOutOfOrder _, LogCommand.Delete _ ->
+      case LogCommand.CutHead _,
+          LogCommand.CutOutOfOrder _,
+          LogCommand.Delete _,
+          LogCommand.Retain _ ->
           require(command);
       case LogCommand.Expire(Expiry step) ->
           require(

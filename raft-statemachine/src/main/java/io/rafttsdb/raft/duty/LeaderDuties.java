@@ -50,9 +50,6 @@ public final class LeaderDuties {
   /** Maximum commands per round. */
   private static final int ROUND_MAX = 16;
 
-  /** Maximum blocks that one command drops, far below what fits in a log entry. */
-  private static final int DROPS_MAX = 10_000;
-
   private final Shard storage;
   private final BlockWork blocks;
   private final Quorum quorum;
@@ -60,11 +57,10 @@ public final class LeaderDuties {
   private final UlidSource names;
   private final OverdueCompactions overdue;
   private final SiblingRewrites siblings;
+private final RetentionDuty retention;
 
   private volatile boolean isEarly;
   private volatile int splitBlocks; // built with different bytes, none by a majority
-  private volatile boolean retentionHeldBack;
-  private volatile @Nullable Ulid tooLargeToDrop;
 
   /** A caller waiting until deletes up to a number have been applied to the blocks. */
   private record Cleaning(long lastDelete, CompletableFuture<CommandResult> done) {}
@@ -84,6 +80,7 @@ public final class LeaderDuties {
     this.quorum = quorum;
     this.filters = filters;
     this.names = names;
+this.retention = new RetentionDuty(storage, quorum, names);
     this.overdue = new OverdueCompactions(nanoTime);
     this.siblings = new SiblingRewrites(inheritedOnNode, nanoTime);
   }
@@ -116,8 +113,7 @@ public final class LeaderDuties {
     answerCleanings();
     if (!isOnDuty()) {
       splitBlocks = 0;
-      retentionHeldBack = false;
-      tooLargeToDrop = null;
+retention.forget();
       overdue.forget();
     }
   }
@@ -135,7 +131,7 @@ public final class LeaderDuties {
     Set<Ulid> late = overdue.in(manifest);
     BlockVotes votes = votes(manifest);
     countSplit(manifest, votes);
-    List<Ulid> expired = expired(settings);
+    List<Ulid> expired = retention.expired(settings);
     for (Ulid ulid : manifest.pendingBlocks()) {
       Optional<BlockFacts> agreed = votes.majority(ulid);
       if (agreed.isPresent()) {
@@ -220,28 +216,6 @@ public final class LeaderDuties {
     splitBlocks = split;
   }
 
-  /** Nothing is dropped while the clock is untrusted. */
-  private List<Ulid> expired(Settings settings) {
-    OptionalLong nowMs = names.trustedNowMs();
-    if (nowMs.isEmpty()) {
-      retentionHeldBack = false;
-      tooLargeToDrop = null;
-      return List.of();
-    }
-    BlockWork.Retention due = blocks.dueDrops(settings, nowMs.getAsLong());
-    ManifestPart newest = due.heldBackBy().orElse(null);
-    if (newest != null && !retentionHeldBack) {
-      LOG.warn(
-          "retention is paused: the newest block {} ends at {} ms, which is in the"
-              + " future; check this node's clock",
-          newest.ulid(),
-          newest.endMs());
-    }
-    retentionHeldBack = newest != null;
-    report(due.toSplit().orElse(null));
-    return due.expired().stream().limit(DROPS_MAX).toList();
-  }
-
   /** The next step of a retention filter; none while the clock is untrusted. */
   private Optional<Expiry> expiry(Settings settings) throws InterruptedException {
     OptionalLong nowMs = names.trustedNowMs();
@@ -253,19 +227,6 @@ public final class LeaderDuties {
     Optional<Expiry> step = blocks.dueExpiry(settings, due.getFirst(), nowMs.getAsLong());
     // Again, since searching many blocks takes a while.
     return filters.confirms(due.getFirst()) ? step : Optional.empty();
-  }
-
-  private void report(@Nullable ManifestPart large) {
-    if (large != null && !large.ulid().equals(tooLargeToDrop)) {
-      LOG.warn(
-          "retention by size waits until block {} is split, so that only its oldest samples are"
-              + " dropped; {}",
-          large.ulid(),
-          storage.clusterVersion() < ClusterVersions.RECOVERY
-              ? "upgrade all nodes for that"
-              : "that needs about " + large.sizeBytes() + " bytes of free disk space on each node");
-    }
-    tooLargeToDrop = large == null ? null : large.ulid();
   }
 
   /** Proposes a command; true if it took effect, so that more may be due. */
@@ -288,18 +249,22 @@ public final class LeaderDuties {
     return false;
   }
 
+public RetentionDuty retention() {
+return retention;
+}
+
   public int splitBlocks() {
     return splitBlocks;
   }
 
   /** On the leader: whether retention is paused because the newest block ends in the future. */
   public boolean isRetentionHeldBack() {
-    return retentionHeldBack;
+    return retention.isHeldBack();
   }
 
   /** On the leader: whether the size limit is exceeded because a block must be split first. */
   public boolean isRetentionWaitingForSplit() {
-    return tooLargeToDrop != null;
+    return retention.isWaitingForSplit();
   }
 
   /**

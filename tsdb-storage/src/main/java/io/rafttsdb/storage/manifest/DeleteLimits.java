@@ -188,7 +188,8 @@ public final class DeleteLimits {
                 rest.deletes(),
                 rest.lastDelete(),
                 rest.marks(),
-                rest.piece());
+                rest.piece(),
+                rest.beginning());
       }
     }
     return rest;

@@ -71,6 +71,12 @@ public record Expiry(RetentionFilter filter, long fromMs, long upToMs, List<Ulid
       deletes.add(new BlockDelete(number, matchers, minMs, endMs - 1, BlockDelete.Cause.FILTER));
     }
     return new Manifest(
-        parts, manifest.compactions(), deletes, number, manifest.marks(), manifest.piece());
+        parts,
+        manifest.compactions(),
+        deletes,
+        number,
+        manifest.marks(),
+        manifest.piece(),
+        manifest.beginning());
   }
 }

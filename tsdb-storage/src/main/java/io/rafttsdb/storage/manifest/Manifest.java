@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastDelete number of the newest delete ever, 0 before the first
  * @param marks of the retention filters, the one that advanced last at the end
  * @param piece the series of a shard that was made by a split; empty for a shard of the bootstrap
+ * @param beginning how far the shard has followed the retention of a cluster with several shards
  */
 public record Manifest(
     List<ManifestPart> parts,
@@ -51,10 +52,11 @@ public record Manifest(
     List<BlockDelete> deletes,
     long lastDelete,
     List<FilterMark> marks,
-    Optional<Piece> piece) {
+    Optional<Piece> piece,
+    Beginning beginning) {
 
   public static final Manifest EMPTY =
-      new Manifest(List.of(), List.of(), List.of(), 0, List.of(), Optional.empty());
+      new Manifest(List.of(), List.of(), List.of(), 0, List.of(), Optional.empty(), Beginning.NONE);
 
   /** Limit on parts waiting for their blocks, not counting out-of-order parts. */
   public static final int WAITING_MAX = 2;
@@ -71,7 +73,15 @@ public record Manifest(
 
   /** Cancels all ordered compactions and splits of blocks. Their sources stay. */
   public Manifest withoutPlans() {
-    return new Manifest(parts, List.of(), deletes, lastDelete, marks, piece);
+    return new Manifest(parts, List.of(), deletes, lastDelete, marks, piece, beginning);
+  }
+
+  public Manifest withBeginning(Beginning changed) {
+    return new Manifest(parts, compactions, deletes, lastDelete, marks, piece, changed);
+  }
+
+  public boolean hasPartBefore(long timeMs) {
+    return parts.stream().anyMatch(part -> part.minMs() < timeMs);
   }
 
   /**
@@ -89,7 +99,7 @@ public record Manifest(
     if (children > 1 && !parts.isEmpty()) {
       more.add(BlockDelete.outside(lastDelete + 1, new Inheritance(ofChild, children)));
     }
-    return new Manifest(parts, compactions, more, lastDelete + 1, marks, Optional.of(ofChild));
+    return new Manifest(parts, compactions, more, lastDelete + 1, marks, Optional.of(ofChild), beginning);
   }
 
   /**
@@ -216,7 +226,7 @@ public record Manifest(
   }
 
   Manifest withMarks(List<FilterMark> changed) {
-    return new Manifest(parts, compactions, deletes, lastDelete, changed, piece);
+    return new Manifest(parts, compactions, deletes, lastDelete, changed, piece, beginning);
   }
 
   public int waitingCount() {
@@ -449,7 +459,7 @@ public record Manifest(
             List.of(),
             facts,
             encoding));
-    return withMarksUpTo(minMs).accepted(more, compactions, deletes, lastDelete);
+    return withMarksUpTo(minMs).withBeginning(beginning.withImportFrom(minMs)).accepted(more, compactions, deletes, lastDelete);
   }
 
   /** Drops built parts for good, and cancels the compactions that have one of them as a source. */
@@ -459,6 +469,10 @@ public record Manifest(
         return new Refused("no block " + ulid + " to drop");
       }
     }
+    return new Accepted(without(Set.copyOf(ulids)));
+  }
+
+  Manifest without(Set<Ulid> ulids) {
     Set<Ulid> incomplete = new HashSet<>();
     ulids.forEach(ulid -> incomplete.addAll(part(ulid).orElseThrow().sources()));
     List<ManifestPart> kept =
@@ -470,7 +484,7 @@ public record Manifest(
         compactions.stream()
             .filter(each -> each.sources().stream().noneMatch(ulids::contains))
             .toList();
-    return accepted(kept, possible, deletes, lastDelete);
+    return accepted(kept, possible, deletes, lastDelete).manifest();
   }
 
   /** Records a delete, before {@link DeleteLimits}. The Head's samples are deleted elsewhere. */
@@ -488,14 +502,14 @@ public record Manifest(
     return accepted(changed, ordered, deletes, lastDelete);
   }
 
-  private ManifestChange accepted(
+  private Accepted accepted(
       List<ManifestPart> parts,
       List<OrderedCompaction> compactions,
       List<BlockDelete> deletes,
       long lastDelete) {
     List<BlockDelete> pending =
         deletes.stream().filter(delete -> parts.stream().anyMatch(delete::concerns)).toList();
-    return new Accepted(new Manifest(parts, compactions, pending, lastDelete, marks, piece));
+    return new Accepted(new Manifest(parts, compactions, pending, lastDelete, marks, piece, beginning));
   }
 
   /** The outcome of a command; the same on every replica. */
@@ -549,6 +563,7 @@ public record Manifest(
 
     public enum Cause {
       USER,
+      /** Without matchers, it is of a {@link RetentionStep}. */
       FILTER,
       /** The shard was made by a split, and the series belong to its siblings. */
       SPLIT

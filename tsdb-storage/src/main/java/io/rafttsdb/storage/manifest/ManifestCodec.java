@@ -43,6 +43,9 @@ public final class ManifestCodec {
   /** The shard has a piece, and a delete may be of the series outside a piece. */
   private static final int VERSION_OF_PIECES = 4;
 
+  /** The piece is optional, and the shard has a {@link Beginning}. */
+  private static final int VERSION_OF_BEGINNING = 5;
+
   /** In the order of their codes, from 0. */
   private static final List<Origin> ORIGINS =
       List.of(Origin.HEAD, Origin.OUT_OF_ORDER, Origin.COMPACTION, Origin.IMPORT, Origin.SPLIT);
@@ -96,6 +99,9 @@ public final class ManifestCodec {
 
   /** A manifest that uses nothing of a later version keeps its bytes, and so its state hash. */
   private static int versionOf(Manifest manifest, int clusterVersion) {
+    if (!manifest.beginning().equals(Beginning.NONE)) {
+ return VERSION_OF_BEGINNING;
+}
     if (manifest.piece().isPresent()) {
       return VERSION_OF_PIECES;
     }
@@ -139,9 +145,24 @@ public final class ManifestCodec {
         out.writeLong(mark.upToMs());
       }
     }
-    if (version >= VERSION_OF_PIECES) {
-      encode(manifest.piece().orElseThrow(), out);
+    if (version >= VERSION_OF_BEGINNING) {
+      encode(manifest.beginning(), out);
+      out.writeBoolean(manifest.piece().isPresent());
     }
+    if (manifest.piece().isPresent()) {
+      encode(manifest.piece().get(), out);
+    }
+  }
+
+  private static void encode(Beginning beginning, DataOutputStream out) throws IOException {
+    out.writeInt(beginning.steps().size());
+    for (Beginning.Step step : beginning.steps()) {
+      out.writeLong(step.number());
+      out.writeLong(step.upToMs());
+    }
+    out.writeLong(beginning.atMs());
+    out.writeLong(beginning.heldFromMs());
+    out.writeLong(beginning.lostUpToMs());
   }
 
   private static void encode(Piece piece, DataOutputStream out) throws IOException {
@@ -280,9 +301,9 @@ public final class ManifestCodec {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
       int version = Byte.toUnsignedInt(in.get());
-      if (version < VERSION_FIRST || version > VERSION_OF_PIECES) {
+      if (version < VERSION_FIRST || version > VERSION_OF_BEGINNING) {
         throw new IllegalArgumentException(
-            "unsupported manifest version " + version + ", expected version 1 to 4");
+            "unsupported manifest version " + version + ", expected version 1 to 5");
       }
       Manifest manifest = new ManifestCodec(version).manifest(in);
       if (in.hasRemaining()) {
@@ -304,13 +325,18 @@ public final class ManifestCodec {
     List<OrderedCompaction> compactions = list(in, Long.BYTES, () -> compaction(in));
     List<BlockDelete> pending = deletes(in);
     List<FilterMark> marks = marks(in);
-    Optional<Piece> piece =
-        version >= VERSION_OF_PIECES ? Optional.of(piece(in)) : Optional.empty();
-    Manifest manifest = new Manifest(parts, compactions, pending, lastDelete, marks, piece);
+    Beginning beginning = version >= VERSION_OF_BEGINNING ? beginning(in) : Beginning.NONE;
+    boolean hasPiece = version >= VERSION_OF_BEGINNING ? constant(in, List.of(false, true), "flag of the piece") : version == VERSION_OF_PIECES;
+    Optional<Piece> piece = hasPiece ? Optional.of(piece(in)) : Optional.empty();
+    Manifest manifest = new Manifest(parts, compactions, pending, lastDelete, marks, piece, beginning);
     if (stored != null && !stored.equals(List.copyOf(manifest.storedDeletes()))) {
       throw new IllegalArgumentException("manifest has unused or unsorted deletes");
     }
     return manifest;
+  }
+
+  private static Beginning beginning(ByteBuffer in) {
+    return new Beginning(list(in, 2 * Long.BYTES, () -> new Beginning.Step(in.getLong(), in.getLong())), in.getLong(), in.getLong(), in.getLong());
   }
 
   private static Piece piece(ByteBuffer in) {

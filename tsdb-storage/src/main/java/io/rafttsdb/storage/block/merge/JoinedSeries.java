@@ -1,7 +1,5 @@
 package io.rafttsdb.storage.block.merge;
 
-import io.rafttsdb.storage.chunk.Chunk;
-import io.rafttsdb.storage.chunk.ChunkEncoder;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SeriesView;
@@ -23,12 +21,6 @@ public record JoinedSeries(Labels labels, List<SeriesView> series) implements Se
     if (series.size() == 1) {
       return series.getFirst().chunks();
     }
-    ChunkEncoder encoder = new ChunkEncoder(samples());
-    return () -> {
-      Chunk chunk = encoder.next();
-      return chunk == null
-          ? null
-          : new EncodedChunk(chunk.encoding().code(), chunk.minMs(), chunk.maxMs(), chunk.data());
-    };
+    return new ReencodedSeries(this).chunks();
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.manifest.ClusterRetention;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.Comparator;
 import java.util.List;
@@ -36,7 +37,7 @@ import java.util.OptionalLong;
 public final class RetentionPlanner {
 
   /** How far after the trusted time the newest block may end: 10 minutes. */
-  public static final long AHEAD_MAX_MS = 10 * 60 * 1000L;
+  public static final long AHEAD_MAX_MS = ClusterRetention.AHEAD_MAX_MS;
 
   private static final Comparator<BlockEntry> NEWEST_FIRST =
       Comparator.comparingLong(BlockEntry::endMs).thenComparing(BlockEntry::ulid).reversed();

@@ -1,0 +1,147 @@
+package io.rafttsdb.node.read;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.duty.RetentionDuty;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.manifest.ClusterRetention;
+import io.rafttsdb.storage.manifest.ShardHistory;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * In a cluster with several shards, reads the history of all, and applies {@link ClusterRetention}
+ * to those that this node leads. It depends on no other shard, not even on shard 0.
+ */
+public final class RetentionLoop implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(RetentionLoop.class);
+
+  private static final Duration PERIOD = Duration.ofSeconds(1);
+  private static final Duration ONE_SHARD_PERIOD = Duration.ofSeconds(10);
+  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(4);
+
+  /** On average, so that a node's requests don't grow with the cluster. */
+  private static final int REQUESTS_PER_ROUND = 2;
+
+  private final ShardLocator locator;
+  private final Supplier<OptionalLong> trustedNowMs;
+  private final Rounds thread = new Rounds("retention", this::round);
+
+  // owned by the thread
+  private Map<Integer, Settings> ledBefore = Map.of();
+  private long roundsToSkip;
+
+  /** {@code trustedNowMs} is empty while the clock can't be trusted. */
+  public RetentionLoop(
+      ShardTable table, PeerTransport transport, Supplier<OptionalLong> trustedNowMs) {
+    this.locator = new ShardLocator(table, transport, false); // its reads count in no metric
+    this.trustedNowMs = trustedNowMs;
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  /** Catches exceptions, since an uncaught one would end the thread. */
+  private Duration round() {
+    try {
+      ShardMap map = locator.table.current();
+      if (map.shardCount() == 1) {
+        return ONE_SHARD_PERIOD;
+      }
+      retain(map);
+    } catch (ApiError e) {
+      log.info("planning the retention failed; retrying: {}", e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException e) {
+      log.error("internal error while planning the retention; retrying", e);
+    }
+    return PERIOD;
+  }
+
+  private void retain(ShardMap map) throws ApiError, InterruptedException {
+    List<RetentionDuty> duties = new ArrayList<>();
+    Map<Integer, Settings> led = new HashMap<>();
+    for (ShardReplica replica : map.localReplicas()) {
+      Settings settings = replica.storage().settings();
+      if (settings != null && replica.retention().isOnSharedDuty()) {
+        duties.add(replica.retention());
+        led.put(replica.shard(), settings);
+      }
+    }
+    // A new leader may have missed steps, and a raised limit may be followed by an import.
+    boolean hasChanged = !led.equals(ledBefore);
+    ledBefore = led;
+    if (led.isEmpty() || (roundsToSkip-- > 0 && !hasChanged)) {
+      return;
+    }
+    roundsToSkip =
+        map.routes().shards().stream().filter(shard -> map.replica(shard).isEmpty()).count()
+            / REQUESTS_PER_ROUND;
+    long rangeMs = led.values().iterator().next().blockRangeMs();
+    ClusterRetention likely =
+        new ClusterRetention(survey(map, Consistency.STALE), rangeMs, trustedNowMs.get());
+    duties.forEach(duty -> duty.report(likely));
+    if (duties.stream().anyMatch(duty -> duty.hasWork(likely))) {
+      // A replica that is behind may still count blocks that are gone.
+      ClusterRetention sure =
+          new ClusterRetention(survey(map, Consistency.LINEARIZABLE), rangeMs, trustedNowMs.get());
+      for (RetentionDuty duty : duties) {
+        duty.carryOut(sure);
+      }
+    }
+  }
+
+  /** Of the shards that answer in time. It reads as rules do, so that queries can't hold it up. */
+  private List<ShardHistory> survey(ShardMap map, Consistency consistency)
+      throws ApiError, InterruptedException {
+    Demand demand = new Demand(consistency, null, "", null, true);
+    ClusterRead read = new ClusterRead(locator, map, demand, Deadline.after(ANSWER_LIMIT));
+    List<ShardCall<ShardHistory>> calls = new ArrayList<>();
+    List<ShardHistory> shards = new ArrayList<>();
+    try {
+      for (ShardSource source : read.sources(map, Piece.WHOLE)) {
+        ReadHistory operation =
+            new ReadHistory(map.routes().pieceOf(source.shard()).orElseThrow().count());
+        calls.add(
+            new ShardCall<>(
+                source, new Question<>(operation, null, null, RequestBudget.UNLIMITED)));
+        if (consistency != Consistency.STALE || !source.isExpectedHere()) {
+          calls.getLast().start();
+        }
+      }
+      for (ShardCall<ShardHistory> call : calls) {
+        try (ShardAnswer<ShardHistory> answer = call.take()) {
+          shards.add(answer.result());
+        } catch (ShardSource.Retired | ApiError | ApiError.Unchecked | MemoryRefused e) {
+          log.debug("retention leaves out shard {}: {}", call.source.shard(), e.getMessage());
+        }
+      }
+    } finally {
+      calls.forEach(ShardCall::cancel);
+      calls.forEach(ShardCall::discard);
+    }
+    return shards;
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}
