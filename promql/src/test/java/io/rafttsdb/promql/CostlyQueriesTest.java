@@ -120,7 +120,7 @@ class CostlyQueriesTest {
         "rate(histograms[1d] anchored)",
         "count_over_time(bounds[1h:1s])",
         "max_over_time(vector(1)[100d:1s])",
-        "max_over_time(histogram_quantiles(floats, \"q\", time() / 1e7)[1h:1s])",
+        "max_over_time(histogram_quantiles(floats, \"q\", time() / 1e7)[12h:1s])",
         nested("label_join(%s, \"a\", \"\"" + ", \"a\"".repeat(10) + ")"),
         nested("label_replace(%s, \"a\", \"" + "$1".repeat(10) + "\", \"a\", \"(.*)\")"),
         list("a=~\"[a-z]{1000}%d\"", 1_000, "m{", "}"),

@@ -216,14 +216,15 @@ class PromQlTest {
   }
 
   @Test
-  void matchingEndsAtTheDeadline() {
+  void matchingSkipsPairsThatNeverMeet() {
     MemorySource source = source(20_000, 1);
     source.add(Labels.of("__name__", "y", "i", "0"), 0, 0);
-    source.add(Labels.of("__name__", "y", "i", "1"), 301_000, 0);
-    QueryLimits brief = QueryLimits.DEFAULT.withTimeout(Duration.ofMillis(200));
-    Expr expr = engine.parse("x * on () group_left () (y or x offset 301s)");
-    assertThatThrownBy(() -> new PromQl(brief).range(expr, 0, 301_000, 1_000, source))
-        .isInstanceOf(QueryTimedOut.class);
+    Expr expr = engine.parse("count(x * on () group_left () (y or x offset 301s))");
+    CountingBudget request = new CountingBudget();
+    Value value =
+        engine.range(expr, 0, 301_000, 301_000, source, QueryLimits.DEFAULT, request).value();
+    assertThat(((Value.Matrix) value).series().getFirst().values()).containsExactly(20_000);
+    assertThat(request.checks).isBetween(10, 100);
   }
 
   @Test

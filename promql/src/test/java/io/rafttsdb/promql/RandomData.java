@@ -3,12 +3,13 @@ package io.rafttsdb.promql;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Samples;
+import java.util.List;
 import java.util.SplittableRandom;
 
 /**
  * A few random series from time 0 on: counters with resets, gauges with gaps, stale markers and odd
- * numbers, native histograms of all kinds ({@link RandomHistograms}). The same seed gives the same
- * samples.
+ * numbers, native histograms of all kinds ({@link RandomHistograms}), and pods that come and go.
+ * The same seed gives the same samples.
  */
 public final class RandomData {
 
@@ -51,6 +52,35 @@ public final class RandomData {
       }
     }
     new RandomHistograms(source, random).fill();
+    for (String a : new String[] {"1", "2", "3"}) {
+      pods(source, a, random);
+    }
+  }
+
+  /** Short lives, one after the other. Some end without a stale marker, and names come back. */
+  private static void pods(Sink source, String a, SplittableRandom random) {
+    long startMs = random.nextLong(4 * INTERVAL_MS);
+    for (int life = 0; startMs < LENGTH_MS; life++) {
+      int pod = life % 6;
+      Labels labels = Labels.of("a", a, "b", pod % 2 == 0 ? "x" : "y", "c", "pod" + pod);
+      long endMs = Math.min(LENGTH_MS, startMs + random.nextInt(1, 8) * INTERVAL_MS);
+      boolean endsStale = endMs < LENGTH_MS && random.nextInt(12) > 0;
+      for (Labels series :
+          List.of(
+              labels.with("__name__", "pod_total"),
+              labels.with("__name__", "pod_bucket").with("le", "1"),
+              labels.with("__name__", "pod_bucket").with("le", "+Inf"))) {
+        double value = 0;
+        for (long timeMs = startMs; timeMs < endMs; timeMs += INTERVAL_MS) {
+          value += random.nextInt(20);
+          source.add(series, timeMs, Double.doubleToRawLongBits(value));
+        }
+        if (endsStale) {
+          source.add(series, endMs, Samples.STALE);
+        }
+      }
+      startMs = endMs + random.nextLong(8 * INTERVAL_MS);
+    }
   }
 
   private static void counter(Sink source, Labels labels, SplittableRandom random) {

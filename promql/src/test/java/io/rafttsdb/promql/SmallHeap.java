@@ -37,8 +37,9 @@ import java.util.stream.IntStream;
 
 /**
  * A process with a small heap that asks for more than fits into it, by every aggregation, operator
- * and function that sees whole vectors: over many steps, and of many series at one. Its series are
- * made as they are read and take no memory. It prints what is wrong, a line each.
+ * and function that sees whole vectors: over many steps, of many series at one, and of many
+ * short-lived series. Its series are made as they are read and take no memory. It prints what is
+ * wrong, a line each.
  */
 final class SmallHeap {
 
@@ -54,6 +55,9 @@ final class SmallHeap {
 
   private static final int SERIES_OF_RANGES = 4_000;
   private static final int SERIES_OF_INSTANTS = 150_000;
+
+  /** So many series have only two samples each, far apart. */
+  private static final int SHORT_LIVED_SERIES = 40_000;
 
   /** These hold no more than a few columns, whatever they read. */
   private static final List<String> THRIFTY =
@@ -108,6 +112,7 @@ final class SmallHeap {
     try {
       boolean _ = isAnswered(query, SERIES_OF_RANGES, STEPS);
       boolean _ = isAnswered(query, SERIES_OF_INSTANTS, 1);
+      boolean _ = isAnswered(query, SHORT_LIVED_SERIES, STEPS);
     } catch (OutOfMemoryError e) {
       System.out.println("takes more memory than it asks for: " + query);
     }
@@ -208,7 +213,11 @@ final class SmallHeap {
     return new AbstractList<>() {
       @Override
       public SeriesView get(int index) {
-        return new MadeSeries(labels(name, index), name.equals("h"));
+        return new MadeSeries(
+            labels(name, index),
+            name.equals("h"),
+            count == SHORT_LIVED_SERIES ? STEPS / 2 : 1,
+            index);
       }
 
       @Override
@@ -226,14 +235,15 @@ final class SmallHeap {
     return Labels.ofCanonical(text.getBytes(US_ASCII));
   }
 
-  private record MadeSeries(Labels labels, boolean isHistogram) implements SeriesView {
+  private record MadeSeries(Labels labels, boolean isHistogram, int period, int index)
+      implements SeriesView {
     @Override
     public SampleCursor samples() {
-      return new MadeSamples(isHistogram);
+      return new MadeSamples(isHistogram, period, index % period);
     }
   }
 
-  /** A sample at each step, rising. */
+  /** A sample once in a period of steps, rising. */
   private static final class MadeSamples implements SampleCursor {
     private static final NativeHistogram HISTOGRAM =
         new FloatHistogram(
@@ -251,21 +261,26 @@ final class SmallHeap {
             new long[0]);
 
     private final boolean isHistogram;
+    private final int period;
+    private final int first;
     private long step = -1;
 
-    MadeSamples(boolean isHistogram) {
+    MadeSamples(boolean isHistogram, int period, int first) {
+      this.period = period;
+      this.first = first;
       this.isHistogram = isHistogram;
     }
 
     @Override
     public boolean next() {
-      step = Math.min(step + 1, STEPS);
+      step = step < 0 ? first : Math.min(step + period, STEPS);
       return step < STEPS;
     }
 
     @Override
     public boolean seek(long timestampMs) {
-      step = Math.clamp(Math.ceilDiv(timestampMs, STEP_MS), Math.max(step, 0), STEPS);
+      long wanted = Math.max(Math.ceilDiv(timestampMs, STEP_MS), Math.max(step, 0));
+      step = Math.min(wanted + Math.floorMod(first - wanted, period), STEPS);
       return step < STEPS;
     }
 

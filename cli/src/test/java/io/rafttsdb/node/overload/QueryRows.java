@@ -93,7 +93,7 @@ final class QueryRows {
     overSteps("aggregation", "NAME(1e9, m)", "topk bottomk limitk");
     overSteps("aggregation", "NAME(1, m)", "limit_ratio");
     overSteps("aggregation", "NAME(0.5, m)", "quantile");
-    overSteps("aggregation", "NAME(\"value\", m * time())", "count_values");
+    overSteps("aggregation", "NAME by (id, le) (\"value\", m * time())", "count_values");
     rows.add(overSteps("sum of native histograms", _ -> "sum by (id, side) (h)"));
     rows.add(overSteps("sum of all series", _ -> "sum(m)").answered());
   }

@@ -1,244 +1,265 @@
 package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.eval.Aggregator.HistogramSums;
+import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.function.KahanSum;
 import io.rafttsdb.promql.function.KahanSum.Mean;
 import io.rafttsdb.promql.function.OverTime;
 import io.rafttsdb.promql.value.Column;
-import io.rafttsdb.promql.value.HistogramTable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Folds the columns of one group into one, step by step. It takes ownership of the columns. */
 interface Accumulator {
 
-  void add(double[] column);
+  void add(Column column);
+
+  /** How many values it holds. */
+  long count();
 
   /** The group's column; nothing may be added after it. */
-  double[] result();
+  Column result();
 
-  final class Sum implements Accumulator {
-    private final double[] sums;
-    private final double[] compensations;
-    private final HistogramSums histograms;
+  /** A row has the sum and its compensation. */
+  record Sum(StepTable table, HistogramSums histograms) implements Accumulator {
 
-    Sum(int steps, HistogramSums histograms) {
-      this.histograms = histograms;
-      sums = Column.empty(steps);
-      compensations = new double[steps];
+    Sum(Grid grid, Kept kept, HistogramSums histograms) {
+      this(new StepTable(2, grid, kept), histograms);
     }
 
     @Override
-    public void add(double[] column) {
-      for (int i = 0; i < column.length; i++) {
-        double value = column[i];
+    public void add(Column column) {
+      histograms.takeFrom(column, table);
+      double[] rows = table.reserve(column);
+      for (int i = 0; i < column.size(); i++) {
+        double value = column.value(i);
         if (Column.isAbsent(value)) {
           continue;
         }
-        if (HistogramTable.isHistogram(value)) {
-          histograms.add(i, value, !Column.isAbsent(sums[i]));
-          continue;
-        }
-        double sum = sums[i];
+        int row = table.row(column.step(i));
+        double sum = rows[row];
         if (Column.isAbsent(sum)) {
-          sums[i] = value;
+          rows[row] = value;
         } else {
           double next = sum + value;
-          compensations[i] = KahanSum.compensation(sum, value, next, compensations[i]);
-          sums[i] = next;
+          rows[row + 1] = KahanSum.compensation(sum, value, next, rows[row + 1]);
+          rows[row] = next;
         }
       }
     }
 
     @Override
-    public double[] result() {
-      for (int i = 0; i < sums.length; i++) {
-        if (!Column.isAbsent(sums[i])) {
-          sums[i] += compensations[i];
-        }
-      }
-      histograms.addTo(sums);
-      return sums;
+    public long count() {
+      return table.count();
+    }
+
+    @Override
+    public Column result() {
+      double[] rows = table.cells();
+      return histograms.with(table.column(row -> rows[row] + rows[row + 1]));
     }
   }
 
-  final class Average implements Accumulator {
+  record Average(StepTable table, HistogramSums histograms) implements Accumulator {
 
-    /** Memory per step: a Mean, the reference to it, and the result. */
-    static final long STEP_BYTES = 64;
-
-    private final @Nullable Mean[] means;
-    private final HistogramSums histograms;
-
-    Average(int steps, HistogramSums histograms) {
-      this.histograms = histograms;
-      means = new Mean[steps];
+    Average(Grid grid, Kept kept, HistogramSums histograms) {
+      this(new StepTable(Mean.NUMBERS, grid, kept), histograms);
     }
 
     @Override
-    public void add(double[] column) {
-      for (int i = 0; i < column.length; i++) {
-        if (HistogramTable.isHistogram(column[i])) {
-          histograms.add(i, column[i], means[i] != null);
-        } else if (!Column.isAbsent(column[i])) {
-          Mean mean = means[i];
-          if (mean == null) {
-            mean = new Mean();
-            means[i] = mean;
+    public void add(Column column) {
+      histograms.takeFrom(column, table);
+      double[] rows = table.reserve(column);
+      Mean mean = new Mean();
+      for (int i = 0; i < column.size(); i++) {
+        if (column.has(i)) {
+          int row = table.row(column.step(i));
+          if (Column.isAbsent(rows[row])) {
+            rows[row] = 0;
           }
-          mean.add(column[i]);
+          mean.load(rows, row);
+          mean.add(column.value(i));
+          mean.store(rows, row);
         }
       }
     }
 
     @Override
-    public double[] result() {
-      double[] column = Column.empty(means.length);
-      for (int i = 0; i < column.length; i++) {
-        Mean mean = means[i];
-        if (mean != null) {
-          column[i] = mean.value();
-        }
-      }
-      histograms.addTo(column);
-      return column;
+    public long count() {
+      return table.count();
+    }
+
+    @Override
+    public Column result() {
+      Mean mean = new Mean();
+      return histograms.with(
+          table.column(row -> {
+            mean.load(table.cells(), row);
+            return mean.value();
+          }));
     }
   }
 
   /** The minimum or maximum; NaN only if all values are NaN. */
-  final class Extreme implements Accumulator {
-    private final double[] extremes;
-    private final boolean greatest;
+  record Extreme(StepTable table, boolean greatest) implements Accumulator {
 
-    Extreme(int steps, boolean greatest) {
-      this.extremes = Column.empty(steps);
-      this.greatest = greatest;
+    Extreme(Grid grid, Kept kept, boolean greatest) {
+      this(new StepTable(1, grid, kept), greatest);
     }
 
     @Override
-    public void add(double[] column) {
-      for (int i = 0; i < column.length; i++) {
-        double value = column[i];
+    public void add(Column column) {
+      double[] rows = table.reserve(column);
+      for (int i = 0; i < column.size(); i++) {
+        double value = column.value(i);
         if (Column.isAbsent(value)) {
           continue;
         }
-        double extreme = extremes[i];
+        int row = table.row(column.step(i));
+        double extreme = rows[row];
         // An absent extreme is a NaN, too.
         if (Double.isNaN(extreme) || (greatest ? value > extreme : value < extreme)) {
-          extremes[i] = value;
+          rows[row] = value;
         }
       }
     }
 
     @Override
-    public double[] result() {
-      return extremes;
+    public long count() {
+      return table.count();
+    }
+
+    @Override
+    public Column result() {
+      return table.column();
     }
   }
 
   /** {@code count}, or with {@code oneOnly} {@code group}. */
-  final class Count implements Accumulator {
-    private final double[] counts;
-    private final boolean oneOnly;
+  record Count(StepTable table, boolean oneOnly) implements Accumulator {
 
-    Count(int steps, boolean oneOnly) {
-      this.counts = Column.empty(steps);
-      this.oneOnly = oneOnly;
+    Count(Grid grid, Kept kept, boolean oneOnly) {
+      this(new StepTable(1, grid, kept), oneOnly);
     }
 
     @Override
-    public void add(double[] column) {
-      for (int i = 0; i < column.length; i++) {
-        if (!Column.isAbsent(column[i])) {
-          counts[i] = oneOnly || Column.isAbsent(counts[i]) ? 1 : counts[i] + 1;
+    public void add(Column column) {
+      double[] rows = table.reserve(column);
+      for (int i = 0; i < column.size(); i++) {
+        if (column.has(i)) {
+          int row = table.row(column.step(i));
+          rows[row] = oneOnly || Column.isAbsent(rows[row]) ? 1 : rows[row] + 1;
         }
       }
     }
 
     @Override
-    public double[] result() {
-      return counts;
+    public long count() {
+      return table.count();
+    }
+
+    @Override
+    public Column result() {
+      return table.column();
     }
   }
 
   /** Variance or standard deviation of the population, by Welford's algorithm. */
-  final class Variance implements Accumulator {
-    private final double[] counts;
-    private final double[] means;
-    private final double[] squares;
-    private final boolean root;
+  record Variance(StepTable table, boolean root) implements Accumulator {
 
-    Variance(int steps, boolean root) {
-      this.counts = new double[steps];
-      this.means = new double[steps];
-      this.squares = new double[steps];
-      this.root = root;
+    // What follows the count in a row.
+    private static final int MEAN = 1;
+    private static final int SQUARES = 2;
+
+    Variance(Grid grid, Kept kept, boolean root) {
+      this(new StepTable(SQUARES + 1, grid, kept), root);
     }
 
     @Override
-    public void add(double[] column) {
-      for (int i = 0; i < column.length; i++) {
-        double value = column[i];
+    public void add(Column column) {
+      double[] rows = table.reserve(column);
+      for (int i = 0; i < column.size(); i++) {
+        double value = column.value(i);
         if (Column.isAbsent(value)) {
           continue;
         }
-        counts[i]++;
-        if (counts[i] == 1) {
-          means[i] = value;
-          squares[i] = Double.isNaN(value) || Double.isInfinite(value) ? Double.NaN : 0;
+        int row = table.row(column.step(i));
+        if (Column.isAbsent(rows[row])) {
+          rows[row] = 1;
+          rows[row + MEAN] = value;
+          rows[row + SQUARES] = Double.isFinite(value) ? 0 : Double.NaN;
         } else {
-          double delta = value - means[i];
-          means[i] += delta / counts[i];
-          squares[i] += delta * (value - means[i]);
+          rows[row]++;
+          double delta = value - rows[row + MEAN];
+          rows[row + MEAN] += delta / rows[row];
+          rows[row + SQUARES] += delta * (value - rows[row + MEAN]);
         }
       }
     }
 
     @Override
-    public double[] result() {
-      for (int i = 0; i < squares.length; i++) {
-        double variance = squares[i] / counts[i];
-        squares[i] = counts[i] == 0 ? Column.absent() : root ? Math.sqrt(variance) : variance;
-      }
-      return squares;
+    public long count() {
+      return table.count();
+    }
+
+    @Override
+    public Column result() {
+      double[] rows = table.cells();
+      return table.column(row -> {
+        double variance = rows[row + SQUARES] / rows[row];
+        return root ? Math.sqrt(variance) : variance;
+      });
     }
   }
 
   /** A quantile, which needs all values at once. */
   final class Quantiles implements Accumulator {
     private final double[] quantiles; // the requested quantile at each step
-    private final List<double[]> columns = new ArrayList<>();
-    private final Budget budget;
+    private final List<Column> columns = new ArrayList<>();
+    private final Grid grid;
+    private final Kept kept;
+    private long count;
 
-    Quantiles(double[] quantiles, Budget budget) {
-      this.budget = budget;
+    Quantiles(Grid grid, Kept kept, double[] quantiles) {
+      this.grid = grid;
+      this.kept = kept;
       this.quantiles = quantiles;
     }
 
     @Override
-    public void add(double[] column) {
-      columns.add(column);
+    public void add(Column column) {
+      int values = column.count();
+      Column held = column.compact(values);
+      kept.add(Kept.ENTRY_BYTES + held.cellBytes());
+      columns.add(held);
+      count += values;
     }
 
     @Override
-    public double[] result() {
-      double[] result = Column.empty(quantiles.length);
+    public long count() {
+      return count;
+    }
+
+    @Override
+    public Column result() {
+      ColumnBuilder result = new ColumnBuilder(grid, kept);
       double[] values = new double[columns.size()];
-      for (int i = 0; i < result.length; i++) {
-        budget.work(values.length);
-        int count = 0;
-        for (double[] column : columns) {
-          if (!Column.isAbsent(column[i])) {
-            values[count++] = column[i];
+      StepSweep sweep = new StepSweep(columns, kept);
+      while (sweep.next()) {
+        int present = 0;
+        for (int place = 0; place < sweep.size(); place++) {
+          double value = sweep.value(place);
+          if (!Column.isAbsent(value)) {
+            values[present++] = value;
           }
         }
-        if (count > 0) {
-          result[i] = OverTime.quantile(quantiles[i], Arrays.copyOf(values, count));
+        if (present > 0) {
+          int step = sweep.step();
+          result.add(step, OverTime.quantile(quantiles[step], Arrays.copyOf(values, present)));
         }
       }
-      return result;
+      return result.build();
     }
   }
 }

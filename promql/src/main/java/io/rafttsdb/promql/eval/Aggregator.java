@@ -22,6 +22,7 @@ import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
@@ -80,40 +81,36 @@ final class Aggregator {
     groups.clear();
     while (!sorted.isEmpty()) {
       Map.Entry<Labels, Group> group = sorted.pollFirstEntry();
-      double[] column = group.getValue().accumulator.result();
+      Column column = group.getValue().accumulator.result();
       group.getValue().kept.dropAll();
       Labels labels = group.getKey();
       sink.accept(group.getValue().isMarked ? MetricNames.marked(labels) : labels, column);
     }
   }
 
-  void dropIgnoredHistograms(double[] column) {
+  void dropIgnoredHistograms(Column column) {
     if (takesFloatsOnly() && evaluator.dropHistograms(column)) {
       annotateIgnoredHistogram(aggregation.operand().span());
     }
   }
 
-  private void add(Labels labels, double[] column, Map<Labels, Group> groups, double[] quantiles) {
+  private void add(Labels labels, Column column, Map<Labels, Group> groups, double[] quantiles) {
     dropIgnoredHistograms(column);
-    boolean keepsColumns = aggregation.op() == AggregateOp.QUANTILE;
     Labels key = grouping.key(labels);
     Group group = groups.get(key);
     if (group == null) {
       Kept kept = new Kept(evaluator.budget);
-      long bytes = Kept.ENTRY_BYTES + Kept.of(key) + stepBytes() * column.length;
-      kept.hold(keepsColumns ? 0 : column.length, bytes);
+      kept.add(Kept.ENTRY_BYTES + Kept.of(key));
       group = new Group(accumulator(quantiles, kept), kept);
       groups.put(key, group);
     }
     added = labels;
     group.isMarked |= grouping.keepsNames() && MetricNames.isMarked(labels);
+    long before = group.accumulator.count();
     group.accumulator.add(column);
-    if (keepsColumns) {
-      group.kept.hold(column.length, Kept.ENTRY_BYTES + (long) Double.BYTES * column.length);
-    } else {
-      evaluator.dropHistograms(column);
-    }
-    evaluator.budget.work(column.length);
+    group.kept.hold(group.accumulator.count() - before, 0);
+    evaluator.dropHistograms(column);
+    evaluator.budget.work(column.size() + 1L);
   }
 
   private static final class Group {
@@ -125,15 +122,6 @@ final class Aggregator {
       this.accumulator = accumulator;
       this.kept = kept;
     }
-  }
-
-  private long stepBytes() {
-    return switch (aggregation.op()) {
-      case SUM -> 2 * Double.BYTES;
-      case AVG -> Accumulator.Average.STEP_BYTES;
-      case STDDEV, STDVAR -> 3 * Double.BYTES;
-      default -> Double.BYTES;
-    };
   }
 
   private boolean takesFloatsOnly() {
@@ -149,17 +137,16 @@ final class Aggregator {
   }
 
   private Accumulator accumulator(double[] quantiles, Kept kept) {
-    int steps = grid.count();
     return switch (aggregation.op()) {
-      case SUM -> new Accumulator.Sum(steps, new HistogramSums(kept));
-      case AVG -> new Accumulator.Average(steps, new HistogramSums(kept));
-      case MIN -> new Accumulator.Extreme(steps, false);
-      case MAX -> new Accumulator.Extreme(steps, true);
-      case COUNT -> new Accumulator.Count(steps, false);
-      case GROUP -> new Accumulator.Count(steps, true);
-      case STDDEV -> new Accumulator.Variance(steps, true);
-      case STDVAR -> new Accumulator.Variance(steps, false);
-      case QUANTILE -> new Accumulator.Quantiles(quantiles, evaluator.budget);
+      case SUM -> new Accumulator.Sum(grid, kept, new HistogramSums(kept));
+      case AVG -> new Accumulator.Average(grid, kept, new HistogramSums(kept));
+      case MIN -> new Accumulator.Extreme(grid, kept, false);
+      case MAX -> new Accumulator.Extreme(grid, kept, true);
+      case COUNT -> new Accumulator.Count(grid, kept, false);
+      case GROUP -> new Accumulator.Count(grid, kept, true);
+      case STDDEV -> new Accumulator.Variance(grid, kept, true);
+      case STDVAR -> new Accumulator.Variance(grid, kept, false);
+      case QUANTILE -> new Accumulator.Quantiles(grid, kept, quantiles);
       case TOPK, BOTTOMK, LIMITK, LIMIT_RATIO, COUNT_VALUES ->
           throw new IllegalStateException(aggregation.op() + " has no accumulator");
     };
@@ -229,7 +216,8 @@ final class Aggregator {
 
     private final String label;
     private final Grouping grouping;
-    private final Map<Labels, double[]> counts = new HashMap<>();
+    private final Map<Labels, StepTable> counts = new HashMap<>();
+    private final Kept kept = new Kept(evaluator.budget);
 
     CountValues(String label) {
       this.label = label;
@@ -243,36 +231,59 @@ final class Aggregator {
 
     void evaluate(SeriesSink sink) {
       evaluator.vector(aggregation.operand(), grid, this::add);
-      List<Series> all = Series.takeAll(counts);
-      all.sort(evaluator.budget.counting(Series.BY_LABELS));
-      Series.emitAll(evaluator.budget, all, sink);
+      kept.release();
+      List<Labels> keys = new ArrayList<>(counts.keySet());
+      keys.sort(evaluator.budget.counting(Comparator.<Labels>reverseOrder()));
+      while (!keys.isEmpty()) {
+        Labels key = keys.removeLast();
+        StepTable table = requireNonNull(counts.remove(key));
+        Column column = table.column();
+        table.free();
+        kept.add(-Kept.ENTRY_BYTES - Kept.of(key));
+        evaluator.budget.work(key, column.size());
+        sink.accept(key, column);
+      }
     }
 
-    private void add(Labels labels, double[] column) {
-      Map<String, double[]> ofSeries = new HashMap<>();
+    private void add(Labels labels, Column column) {
+      Map<String, StepTable> ofSeries = new HashMap<>();
       Kept ofTexts = new Kept(evaluator.budget);
-      long lastBits = 0;
-      double[] last = null;
-      for (int i = 0; i < column.length; i++) {
-        if (Column.isAbsent(column[i])) {
-          continue;
-        }
-        long bits = Double.doubleToRawLongBits(column[i]);
-        if (last == null || bits != lastBits) {
-          String text = text(column[i]);
+      int from = 0;
+      while (from < column.size()) {
+        int to = endOfEqual(column, from);
+        if (column.has(from)) {
+          String text = text(column.value(from));
           evaluator.budget.work(labels, text.length());
-          last = ofSeries.get(text);
-          if (last == null) {
+          StepTable table = ofSeries.get(text);
+          if (table == null) {
             ofTexts.add(Kept.ENTRY_BYTES + text.length());
-            last = counts(labels, text);
-            ofSeries.put(text, last);
+            table = counts(labels, text);
+            ofSeries.put(text, table);
           }
-          lastBits = bits;
+          count(table, column, from, to);
         }
-        last[i] = Column.isAbsent(last[i]) ? 1 : last[i] + 1;
+        from = to;
       }
       ofTexts.dropAll();
       evaluator.dropHistograms(column);
+    }
+
+    private static int endOfEqual(Column column, int from) {
+      long bits = Double.doubleToRawLongBits(column.value(from));
+      int to = from + 1;
+      while (to < column.size() && Double.doubleToRawLongBits(column.value(to)) == bits) {
+        to++;
+      }
+      return to;
+    }
+
+    private void count(StepTable table, Column column, int from, int to) {
+      long before = table.count();
+      table.reserve(column.step(from), column.step(to - 1), to - from);
+      for (int i = from; i < to; i++) {
+        table.increment(column.step(i));
+      }
+      kept.hold(table.count() - before, 0);
     }
 
     private String text(double cell) {
@@ -281,16 +292,13 @@ final class Aggregator {
           : NumberText.plain(cell);
     }
 
-    private double[] counts(Labels labels, String value) {
-      Labels key = grouping.key(labels.with(label, value));
-      double[] column = counts.get(key);
-      if (column == null) {
-        evaluator.budget.hold(grid.count());
-        evaluator.budget.keep(Kept.of(key, grid.count()));
-        column = Column.empty(grid.count());
-        counts.put(key, column);
-      }
-      return column;
+    private StepTable counts(Labels labels, String value) {
+      return counts.computeIfAbsent(
+          grouping.key(labels.with(label, value)),
+          key -> {
+            kept.add(Kept.ENTRY_BYTES + Kept.of(key));
+            return new StepTable(1, grid, kept);
+          });
     }
   }
 
@@ -303,7 +311,7 @@ final class Aggregator {
     private final Span span = aggregation.operand().span();
     private final boolean mean = aggregation.op() == AggregateOp.AVG;
     private final Kept kept;
-    private @Nullable Step @Nullable [] sums; // null until there is a histogram
+    private @Nullable Steps sums; // null until there is a histogram
 
     HistogramSums(Kept kept) {
       this.kept = kept;
@@ -312,31 +320,45 @@ final class Aggregator {
     /** Memory of a Step and its reference; the table accounts for the histogram. */
     private static final long STEP_BYTES = 40;
 
+    /** The table has each step's place in the list. */
+    private record Steps(StepTable places, List<Step> list) {}
+
     private static final class Step {
       double cell = Column.absent(); // absent if the histograms are incompatible
       @Nullable HistogramSum sum; // from the second histogram on; the cell has its partial value
       boolean withFloats; // floats were seen before the histograms turned out to be incompatible
     }
 
-    /**
-     * Adds a histogram; its column keeps the cell. {@code afterFloats}: the step already has
-     * floats.
-     */
-    void add(int at, double cell, boolean afterFloats) {
-      @Nullable Step[] all = sums;
+    /** Moves the histograms of a column here. {@code floats} has those of the series before it. */
+    void takeFrom(Column column, StepTable floats) {
+      for (int i = 0; i < column.size() && !evaluator.histograms.isEmpty(); i++) {
+        if (HistogramTable.isHistogram(column.value(i))) {
+          int at = column.step(i);
+          add(at, column.value(i), !Column.isAbsent(floats.at(at)));
+          evaluator.drop(column, i);
+        }
+      }
+    }
+
+    private void add(int at, double cell, boolean afterFloats) {
+      Steps all = sums;
       if (all == null) {
-        kept.add(STEP_BYTES * grid.count());
-        all = new Step[grid.count()];
+        kept.add(Kept.ENTRY_BYTES);
+        all = new Steps(new StepTable(1, grid, kept), new ArrayList<>(1));
         sums = all;
       }
       HistogramTable table = evaluator.histograms;
       Histogram histogram = table.get(cell);
-      Step step = all[at];
+      double place = all.places.at(at);
+      Step step = Column.isAbsent(place) ? null : all.list.get((int) place);
       if (step == null) {
+        kept.hold(1, STEP_BYTES);
         step = new Step();
         step.withFloats = afterFloats;
         step.cell = afterFloats ? Column.absent() : table.add(histogram);
-        all[at] = step;
+        double[] rows = all.places.reserve(at, at, 1);
+        rows[all.places.row(at)] = all.list.size();
+        all.list.add(step);
       } else if (!Column.isAbsent(step.cell)) {
         Histogram sum = table.take(step.cell);
         step.cell = Column.absent();
@@ -377,29 +399,43 @@ final class Aggregator {
       }
     }
 
-    void addTo(double[] floats) {
-      @Nullable Step[] all = sums;
-      for (int i = 0; all != null && i < all.length; i++) {
-        Step step = all[i];
-        if (step == null) {
+    /** The group's column, given that of its floats. */
+    Column with(Column floats) {
+      Steps all = sums;
+      if (all == null) {
+        return floats;
+      }
+      Column column = all.places.column();
+      for (int i = 0; i < column.size(); i++) {
+        if (!column.has(i)) {
           continue;
         }
-        if (!Column.isAbsent(floats[i])) {
-          if (step.withFloats || !Column.isAbsent(step.cell)) {
-            evaluator.annotations.warning(
-                "encountered a mix of histograms and floats for aggregation", span);
-          }
-          floats[i] = Column.absent();
-          if (!Column.isAbsent(step.cell)) {
-            evaluator.histograms.take(step.cell); // no column owns this cell
-          }
+        Step step = all.list.get((int) column.value(i));
+        if (!Column.isAbsent(floats.at(column.step(i)))) {
+          dropMixed(step);
+          floats.set(floats.cellFrom(column.step(i)), Column.absent());
+          column.set(i, Column.absent());
         } else if (step.sum == null) {
-          floats[i] = step.cell;
+          column.set(i, step.cell);
         } else {
           evaluator.histograms.take(step.cell);
-          floats[i] = evaluator.histograms.add(step.sum.result());
+          column.set(i, evaluator.histograms.add(step.sum.result()));
         }
         dropSum(step);
+      }
+      StepTable both = new StepTable(1, grid, kept);
+      both.put(column);
+      both.put(floats);
+      return both.column();
+    }
+
+    private void dropMixed(Step step) {
+      if (step.withFloats || !Column.isAbsent(step.cell)) {
+        evaluator.annotations.warning(
+            "encountered a mix of histograms and floats for aggregation", span);
+      }
+      if (!Column.isAbsent(step.cell)) {
+        evaluator.histograms.take(step.cell); // no column owns this cell
       }
     }
   }

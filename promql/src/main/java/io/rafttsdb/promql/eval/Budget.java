@@ -167,6 +167,8 @@ public final class Budget {
     /** Overhead of a label set beyond its bytes. */
     private static final long LABELS_BYTES = 48;
 
+    private static final long COLUMN_BYTES = 24;
+
     private final Budget budget;
     private long bytes;
     private long values;
@@ -179,13 +181,13 @@ public final class Budget {
       return LABELS_BYTES + labels.canonical().length;
     }
 
-    static long of(Labels labels, double[] column) {
-      return of(labels, column.length);
+    static long of(Labels labels, Column column) {
+      return ENTRY_BYTES + of(labels) + COLUMN_BYTES + column.cellBytes();
     }
 
-    /** A series with a column of so many steps. */
-    static long of(Labels labels, int steps) {
-      return ENTRY_BYTES + of(labels) + (long) Double.BYTES * steps;
+    /** A series with an array of so many values. */
+    static long of(Labels labels, int values) {
+      return ENTRY_BYTES + of(labels) + (long) Double.BYTES * values;
     }
 
     @Override
@@ -194,11 +196,10 @@ public final class Budget {
       budget.keep(more);
     }
 
-    /** Charges and allocates a column without values. */
-    double[] newColumn(int steps) {
-      add(of(Labels.EMPTY, steps));
-      work(steps);
-      return Column.empty(steps);
+    /** Charges and allocates one of many builders. */
+    ColumnBuilder newColumn(Grid grid) {
+      add(2L * ENTRY_BYTES);
+      return new ColumnBuilder(grid, this);
     }
 
     /** Raises the total to this much, for memory that is needed again for each series. */
@@ -253,11 +254,11 @@ public final class Budget {
       }
     }
 
-    void addAll(double[] column) {
+    void addAll(Column column) {
       if (subqueries == 0) {
-        for (int step = 0; step < column.length; step++) {
-          if (!Column.isAbsent(column[step])) {
-            perStep[step]++;
+        for (int i = 0; i < column.size(); i++) {
+          if (column.has(i)) {
+            perStep[column.step(i)]++;
           }
         }
       }

@@ -59,10 +59,10 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
         call.arguments().getFirst(),
         grid,
         (_, column) -> {
-          for (int i = 0; i < column.length; i++) {
-            if (!Column.isAbsent(column[i]) && !HistogramTable.isHistogram(column[i])) {
-              result[i] = any[i] ? Double.NaN : column[i];
-              any[i] = true;
+          for (int i = 0; i < column.size(); i++) {
+            if (column.has(i) && !HistogramTable.isHistogram(column.value(i))) {
+              result[column.step(i)] = any[column.step(i)] ? Double.NaN : column.value(i);
+              any[column.step(i)] = true;
             }
           }
           evaluator.dropHistograms(column);
@@ -76,7 +76,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     }
     Expr first = call.arguments().getFirst();
     switch (call.function()) {
-      case "vector" -> sink.accept(Labels.EMPTY, evaluator.scalar(first, grid));
+      case "vector" -> sink.accept(Labels.EMPTY, Column.from(0, evaluator.scalar(first, grid)));
       case "timestamp" -> timestamp(first, sink);
       case "absent" -> absent(first, series -> evaluator.vector(first, grid, series), sink);
       case "absent_over_time" ->
@@ -108,7 +108,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       double[] none = {};
       Arrays.setAll(
           dates, step -> compute.apply((double) Math.floorDiv(grid.timeMs(step), 1000L), none));
-      sink.accept(Labels.EMPTY, dates);
+      sink.accept(Labels.EMPTY, Column.from(0, dates));
       return;
     }
     List<double[]> scalars = new ArrayList<>();
@@ -116,15 +116,15 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       scalars.add(evaluator.scalar(scalar, grid));
     }
     double[] parameters = new double[scalars.size()];
-    Consumer<double[]> change =
+    Consumer<Column> change =
         column -> {
           evaluator.dropHistograms(column);
-          for (int i = 0; i < column.length; i++) {
-            if (!Column.isAbsent(column[i])) {
+          for (int i = 0; i < column.size(); i++) {
+            if (column.has(i)) {
               for (int p = 0; p < parameters.length; p++) {
-                parameters[p] = scalars.get(p)[i];
+                parameters[p] = scalars.get(p)[column.step(i)];
               }
-              column[i] = compute.apply(column[i], parameters);
+              column.set(i, compute.apply(column.value(i), parameters));
             }
           }
         };
@@ -133,13 +133,14 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
 
   /** Maps each native histogram to a number; floats are dropped. */
   private void ofHistograms(Expr operand, ToDoubleFunction<Histogram> number, SeriesSink sink) {
-    Consumer<double[]> change =
+    Consumer<Column> change =
         column -> {
-          for (int i = 0; i < column.length; i++) {
-            column[i] =
-                HistogramTable.isHistogram(column[i])
-                    ? number.applyAsDouble(evaluator.histograms.take(column[i]))
-                    : Column.absent();
+          for (int i = 0; i < column.size(); i++) {
+            column.set(
+                i,
+                HistogramTable.isHistogram(column.value(i))
+                    ? number.applyAsDouble(evaluator.histograms.take(column.value(i)))
+                    : Column.absent());
           }
         };
     evaluator.changed(operand, grid, change, sink);
@@ -148,15 +149,15 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
   private void timestamp(Expr operand, SeriesSink sink) {
     if (Expr.unwrap(operand) instanceof VectorSelector selector) {
       InstantSelector instants = new InstantSelector(evaluator, selector, grid);
-      evaluator.withoutNames(operand, sink, instants::timestamps);
+      evaluator.withoutNames(operand, grid, sink, instants::timestamps);
       return;
     }
-    Consumer<double[]> change =
+    Consumer<Column> change =
         column -> {
-          for (int i = 0; i < column.length; i++) {
-            if (!Column.isAbsent(column[i])) {
+          for (int i = 0; i < column.size(); i++) {
+            if (column.has(i)) {
               evaluator.drop(column, i);
-              column[i] = grid.timeMs(i) / 1000.0;
+              column.set(i, grid.timeMs(column.step(i)) / 1000.0);
             }
           }
         };
@@ -168,9 +169,9 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     double[] result = new double[grid.count()];
     Arrays.fill(result, 1);
     producer.accept((_, column) -> {
-      for (int i = 0; i < column.length; i++) {
-        if (!Column.isAbsent(column[i])) {
-          result[i] = Column.absent();
+      for (int i = 0; i < column.size(); i++) {
+        if (column.has(i)) {
+          result[column.step(i)] = Column.absent();
         }
       }
       evaluator.dropHistograms(column);
@@ -190,14 +191,14 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
         labels.remove(matcher.name());
       }
     }
-    sink.accept(labels.build(), result);
+    sink.accept(labels.build(), Column.from(0, result));
   }
 
   /** NaN comes last either way. */
   private void sortByValue(int sign, SeriesSink sink) {
-    Comparator<Series> isNan = Comparator.comparing(series -> Double.isNaN(series.column[0]));
+    Comparator<Series> isNan = Comparator.comparing(series -> Double.isNaN(series.column.at(0)));
     // Not Double.compare: 0 and -0 are equal.
-    sort(isNan.thenComparing((a, b) -> sign * order(a.column[0], b.column[0])), true, sink);
+    sort(isNan.thenComparing((a, b) -> sign * order(a.column.at(0), b.column.at(0))), true, sink);
   }
 
   private static int order(double a, double b) {

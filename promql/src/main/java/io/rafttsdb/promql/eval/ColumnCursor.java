@@ -12,11 +12,11 @@ import io.rafttsdb.storage.model.SampleKind;
 final class ColumnCursor implements SampleCursor, HeldHistograms {
 
   private final Grid grid;
-  private final double[] column;
+  private final Column column;
   private final HistogramTable histograms;
-  private int step = -1;
+  private int cell = -1;
 
-  ColumnCursor(Grid grid, double[] column, HistogramTable histograms) {
+  ColumnCursor(Grid grid, Column column, HistogramTable histograms) {
     this.histograms = histograms;
     this.grid = grid;
     this.column = column;
@@ -25,42 +25,45 @@ final class ColumnCursor implements SampleCursor, HeldHistograms {
   @Override
   public boolean next() {
     do {
-      step = Math.min(step + 1, column.length);
-    } while (step < column.length && Column.isAbsent(column[step]));
-    return step < column.length;
+      cell = Math.min(cell + 1, column.size());
+    } while (cell < column.size() && !column.has(cell));
+    return cell < column.size();
   }
 
   @Override
   public boolean seek(long timestampMs) {
     long behind = timestampMs - grid.startMs();
     long first = behind <= 0 ? 0 : Math.ceilDiv(behind, grid.stepMs());
-    if (step < 0 || first > step) {
-      step = (int) Math.min(first, column.length) - 1;
+    int wanted = column.cellFrom((int) Math.min(first, grid.count()));
+    if (wanted > cell) {
+      cell = wanted - 1;
       return next();
     }
-    return step < column.length;
+    return cell < column.size();
   }
 
   @Override
   public long timestampMs() {
-    return grid.timeMs(step);
+    return grid.timeMs(column.step(cell));
   }
 
   @Override
   public SampleKind kind() {
-    return HistogramTable.isHistogram(column[step]) ? SampleKind.FLOAT_HISTOGRAM : SampleKind.FLOAT;
+    return HistogramTable.isHistogram(column.value(cell))
+        ? SampleKind.FLOAT_HISTOGRAM
+        : SampleKind.FLOAT;
   }
 
   @Override
   public Histogram held() {
-    Histogram histogram = histograms.take(column[step]);
-    column[step] = Column.absent();
+    Histogram histogram = histograms.take(column.value(cell));
+    column.set(cell, Column.absent());
     // The hint refers to the previous stored sample, which the steps may have skipped.
     return histogram.isGauge() ? histogram : histogram.with(CounterResetHint.UNKNOWN);
   }
 
   @Override
   public long valueBits() {
-    return Double.doubleToRawLongBits(column[step]);
+    return Double.doubleToRawLongBits(column.value(cell));
   }
 }

@@ -37,7 +37,7 @@ import java.util.function.DoubleBinaryOperator;
 
 /**
  * Evaluates one query. A vector's series are computed one at a time over all steps and streamed to
- * a sink; a scalar is one column. Only operators that need several series at once (groups, both
+ * a sink; a scalar is an array with a value for each step. Only operators that need several series at once (groups, both
  * sides of a binary operator) buffer them. Confined to the query's thread; {@link SeriesColumns}
  * brings in helper threads.
  */
@@ -127,7 +127,7 @@ public final class Evaluator {
   private Value.Matrix matrix(Expr expr, Grid grid) {
     Results results = new Results(this, grid);
     if (Types.isScalar(expr)) {
-      results.addSeries(Labels.EMPTY, scalar(expr, grid));
+      results.addSeries(Labels.EMPTY, Column.from(0, scalar(expr, grid)));
     } else {
       result(expr, grid, results::addSeries);
     }
@@ -148,18 +148,21 @@ public final class Evaluator {
     return alone ? expr.span() : Expr.unwrap(expr).span();
   }
 
-  void drop(double[] column, int step) {
-    if (HistogramTable.isHistogram(column[step])) {
-      histograms.take(column[step]);
+  void drop(Column column, int cell) {
+    if (HistogramTable.isHistogram(column.value(cell))) {
+      histograms.take(column.value(cell));
     }
-    column[step] = Column.absent();
+    column.set(cell, Column.absent());
   }
 
   /** Removes the native histograms from a column; returns whether there were any. */
-  boolean dropHistograms(double[] column) {
+  boolean dropHistograms(Column column) {
+    if (histograms.isEmpty()) {
+      return false;
+    }
     boolean any = false;
-    for (int i = 0; i < column.length; i++) {
-      if (HistogramTable.isHistogram(column[i])) {
+    for (int i = 0; i < column.size(); i++) {
+      if (HistogramTable.isHistogram(column.value(i))) {
         any = true;
         drop(column, i);
       }
@@ -176,7 +179,7 @@ public final class Evaluator {
       vector(expr, grid, sink);
       return;
     }
-    SeriesMerge merge = new SeriesMerge(budget);
+    SeriesMerge merge = new SeriesMerge(budget, grid);
     vector(expr, grid, (labels, column) -> merge.accept(names.finished(labels), column));
     merge.flush(sink);
   }
@@ -206,7 +209,7 @@ public final class Evaluator {
       vector(
           expr,
           grid.first(),
-          (labels, column) -> sink.accept(labels, repeat(column[0], grid.count())));
+          (labels, column) -> sink.accept(labels, atAllSteps(column.at(0), grid)));
       samples.repeat(samples.ofFirstStep() - before);
       return;
     }
@@ -268,6 +271,10 @@ public final class Evaluator {
     };
   }
 
+  private Column atAllSteps(double value, Grid grid) {
+    return Column.isAbsent(value) ? Column.EMPTY : Column.from(0, repeat(value, grid.count()));
+  }
+
   private double[] repeat(double value, int steps) {
     double[] column = new double[steps];
     Arrays.fill(column, value);
@@ -285,20 +292,21 @@ public final class Evaluator {
   }
 
   /** Drops metric names, merging series that may differ only by name. */
-  void withoutNames(Expr operand, SeriesSink sink, Consumer<SeriesSink> producer) {
+  void withoutNames(Expr operand, Grid grid, SeriesSink sink, Consumer<SeriesSink> producer) {
     if (staysDistinct(operand)) {
       producer.accept((labels, column) -> sink.accept(names.without(labels), column));
     } else {
-      SeriesMerge merge = new SeriesMerge(budget);
+      SeriesMerge merge = new SeriesMerge(budget, grid);
       producer.accept((labels, column) -> merge.accept(names.without(labels), column));
       merge.flush(sink);
     }
   }
 
   /** Applies {@code change} to each column of an operand in place, and drops the metric names. */
-  void changed(Expr operand, Grid grid, Consumer<double[]> change, SeriesSink sink) {
+  void changed(Expr operand, Grid grid, Consumer<Column> change, SeriesSink sink) {
     withoutNames(
         operand,
+        grid,
         sink,
         unnamed ->
             vector(
@@ -306,18 +314,18 @@ public final class Evaluator {
                 grid,
                 (labels, column) -> {
                   change.accept(column);
-                  if (!Column.isEmpty(column)) {
+                  if (!column.isEmpty()) {
                     unnamed.accept(labels, column);
                   }
                 }));
   }
 
-  private void negate(double[] column) {
-    for (int i = 0; i < column.length; i++) {
-      if (HistogramTable.isHistogram(column[i])) {
-        column[i] = histograms.add(histograms.take(column[i]).times(-1));
-      } else if (!Column.isAbsent(column[i])) {
-        column[i] = -column[i];
+  private void negate(Column column) {
+    for (int i = 0; i < column.size(); i++) {
+      if (HistogramTable.isHistogram(column.value(i))) {
+        column.set(i, histograms.add(histograms.take(column.value(i)).times(-1)));
+      } else if (column.has(i)) {
+        column.set(i, -column.value(i));
       }
     }
   }
@@ -375,7 +383,7 @@ public final class Evaluator {
     if ((op.isComparison() && !binary.returnBool()) || op.isTrim()) {
       producer.accept(sink);
     } else {
-      withoutNames(operand, sink, producer);
+      withoutNames(operand, grid, sink, producer);
     }
     budget.release(scalar.length);
   }

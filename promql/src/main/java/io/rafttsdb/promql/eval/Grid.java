@@ -45,6 +45,14 @@ public record Grid(long startMs, long stepMs, int count) {
       return timeMs(count - 1);
     }
 
+    /** The first step at or after a time, or {@link #count}. */
+    int stepFrom(long timeMs) {
+      if (timeMs > lastMs()) {
+        return count;
+      }
+      return timeMs <= firstMs ? 0 : (int) Math.ceilDiv(timeMs - firstMs, stepMs);
+    }
+
     /**
      * How far samples may be read ahead. Seeking over the gap between two steps' ranges pays off
      * only if it skips whole chunks.

@@ -17,6 +17,7 @@ import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,7 +47,7 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
   /** histogram_quantiles: several quantiles of each histogram, distinguished by a label. */
   void quantiles(SeriesSink sink) {
     String label = Expr.string(call.arguments().get(1)).value();
-    SeriesMerge merge = new SeriesMerge(evaluator.budget);
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
     for (int i = 2; i < call.arguments().size(); i++) {
       double[] quantiles = evaluator.scalar(call.arguments().get(i), grid);
       quantile(i, quantiles, (labels, column) -> split(labels, column, label, quantiles, merge));
@@ -56,18 +57,27 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
 
   /** Splits a column by the quantile's label value, which is usually the same at all steps. */
   private void split(
-      Labels labels, double[] column, String label, double[] quantiles, SeriesSink sink) {
+      Labels labels, Column column, String label, double[] quantiles, SeriesSink sink) {
     Kept kept = new Kept(evaluator.budget);
-    Map<String, double[]> columns = new LinkedHashMap<>();
-    for (int i = 0; i < column.length; i++) {
+    Map<String, ColumnBuilder> columns = new LinkedHashMap<>();
+    for (int i = 0; i < column.size(); i++) {
       evaluator.budget.work(1);
-      String text = NumberText.general(quantiles[i]);
-      boolean isWhole = text.chars().allMatch(c -> c == '-' || Character.isDigit(c));
-      columns.computeIfAbsent(isWhole ? text + ".0" : text, _ -> kept.newColumn(grid.count()))[i] =
-          column[i];
+      int step = column.step(i);
+      columns
+          .computeIfAbsent(text(quantiles[step]), _ -> kept.newColumn(grid))
+          .add(step, column.value(i));
     }
-    kept.dropAll(); // the sink accounts for the columns that it keeps
-    columns.forEach((text, values) -> sink.accept(labels.with(label, text), values));
+    if (columns.isEmpty()) { // even an empty series has a part in the order of later groups
+      sink.accept(labels.with(label, text(quantiles[0])), column);
+    }
+    columns.forEach((text, values) -> sink.accept(labels.with(label, text), values.build()));
+    kept.dropAll();
+  }
+
+  private static String text(double quantile) {
+    String text = NumberText.general(quantile);
+    boolean isWhole = text.chars().allMatch(c -> c == '-' || Character.isDigit(c));
+    return isWhole ? text + ".0" : text;
   }
 
   private void quantile(int argument, double[] quantiles, SeriesSink sink) {
@@ -123,8 +133,7 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
     double of(T histogram, int step);
   }
 
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Bucket(double bound, double[] counts) {}
+  private record Bucket(double bound, Column counts) {}
 
   private void evaluate(Figure<Histogram> ofNative, Figure<Buckets> ofClassic, SeriesSink sink) {
     Map<Labels, List<Bucket>> histograms = new LinkedHashMap<>();
@@ -134,33 +143,33 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
         call.arguments().get(vector),
         grid,
         (labels, column) -> {
-          double[] numbers = natives(column, ofNative);
+          Column numbers = natives(column, ofNative);
           if (numbers != null) {
-            kept.hold(column.length, Kept.of(labels, numbers));
-            natives.add(new Series(labels, numbers));
+            natives.add(new Series(labels, hold(labels, numbers, kept)));
           }
-          if (Column.isEmpty(column)) {
+          if (column.isEmpty()) {
             return;
           }
           double bound = bound(labels);
           if (!Double.isNaN(bound)) {
-            kept.hold(column.length, Kept.of(labels, column));
+            Column counts = hold(labels, column, kept);
             histograms
                 .computeIfAbsent(labels.without(BOUND_LABEL), _ -> new ArrayList<>())
-                .add(new Bucket(bound, column));
+                .add(new Bucket(bound, counts));
           }
         });
     kept.release();
-    SeriesMerge merge = new SeriesMerge(evaluator.budget);
-    Map<Labels, double[]> classic = new LinkedHashMap<>();
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
+    Map<Labels, Column> classic = new LinkedHashMap<>();
+    ColumnBuilder builder = new ColumnBuilder(grid, kept);
     histograms.forEach((labels, buckets) -> {
       // Covered by the memory accounted for the buckets.
-      classic.put(labels, column(buckets, ofClassic));
+      classic.put(labels, column(buckets, ofClassic, builder));
       buckets.clear();
     });
     histograms.clear();
     for (Series series : natives) {
-      double[] other = classic.get(series.labels.without(BOUND_LABEL));
+      Column other = classic.get(series.labels.without(BOUND_LABEL));
       if (other != null) {
         dropMixed(series, other);
       }
@@ -173,30 +182,41 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
     merge.flush(sink);
   }
 
+  private static Column hold(Labels labels, Column column, Kept kept) {
+    int count = column.count();
+    Column held = column.compact(count);
+    kept.hold(count, Kept.of(labels, held));
+    return held;
+  }
+
   /**
    * Removes the native histograms from a column and returns their results; null if there are none.
    */
-  private double @Nullable [] natives(double[] column, Figure<Histogram> ofNative) {
+  private @Nullable Column natives(Column column, Figure<Histogram> ofNative) {
     double[] result = null;
-    for (int i = 0; i < column.length; i++) {
-      if (HistogramTable.isHistogram(column[i])) {
-        result = result == null ? Column.empty(column.length) : result;
-        result[i] = ofNative.of(evaluator.histograms.take(column[i]), i);
-        column[i] = Column.absent();
+    for (int i = 0; i < column.size() && !evaluator.histograms.isEmpty(); i++) {
+      if (HistogramTable.isHistogram(column.value(i))) {
+        if (result == null) {
+          result = new double[column.size()];
+          Arrays.fill(result, Column.absent());
+        }
+        result[i] = ofNative.of(evaluator.histograms.take(column.value(i)), column.step(i));
+        column.set(i, Column.absent());
       }
     }
-    return result;
+    return result == null ? null : column.with(result);
   }
 
-  private void dropMixed(Series natives, double[] classic) {
-    for (int i = 0; i < classic.length; i++) {
-      if (!Column.isAbsent(classic[i]) && !Column.isAbsent(natives.column[i])) {
+  private void dropMixed(Series natives, Column classic) {
+    for (int i = 0; i < natives.column.size(); i++) {
+      int step = natives.column.step(i);
+      if (natives.column.has(i) && !Column.isAbsent(classic.at(step))) {
         evaluator.annotations.warning(
             "vector contains a mix of classic and native histograms"
                 + evaluator.names.annotationSuffix(natives.labels),
             place());
-        classic[i] = Column.absent();
-        natives.column[i] = Column.absent();
+        classic.set(classic.cellFrom(step), Column.absent());
+        natives.column.set(i, Column.absent());
       }
     }
   }
@@ -220,26 +240,34 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
     return Double.NaN;
   }
 
-  private double[] column(List<Bucket> buckets, Figure<Buckets> ofClassic) {
+  private Column column(List<Bucket> buckets, Figure<Buckets> ofClassic, ColumnBuilder column) {
     buckets.sort(Comparator.comparingDouble(bucket -> bucket.bound));
-    double[] column = new double[grid.count()];
+    List<Column> counts = new ArrayList<>(buckets.size());
+    double[] bounds = new double[buckets.size()];
+    for (Bucket bucket : buckets) {
+      bounds[counts.size()] = bucket.bound;
+      counts.add(bucket.counts);
+    }
+    column.clear();
     Buckets present = new Buckets(buckets.size());
     boolean isOfQuery = grid.equals(evaluator.plan.query); // false inside a subquery
-    for (int i = 0; i < column.length; i++) {
+    StepSweep sweep = new StepSweep(counts, evaluator.budget.costs());
+    while (sweep.next()) {
       present.clear();
-      for (Bucket bucket : buckets) {
-        if (!Column.isAbsent(bucket.counts[i])) {
-          present.add(bucket.bound, bucket.counts[i]);
+      for (int place = 0; place < sweep.size(); place++) {
+        double count = sweep.value(place);
+        if (!Column.isAbsent(count)) {
+          present.add(bounds[sweep.index(place)], count);
         }
       }
-      column[i] = present.isEmpty() ? Column.absent() : ofClassic.of(present, i);
-      RaisedBuckets raised = present.raised(grid.timeMs(i));
+      int step = sweep.step();
+      column.add(step, present.isEmpty() ? Column.absent() : ofClassic.of(present, step));
+      RaisedBuckets raised = present.raised(grid.timeMs(step));
       if (raised != null) {
-        long stepMs = isOfQuery ? grid.timeMs(i) : Annotations.ANY_STEP;
+        long stepMs = isOfQuery ? grid.timeMs(step) : Annotations.ANY_STEP;
         evaluator.annotations.forcedMonotonic(raised, place(), stepMs);
       }
-      evaluator.budget.work(buckets.size());
     }
-    return column;
+    return column.build();
   }
 }

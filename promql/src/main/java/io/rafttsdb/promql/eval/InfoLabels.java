@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates info: adds the labels of info series, such as target_info, with the same job and
@@ -68,7 +69,7 @@ final class InfoLabels {
   void evaluate(SeriesSink sink) {
     List<Series> base = Series.collect(evaluator, call.arguments().getFirst(), grid);
     List<Series> plain = new ArrayList<>();
-    SeriesMerge merge = new SeriesMerge(evaluator.budget);
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
     for (Series series : base) {
       evaluator.budget.work(series.labels, nameMatchers.size());
       if (isInfo(series.labels)) {
@@ -86,7 +87,6 @@ final class InfoLabels {
       List<InfoSeries> candidates = infos.getOrDefault(identity(series.labels), List.of());
       enrich(series, candidates, dropsBare, merge);
     }
-    Series.release(evaluator.budget, base);
     plain.clear();
     Series.drop(evaluator.budget, base);
     ofInfos.dropAll();
@@ -120,30 +120,36 @@ final class InfoLabels {
   }
 
   /** The info series of one metric and identity: at each step, the labels of the newest. */
-  private static final class InfoSeries {
+  private final class InfoSeries {
     final String metric;
-    final Labels[] labels;
-    final double[] seconds;
+    final List<Labels> all = new ArrayList<>(1);
+    final StepTable newest = new StepTable(2, grid, ofInfos); // its time, and its place in all
 
-    InfoSeries(String metric, int steps) {
+    InfoSeries(String metric) {
       this.metric = metric;
-      this.labels = new Labels[steps];
-      this.seconds = Column.empty(steps);
     }
 
-    void add(Labels other, double[] times, boolean[] steps) {
-      for (int i = 0; i < times.length; i++) {
-        if (!steps[i] || Column.isAbsent(times[i])) {
+    void add(Labels other, Column times, boolean[] steps) {
+      ofInfos.add(Kept.of(other));
+      double[] rows = newest.reserve(times);
+      for (int i = 0; i < times.size(); i++) {
+        if (!steps[times.step(i)] || !times.has(i)) {
           continue;
         }
-        if (times[i] == seconds[i]) {
+        int row = newest.row(times.step(i));
+        if (times.value(i) == rows[row]) {
           throw new EvaluationError("found duplicate series for info metric " + metric);
         }
-        if (Column.isAbsent(seconds[i]) || times[i] > seconds[i]) {
-          seconds[i] = times[i];
-          labels[i] = other;
+        if (Column.isAbsent(rows[row]) || times.value(i) > rows[row]) {
+          rows[row] = times.value(i);
+          rows[row + 1] = all.size();
         }
       }
+      all.add(other);
+    }
+
+    @Nullable Labels at(int step) {
+      return Column.isAbsent(newest.at(step)) ? null : all.get((int) newest.cells()[newest.row(step) + 1]);
     }
   }
 
@@ -162,8 +168,8 @@ final class InfoLabels {
             .computeIfAbsent(
                 labels.metricName(),
                 name -> {
-                  ofInfos.add(2 * Kept.of(labels, times)); // a time and a label set at each step
-                  return new InfoSeries(name, times.length);
+                  ofInfos.add(3L * Kept.ENTRY_BYTES + Kept.of(labels));
+                  return new InfoSeries(name);
                 })
             .add(labels, times, steps);
       }
@@ -173,8 +179,8 @@ final class InfoLabels {
     return lists;
   }
 
-  private static void refuseHistograms(Labels labels, double[] column) {
-    for (double cell : column) {
+  private static void refuseHistograms(Labels labels, Column column) {
+    for (double cell : column.cells()) {
       if (HistogramTable.isHistogram(cell)) {
         throw new EvaluationError("this should be an info metric, with float samples: " + labels);
       }
@@ -183,36 +189,38 @@ final class InfoLabels {
 
   private void enrich(Series series, List<InfoSeries> infos, boolean dropsBare, SeriesSink sink) {
     Kept kept = new Kept(evaluator.budget);
-    Map<List<Labels>, double[]> byInfos = new LinkedHashMap<>();
-    for (int i = 0; i < series.column.length; i++) {
-      if (!Column.isAbsent(series.column[i])) {
+    Map<List<Labels>, ColumnBuilder> byInfos = new LinkedHashMap<>();
+    for (int i = 0; i < series.column.size(); i++) {
+      if (series.column.has(i)) {
         List<Labels> found = new ArrayList<>();
         for (InfoSeries info : infos) {
-          if (!Column.isAbsent(info.seconds[i])) {
-            found.add(info.labels[i]);
+          Labels labels = info.at(series.column.step(i));
+          if (labels != null) {
+            found.add(labels);
           }
         }
         kept.work(infos.size());
-        double[] column = byInfos.get(found);
+        ColumnBuilder column = byInfos.get(found);
         if (column == null) {
           kept.add((long) Long.BYTES * found.size());
-          column = kept.newColumn(grid.count());
+          column = kept.newColumn(grid);
           byInfos.put(found, column);
         }
-        column[i] = series.column[i];
+        column.add(series.column.step(i), series.column.value(i));
       }
     }
-    evaluator.budget.work(series.column.length);
-    kept.dropAll(); // the sink accounts for the columns that it keeps
+    evaluator.budget.work(series.column.size());
+    Kept ofLabels = new Kept(evaluator.budget);
     byInfos.forEach((found, column) -> {
-      Map<String, String> added = added(series.labels, found, kept);
+      Map<String, String> added = added(series.labels, found, ofLabels);
       if (!found.isEmpty() || !dropsBare) {
         Labels.Builder builder = series.labels.toBuilder();
         added.forEach(builder::set);
-        sink.accept(builder.build(), column);
+        sink.accept(builder.build(), column.build());
       }
-      kept.dropAll();
+      ofLabels.dropAll();
     });
+    kept.dropAll();
   }
 
   private Map<String, String> added(Labels base, List<Labels> infos, Kept kept) {

@@ -52,15 +52,16 @@ final class InstantRanking {
     }
   }
 
-  void add(Labels labels, double[] column) {
-    kept.hold(1, 0); // every input counts towards the limit on samples, as in a range query
+  void add(Labels labels, Column column) {
+    kept.hold(
+        column.count(), 0); // all input counts towards the limit on samples, as in a range query
     evaluator.budget.work(labels, 1);
     hasIgnoredHistograms |= evaluator.dropHistograms(column) && k > 0;
     PriorityQueue<Ranked> best = groupOf(labels).best;
-    if (k == 0 || Column.isAbsent(column[0])) {
+    if (k == 0 || Column.isAbsent(column.at(0))) {
       return;
     }
-    Ranked series = new Ranked(labels, column[0], arrivals++);
+    Ranked series = new Ranked(labels, column.at(0), arrivals++);
     if (best.size() == k) {
       if (compare(series, best.element()) > 0) {
         return;
@@ -98,7 +99,7 @@ final class InstantRanking {
       best.sort(evaluator.budget.counting(bestFirst));
       for (Ranked series : best) {
         evaluator.budget.work(series.labels, 1);
-        sink.accept(series.labels, new double[] {series.value});
+        sink.accept(series.labels, Column.from(0, new double[] {series.value}));
       }
     }
     kept.dropAll();

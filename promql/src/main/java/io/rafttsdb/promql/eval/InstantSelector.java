@@ -3,11 +3,11 @@ package io.rafttsdb.promql.eval;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
+import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Grid.Lookback;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker.Made;
-import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -38,18 +38,20 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
             view -> requireNonNull(own.make(view.samples())),
             budget -> new Columns(areTimes, budget, null),
             (view, made) -> {
-              if (!Column.isEmpty(made.column())) {
+              if (!made.column().isEmpty()) {
                 evaluator.budget.work(view.labels(), 0);
                 evaluator.samples.addAll(made.column());
                 sink.accept(view.labels(), made.column());
               }
             });
+    own.kept.dropAll();
   }
 
   /** Builds columns on one thread, the query's or a helper's. */
   private final class Columns implements ColumnMaker {
 
     private static final int RUN_MAX = 128;
+    private static final int[] ONE_EACH = {};
 
     private final Lookback times = evaluator.plan.lookback(selector.modifiers(), grid);
     private final long lookbackMs = evaluator.plan.lookbackMs;
@@ -57,6 +59,8 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     private final Budget budget;
     private final @Nullable ToDoubleFunction<Histogram> cells;
     private final FloatRun run = new FloatRun(RUN_MAX);
+    private final Kept kept;
+    private final ColumnBuilder column;
 
     /**
      * {@code cells} stores a histogram and returns its cell; if null, series with histograms are
@@ -66,29 +70,37 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
       this.areTimes = areTimes;
       this.budget = budget;
       this.cells = cells;
+      this.kept = new Kept(budget);
+      this.column = new ColumnBuilder(grid, kept);
     }
 
     @Override
     public @Nullable Made make(SampleCursor samples) {
 
       NewestSample newest = new NewestSample(samples, run, budget, times.readAheadMs(lookbackMs));
-      double[] column = new double[times.count()];
-      for (int step = 0; step < column.length; step++) {
+      column.clear();
+      int step = 0;
+      while (step < times.count()) {
         long endMs = times.timeMs(step);
         if (!newest.find(endMs - lookbackMs, endMs)) {
-          column[step] = Column.absent();
-        } else if (areTimes) {
-          column[step] = newest.timestampMs / 1000.0;
+          budget.work(1);
+          step = times.stepFrom(newest.nextMs());
+          continue;
+        }
+        double value;
+        if (areTimes) {
+          value = newest.timestampMs / 1000.0;
         } else if (newest.stored == null) {
-          column[step] = HistogramTable.clean(newest.valueBits);
+          value = HistogramTable.clean(newest.valueBits);
         } else if (cells == null) {
           return null;
         } else {
-          column[step] = cells.applyAsDouble(newest.histogram(newest.stored));
+          value = cells.applyAsDouble(newest.histogram(newest.stored));
         }
+        column.add(step++, value);
       }
-      budget.work(column.length);
-      return new Made(column, new int[0]);
+      budget.work(column.size());
+      return new Made(column.build(), ONE_EACH);
     }
   }
 
@@ -129,6 +141,14 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
         takeRead(endMs);
       }
       return timestampMs > startMs && valueBits != Samples.STALE;
+    }
+
+    /** The time of the first sample after the range; the greatest long if there is none. */
+    long nextMs() {
+      if (taken < run.count()) {
+        return run.timestampMs(taken);
+      }
+      return ended ? Long.MAX_VALUE : cursor.timestampMs();
     }
 
     private void takeRead(long endMs) {

@@ -68,46 +68,56 @@ final class Operators {
   }
 
   /** Changes the column in place. A filter keeps the vector's value, whichever side it is on. */
-  void withScalar(double[] column, double[] scalar, boolean scalarLeft) {
+  void withScalar(Column column, double[] scalar, boolean scalarLeft) {
     boolean filter = binary.op().isComparison() && !binary.returnBool();
-    for (int i = 0; i < column.length; i++) {
-      double value = column[i];
+    for (int i = 0; i < column.size(); i++) {
+      double value = column.value(i);
       if (Column.isAbsent(value)) {
         continue;
       }
+      double other = scalar[column.step(i)];
       if (HistogramTable.isHistogram(value)) {
         Histogram histogram = table.take(value);
-        column[i] =
-            scalarLeft ? floatFirst(scalar[i], histogram) : floatSecond(histogram, scalar[i]);
+        column.set(i, scalarLeft ? floatFirst(other, histogram) : floatSecond(histogram, other));
       } else {
         double result =
             scalarLeft
-                ? ofFloats.applyAsDouble(scalar[i], value)
-                : ofFloats.applyAsDouble(value, scalar[i]);
-        column[i] = filter && !Column.isAbsent(result) ? value : result;
+                ? ofFloats.applyAsDouble(other, value)
+                : ofFloats.applyAsDouble(value, other);
+        column.set(i, filter && !Column.isAbsent(result) ? value : result);
       }
     }
   }
 
-  /** Returns a new column; the operands keep the cells of their histograms. */
-  double[] apply(double[] left, double[] right) {
-    double[] column = new double[left.length];
-    for (int i = 0; i < column.length; i++) {
-      if (Column.isAbsent(left[i]) || Column.isAbsent(right[i])) {
-        column[i] = Column.absent();
-      } else if (HistogramTable.isHistogram(left[i])) {
-        Histogram histogram = table.get(left[i]);
-        column[i] =
-            HistogramTable.isHistogram(right[i])
-                ? both(histogram, table.get(right[i]))
-                : floatSecond(histogram, right[i]);
-      } else if (HistogramTable.isHistogram(right[i])) {
-        column[i] = floatFirst(left[i], table.get(right[i]));
-      } else {
-        column[i] = ofFloats.applyAsDouble(left[i], right[i]);
-      }
+  /**
+   * Returns a new column, with a cell at least wherever both have one. The operands keep the cells
+   * of their histograms.
+   */
+  Column apply(Column left, Column right) {
+    boolean isLeftShorter = left.size() <= right.size();
+    Column shorter = isLeftShorter ? left : right;
+    Column longer = isLeftShorter ? right : left;
+    double[] cells = new double[shorter.size()];
+    for (int i = 0; i < cells.length; i++) {
+      double own = shorter.value(i);
+      double other = longer.at(shorter.step(i));
+      cells[i] = isLeftShorter ? ofCells(own, other) : ofCells(other, own);
     }
-    return column;
+    return shorter.with(cells);
+  }
+
+  private double ofCells(double left, double right) {
+    if (Column.isAbsent(left) || Column.isAbsent(right)) {
+      return Column.absent();
+    }
+    if (HistogramTable.isHistogram(left)) {
+      return HistogramTable.isHistogram(right)
+          ? both(table.get(left), table.get(right))
+          : floatSecond(table.get(left), right);
+    }
+    return HistogramTable.isHistogram(right)
+        ? floatFirst(left, table.get(right))
+        : ofFloats.applyAsDouble(left, right);
   }
 
   private double floatFirst(double left, Histogram right) {

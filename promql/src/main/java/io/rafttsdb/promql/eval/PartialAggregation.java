@@ -5,6 +5,7 @@ import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Annotations.Annotation;
+import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,11 +47,12 @@ final class PartialAggregation {
         });
     out.number(budget.peak());
     budget.keep((long) Double.BYTES * evaluator.plan.query.count());
-    out.column(Arrays.stream(evaluator.samplesPerStep()).asDoubleStream().toArray());
+    double[] samples = Arrays.stream(evaluator.samplesPerStep()).asDoubleStream().toArray();
+    ColumnCodec.write(out, Column.from(0, samples), evaluator.plan.query, 0);
     writeAnnotations(out);
     out.number(groups.size());
     groups.forEach((key, group) -> {
-      budget.work(key, grid.count());
+      budget.work(key, 1);
       group.partial.write(out.bytes(key.canonical()));
     });
   }
@@ -59,19 +61,19 @@ final class PartialAggregation {
   void merge(List<PushCodec.Reader> shards, SeriesSink sink) {
     shards.forEach(in -> budget.ensure(in.number()));
     Kept scratch = new Kept(budget);
-    double[] samples = scratch.newColumn(evaluator.plan.query.count());
-    PartialGroup next = new PartialGroup(aggregation.op(), grid.count(), scratch);
+    ColumnBuilder ofSamples = new ColumnBuilder(evaluator.plan.query, scratch);
+    ColumnBuilder ofGroups = new ColumnBuilder(grid, scratch);
+    // The counts of samples, and a group's third column, are in flight too.
+    scratch.add((long) Double.BYTES * Math.max(evaluator.plan.query.count(), grid.count()));
     for (PushCodec.Reader in : shards) {
-      in.column(samples);
-      budget.work(samples.length);
-      for (int step = 0; step < samples.length; step++) {
-        evaluator.samples.add(step, (long) samples[step]);
+      Column samples = ColumnCodec.read(in, evaluator.plan.query, ofSamples);
+      budget.work(samples.size());
+      for (int i = 0; i < samples.size(); i++) {
+        evaluator.samples.add(samples.step(i), (long) samples.value(i));
       }
       readAnnotations(in);
       for (int left = in.count(); left > 0; left--) {
-        PartialGroup group = group(Labels.fromCanonical(in.bytes()));
-        next.read(in);
-        group.merge(next);
+        group(Labels.fromCanonical(in.bytes())).merge(in, ofGroups);
       }
     }
     emit(sink);
@@ -91,12 +93,12 @@ final class PartialAggregation {
   }
 
   private PartialGroup group(Labels key) {
-    budget.work(key, grid.count());
+    budget.work(key, 1);
     Group group = groups.get(key);
     if (group == null) {
       Kept kept = new Kept(budget);
-      kept.hold(grid.count(), Kept.ENTRY_BYTES + Kept.of(key));
-      group = new Group(new PartialGroup(aggregation.op(), grid.count(), kept), kept);
+      kept.add(Kept.ENTRY_BYTES + Kept.of(key));
+      group = new Group(new PartialGroup(aggregation.op(), grid, kept), kept);
       groups.put(key, group);
     }
     return group.partial;

@@ -4,7 +4,6 @@ import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.function.KahanSum;
 import io.rafttsdb.promql.value.Column;
-import io.rafttsdb.promql.value.Costs;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.PushDownDeclined;
 
@@ -16,20 +15,29 @@ final class PartialGroup {
   /** Billions of terms up to this size can't overflow, in whatever order they are added. */
   private static final double TERM_MAX = 0x1p990;
 
-  private final AggregateOp op;
-  private final double[] values;
-  private final double[] compensations; // empty except for sum and avg
-  private final double[] counts; // empty except for avg
+  // What follows the value in a row: the first for sum and avg, the second for avg.
+  private static final int COMPENSATION = 1;
+  private static final int COUNT = 2;
 
-  /** Charges its memory to {@code costs}. */
-  PartialGroup(AggregateOp op, int steps, Costs costs) {
+  /** An encoded column takes about a unit of work for so many steps without a value. */
+  private static final int STEPS_PER_WORK = 128;
+
+  private static final double[] NONE = {};
+
+  private final AggregateOp op;
+  private final Grid grid;
+  private final Kept kept;
+  private final int width;
+  private final StepTable table;
+
+  /** Holds its values and memory in {@code kept}. */
+  PartialGroup(AggregateOp op, Grid grid, Kept kept) {
+    kept.add(Kept.ENTRY_BYTES);
     this.op = op;
-    int counted = op == AggregateOp.AVG ? steps : 0;
-    int compensated = op == AggregateOp.SUM ? steps : counted;
-    costs.add(Kept.ENTRY_BYTES + Double.BYTES * ((long) steps + compensated + counted));
-    values = Column.empty(steps);
-    compensations = new double[compensated];
-    counts = new double[counted];
+    this.grid = grid;
+    this.kept = kept;
+    width = 1 + (op == AggregateOp.AVG ? COUNT : op == AggregateOp.SUM ? COMPENSATION : 0);
+    table = new StepTable(width, grid, kept);
   }
 
   static boolean supports(AggregateOp op) {
@@ -40,18 +48,23 @@ final class PartialGroup {
   }
 
   /** Adds a series. For min and max it must have no histograms. */
-  void add(double[] column) {
-    for (int i = 0; i < column.length; i++) {
-      double value = column[i];
+  void add(Column column) {
+    long before = table.count();
+    double[] rows = table.reserve(column);
+    for (int i = 0; i < column.size(); i++) {
+      double value = column.value(i);
       if (Column.isAbsent(value)) {
         continue;
       }
+      int row = table.row(column.step(i));
       switch (op) {
-        case SUM, AVG -> addSum(i, term(value), 0, 1);
-        case MIN, MAX -> addExtreme(i, value);
-        default -> addCount(i, 1);
+        case SUM, AVG -> addSum(rows, row, term(value), 0, 1);
+        case MIN, MAX -> addExtreme(rows, row, value);
+        default -> addCount(rows, row, 1);
       }
     }
+    kept.hold(table.count() - before, 0);
+    kept.work(column.size());
   }
 
   private static double term(double value) {
@@ -64,69 +77,74 @@ final class PartialGroup {
     return value;
   }
 
-  void merge(PartialGroup other) {
-    for (int i = 0; i < values.length; i++) {
-      double value = other.values[i];
-      if (Column.isAbsent(value)) {
-        continue;
-      }
+  /** Adds what another shard's group has written. */
+  void merge(PushCodec.Reader in, ColumnBuilder scratch) {
+    Column column = ColumnCodec.read(in, grid, scratch);
+    double[] compensations = width > COMPENSATION ? ColumnCodec.readBeside(in, grid, column) : NONE;
+    double[] counts = width > COUNT ? ColumnCodec.readBeside(in, grid, column) : NONE;
+    long before = table.count();
+    double[] rows = table.reserve(column);
+    for (int i = 0; i < column.size(); i++) {
+      double value = column.value(i);
+      int row = table.row(column.step(i));
       switch (op) {
-        case SUM -> addSum(i, value, other.compensations[i], 0);
-        case AVG -> addSum(i, value, other.compensations[i], other.counts[i]);
+        case SUM -> addSum(rows, row, value, compensations[i], 0);
+        case AVG -> addSum(rows, row, value, compensations[i], counts[i]);
         case MIN, MAX -> {
-          if (value == values[i] && Double.compare(value, values[i]) != 0) {
+          if (value == rows[row] && Double.compare(value, rows[row]) != 0) {
             throw new PushDownDeclined("the order of the series decides between 0 and -0");
           }
-          addExtreme(i, value);
+          addExtreme(rows, row, value);
         }
-        default -> addCount(i, value);
+        default -> addCount(rows, row, value);
       }
     }
+    kept.hold(table.count() - before, 0);
+    kept.work((long) column.size() + grid.count() / STEPS_PER_WORK);
   }
 
-  private void addSum(int step, double term, double compensation, double count) {
-    double sum = Column.isAbsent(values[step]) ? 0 : values[step];
-    values[step] = sum + term;
-    compensations[step] =
-        KahanSum.compensation(sum, term, values[step], compensations[step] + compensation);
+  private void addSum(double[] rows, int row, double term, double compensation, double count) {
+    double sum = Column.isAbsent(rows[row]) ? 0 : rows[row];
+    rows[row] = sum + term;
+    rows[row + COMPENSATION] =
+        KahanSum.compensation(sum, term, rows[row], rows[row + COMPENSATION] + compensation);
     if (op == AggregateOp.AVG) {
-      counts[step] += count;
+      rows[row + COUNT] += count;
     }
   }
 
-  private void addExtreme(int step, double value) {
-    double extreme = values[step]; // an absent one is a NaN, too
+  private void addExtreme(double[] rows, int row, double value) {
+    double extreme = rows[row]; // an absent one is a NaN, too
     if (Double.isNaN(extreme) || (op == AggregateOp.MAX ? value > extreme : value < extreme)) {
-      values[step] = value;
+      rows[row] = value;
     }
   }
 
-  private void addCount(int step, double count) {
-    values[step] =
-        op == AggregateOp.GROUP || Column.isAbsent(values[step]) ? count : values[step] + count;
+  private void addCount(double[] rows, int row, double count) {
+    rows[row] = op == AggregateOp.GROUP || Column.isAbsent(rows[row]) ? count : rows[row] + count;
   }
 
   /** The group's column; nothing may be added after it. */
-  double[] result() {
-    for (int i = 0; i < compensations.length; i++) {
-      if (!Column.isAbsent(values[i])) {
-        double count = op == AggregateOp.AVG ? counts[i] : 1;
-        values[i] = values[i] / count + compensations[i] / count;
-      }
+  Column result() {
+    if (width == 1) {
+      return table.column();
     }
-    return values;
+    double[] rows = table.cells();
+    return table.column(row -> {
+      double count = op == AggregateOp.AVG ? rows[row + COUNT] : 1;
+      return rows[row] / count + rows[row + COMPENSATION] / count;
+    });
   }
 
   void write(PushCodec.Writer out) {
-    out.column(values);
-    out.column(compensations);
-    out.column(counts);
-  }
-
-  /** Replaces all that this group has. */
-  void read(PushCodec.Reader in) {
-    in.column(values);
-    in.column(compensations);
-    in.column(counts);
+    kept.work((long) table.count() + grid.count() / STEPS_PER_WORK);
+    double[] rows = table.cells();
+    ColumnCodec.write(out, table.column(), grid, Column.absent());
+    if (width > COMPENSATION) {
+      ColumnCodec.write(out, table.column(row -> rows[row + COMPENSATION]), grid, 0);
+    }
+    if (width > COUNT) {
+      ColumnCodec.write(out, table.column(row -> rows[row + COUNT]), grid, 0);
+    }
   }
 }

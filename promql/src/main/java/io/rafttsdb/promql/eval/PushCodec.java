@@ -2,20 +2,15 @@ package io.rafttsdb.promql.eval;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.Arrays;
 
 /**
  * The encoding of pushed queries and their answers. Numbers are varints, and bytes and texts follow
- * their length. In a column, each value is XORed with the one before it. A tag below 64 gives the
- * numbers of leading and trailing zero bytes, three bits each, and the other bytes follow it. A
- * higher tag repeats the last value {@code tag - 63} times.
+ * their length. {@link ColumnCodec} encodes columns.
  */
 final class PushCodec {
-  private static final int VALUE_TAG_MAX = 63;
-  private static final int REPEATS_MAX = 255 - VALUE_TAG_MAX;
   private static final int BYTES_MAX = 1 << 30;
 
   private PushCodec() {}
@@ -61,29 +56,7 @@ final class PushCodec {
       bytes(section.buffer, section.size);
     }
 
-    void column(double[] column) {
-      long last = 0;
-      int repeats = 0;
-      for (double value : column) {
-        long change = Double.doubleToRawLongBits(value) ^ last;
-        last ^= change;
-        if (change != 0) {
-          repeats = 0;
-          int leading = Long.numberOfLeadingZeros(change) / Byte.SIZE;
-          int trailing = Long.numberOfTrailingZeros(change) / Byte.SIZE;
-          put(((long) leading << 3) | trailing);
-          for (int i = trailing; i < Long.BYTES - leading; i++) {
-            put(change >>> (i * Byte.SIZE));
-          }
-        } else if (repeats++ % REPEATS_MAX == 0) {
-          put(VALUE_TAG_MAX + 1);
-        } else {
-          buffer[size - 1]++;
-        }
-      }
-    }
-
-    private void put(long lowByte) {
+    void put(long lowByte) {
       reserve(1);
       buffer[size++] = (byte) lowByte;
     }
@@ -171,27 +144,12 @@ final class PushCodec {
       return new String(bytes(), UTF_8);
     }
 
-    void column(double[] into) {
-      long bits = 0;
-      int step = 0;
-      while (step < into.length) {
-        int tag = next();
-        for (int i = tag & 7; tag <= VALUE_TAG_MAX && i < Long.BYTES - (tag >> 3); i++) {
-          bits ^= (long) next() << (i * Byte.SIZE);
-        }
-        int times = Math.max(1, tag - VALUE_TAG_MAX);
-        require(times <= into.length - step);
-        Arrays.fill(into, step, step + times, HistogramTable.clean(bits));
-        step += times;
-      }
-    }
-
-    private int next() {
+    int next() {
       require(at < end);
       return Byte.toUnsignedInt(bytes[at++]);
     }
 
-    private void require(boolean isValid) {
+    void require(boolean isValid) {
       if (!isValid) {
         throw new IllegalArgumentException("malformed push-down message at byte " + at);
       }

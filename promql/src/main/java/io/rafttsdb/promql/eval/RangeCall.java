@@ -34,6 +34,7 @@ import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -41,9 +42,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates a function over a range selector or subquery in one pass, with a sliding window. From
- * the step at which a series fills the window, it is read in slices through {@link RunningRanges}.
+ * the step at which a series fills the window, or at which scanning it again and again would cost more, it is read in slices through {@link RunningRanges}.
  */
 final class RangeCall {
+
+  /** Scanning fewer samples costs less than a step in slices. */
+  private static final int SHARED_SAMPLES_MIN = 512;
+
+  /** More open ranges would take more memory than a full window. */
+  private static final int SHARED_RANGES_MAX = 11_000;
 
   private final Evaluator evaluator;
   private final Grid grid;
@@ -54,6 +61,8 @@ final class RangeCall {
   private final WindowFunction compute;
   private final @Nullable HistogramWindowFunction ofHistograms;
   private final @Nullable String running; // the function, if it can read its ranges in slices
+  private final boolean sharesSlices;
+  private final boolean ignoresTime;
   private final List<double[]> parameters = new ArrayList<>(); // a column for each scalar argument
   private final Columns own;
   private Span place; // the position that annotations point at
@@ -70,6 +79,8 @@ final class RangeCall {
       String function,
       Grid grid) {
     running = ends.ends() == RangeEnds.PLAIN && RunningRanges.supports(function) ? function : null;
+    sharesSlices = RunningRanges.sharesSlices(function);
+    ignoresTime = ends.ends() == RangeEnds.PLAIN && Functions.scansOnlySamples(function);
     this.evaluator = evaluator;
     this.grid = grid;
     this.range = range;
@@ -175,11 +186,12 @@ final class RangeCall {
         .each(sink);
   }
 
-  private void annotateInvalidQuantiles(double[] column) {
+  private void annotateInvalidQuantiles(Column column) {
     double[] quantiles = parameters.getFirst();
-    for (int i = 0; i < column.length; i++) {
-      if (!Column.isAbsent(column[i]) && !(quantiles[i] >= 0 && quantiles[i] <= 1)) {
-        evaluator.annotations.invalidQuantile(quantiles[i], place);
+    for (int i = 0; i < column.size(); i++) {
+      double quantile = quantiles[column.step(i)];
+      if (column.has(i) && !(quantile >= 0 && quantile <= 1)) {
+        evaluator.annotations.invalidQuantile(quantile, place);
       }
     }
   }
@@ -223,13 +235,13 @@ final class RangeCall {
   private void emit(Labels labels, ColumnMaker.Made made, SeriesSink sink) {
     int[] found = made.found();
     int most = 0;
-    for (int step = 0; step < found.length; step++) {
-      evaluator.samples.add(step, found[step]);
-      most = Math.max(most, found[step]);
+    for (int i = 0; i < found.length; i++) {
+      evaluator.samples.add(made.column().step(i), found[i]);
+      most = Math.max(most, found[i]);
     }
     evaluator.budget.ensure(most);
     evaluator.budget.work(labels, 0);
-    if (!Column.isEmpty(made.column())) {
+    if (!made.column().isEmpty()) {
       sink.accept(labels, made.column());
     }
   }
@@ -245,8 +257,8 @@ final class RangeCall {
     return new HistogramAnnotations(evaluator.annotations, reading.metricName(), place);
   }
 
-  private static boolean hasFloat(double[] column) {
-    for (double cell : column) {
+  private static boolean hasFloat(Column column) {
+    for (double cell : column.cells()) {
       if (!Column.isAbsent(cell) && !HistogramTable.isHistogram(cell)) {
         return true;
       }
@@ -262,37 +274,76 @@ final class RangeCall {
     private final double[] atStep = new double[parameters.size()];
     private final Kept kept;
     private final Window window;
+    private final ColumnBuilder column;
+    private int[] found = {}; // for each cell
+
+    // The floats that the function has last scanned in this series, and its value for them.
+    private int scannedSize;
+    private long scannedLastMs;
+    private double scannedValue;
 
     /** If {@code ofHistograms} is null, series with native histograms are declined. */
     Columns(Budget budget, @Nullable WindowFunction ofHistograms) {
       this.budget = budget;
       this.ofHistograms = ofHistograms;
       this.kept = new Kept(budget);
+      this.column = new ColumnBuilder(grid, kept);
       this.window = running == null ? new Window(kept) : new Window(kept, evaluator.windowBytesMax);
     }
 
     @Override
     public @Nullable Made make(SampleCursor samples) {
-      double[] column = new double[grid.count()];
-      int[] found = new int[column.length];
+      column.clear();
+      scannedSize = 0;
       window.reset(samples, times.readAheadMs(rangeMs));
-      for (int step = 0; step < column.length; step++) {
+      int step = 0;
+      while (step < grid.count()) {
         long endMs = times.timeMs(step);
         window.slide(endMs - rangeMs - ends.beforeMs(), endMs + ends.afterMs(), grid.timeMs(step));
         if (declines()) {
           return null;
         }
-        if (running != null && window.isFull()) {
-          Made made = new Made(column, found);
-          return makeInSlices(running, step, made) ? made : null;
-        }
         int size = window.size();
-        budget.ensure(size);
-        budget.work(window.weight() + 1);
-        found[step] = size;
-        column[step] = size == 0 ? Column.absent() : value(step);
+        if (size == 0) {
+          budget.work(1);
+          step = times.stepFrom(window.nextMs() - ends.afterMs());
+        } else if (running != null && (window.isFull() || isWorthSharing(step))) {
+          step = makeInSlices(running, step);
+          if (step < 0) {
+            return null;
+          }
+        } else {
+          budget.ensure(size);
+          budget.work(window.weight() + 1);
+          add(step, value(step), size);
+          step++;
+        }
       }
-      return new Made(column, found);
+      return new Made(column.build(), Arrays.copyOf(found, column.size()));
+    }
+
+    private void add(int step, double cell, int samples) {
+      int size = column.size();
+      if (size == found.length) {
+        int capacity = (int) Math.min(2L * size + 2, grid.count());
+        kept.add((long) Integer.BYTES * (capacity - size));
+        found = Arrays.copyOf(found, capacity);
+      }
+      found[size] = samples;
+      column.add(step, cell);
+    }
+
+    private boolean isWorthSharing(int step) {
+      return sharesSlices
+          && window.size() >= SHARED_SAMPLES_MIN
+          && window.histogramCount() == 0
+          && overlap(step) >= RunningRanges.OVERLAP_MIN
+          && overlap(step) <= SHARED_RANGES_MAX;
+    }
+
+    /** About how many ranges are open at once from a step on. */
+    private int overlap(int step) {
+      return times.stepFrom(times.timeMs(step) + rangeMs) - step;
     }
 
     private boolean declines() {
@@ -300,9 +351,19 @@ final class RangeCall {
     }
 
     private double value(int step) {
-      return window.histogramCount() == 0 || ofHistograms == null
-          ? compute.apply(window, parameters(step))
-          : ofHistograms.apply(window, parameters(step));
+      if (window.histogramCount() > 0 && ofHistograms != null) {
+        return ofHistograms.apply(window, parameters(step));
+      }
+      if (!ignoresTime) {
+        return compute.apply(window, parameters(step));
+      }
+      // A long range has the same samples at many steps after a short series has ended.
+      if (window.size() != scannedSize || window.lastMs() != scannedLastMs) {
+        scannedSize = window.size();
+        scannedLastMs = window.lastMs();
+        scannedValue = compute.apply(window, parameters(step));
+      }
+      return scannedValue;
     }
 
     private double[] parameters(int step) {
@@ -313,14 +374,14 @@ final class RangeCall {
     }
 
     /**
-     * Computes the steps from {@code first} on. Slices end wherever a range starts or ends, so that
-     * each belongs to all open ranges. Returns false if the series is declined.
+     * Computes the steps from {@code first} on, up to one without samples. Slices end wherever a range starts or ends, so that
+     * each belongs to all open ranges. Returns the next step, or -1 if the series is declined.
      */
-    private boolean makeInSlices(String function, int first, Made made) {
+    private int makeInSlices(String function, int first) {
       Kept ofRanges = new Kept(budget);
       RunningRanges ranges =
           RunningRanges.of(
-              function, ofRanges, new Output(evaluator.histograms, RangeCall.this::annotations));
+              function, overlap(first), ofRanges, new Output(evaluator.histograms, RangeCall.this::annotations));
       window.rewind();
       int unopened = first;
       long readMs = startMs(first);
@@ -335,7 +396,7 @@ final class RangeCall {
           window.slide(readMs, toMs, toMs);
           if (declines()) {
             ofRanges.dropAll();
-            return false;
+            return -1;
           }
           if (window.size() > 0) {
             ranges.add(window);
@@ -344,11 +405,16 @@ final class RangeCall {
           budget.work(1);
           readMs = window.isFull() ? window.lastMs() : toMs;
         } while (readMs < endMs);
-        made.found()[step] = Math.clamp(ranges.size(), 0, Integer.MAX_VALUE);
-        made.column()[step] = ranges.close(startMs(step), endMs);
+        if (ranges.size() == 0) {
+          ofRanges.dropAll();
+          window.rewind();
+          return step + 1;
+        }
+        int size = Math.clamp(ranges.size(), 0, Integer.MAX_VALUE);
+        add(step, ranges.close(startMs(step), endMs), size);
       }
       ofRanges.dropAll();
-      return true;
+      return grid.count();
     }
 
     private long startMs(int step) {

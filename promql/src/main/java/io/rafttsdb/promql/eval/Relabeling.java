@@ -137,7 +137,7 @@ final class Relabeling {
       inFlight.dropAll();
       return;
     }
-    SeriesMerge merge = new SeriesMerge(evaluator.budget);
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
     evaluator.vector(
         operand, grid, (labels, column) -> merge.accept(relabeled.apply(labels), column));
     inFlight.dropAll();

@@ -36,14 +36,14 @@ final class Results {
   }
 
   /** Adds a column of one step to the vector. */
-  void addElement(Labels labels, double[] column) {
-    if (!Column.isAbsent(column[0])) {
+  void addElement(Labels labels, Column column) {
+    if (!Column.isAbsent(column.at(0))) {
       budget.hold(1);
       budget.keep(Kept.ENTRY_BYTES + Kept.of(labels));
       elements.add(
-          HistogramTable.isHistogram(column[0])
-              ? new Value.Element(labels, Double.NaN, evaluator.histograms.get(column[0]))
-              : new Value.Element(labels, column[0]));
+          HistogramTable.isHistogram(column.at(0))
+              ? new Value.Element(labels, Double.NaN, evaluator.histograms.get(column.at(0)))
+              : new Value.Element(labels, column.at(0)));
     }
   }
 
@@ -112,10 +112,10 @@ final class Results {
    * Adds a column to the matrix. One without gaps is used without copying, and all such series
    * share one array of timestamps.
    */
-  void addSeries(Labels labels, double[] column) {
+  void addSeries(Labels labels, Column column) {
     int count = 0;
     boolean any = false;
-    for (double cell : column) {
+    for (double cell : column.cells()) {
       count += Column.isAbsent(cell) ? 0 : 1;
       any |= HistogramTable.isHistogram(cell);
     }
@@ -123,9 +123,9 @@ final class Results {
       return;
     }
     budget.hold(count);
-    if (count == column.length && !any) {
-      budget.keep(Kept.of(labels, column));
-      series.add(new Points(labels, allTimesMs(), column));
+    if (count == grid.count() && !any) {
+      budget.keep(Kept.of(labels, count));
+      series.add(new Points(labels, allTimesMs(), column.cells()));
     } else {
       int cellBytes = Long.BYTES + Double.BYTES + (any ? Integer.BYTES : 0);
       budget.keep(Kept.ENTRY_BYTES + Kept.of(labels) + (long) cellBytes * count);
@@ -142,19 +142,19 @@ final class Results {
     return allTimesMs;
   }
 
-  private Points withGaps(Labels labels, double[] column, int count, boolean anyHistogram) {
+  private Points withGaps(Labels labels, Column column, int count, boolean anyHistogram) {
     long[] timesMs = new long[count];
     double[] values = new double[count];
     @Nullable Histogram[] histograms = anyHistogram ? new Histogram[count] : null;
     int point = 0;
-    for (int i = 0; i < column.length; i++) {
-      if (Column.isAbsent(column[i])) {
+    for (int i = 0; i < column.size(); i++) {
+      if (!column.has(i)) {
         continue;
       }
-      timesMs[point] = grid.timeMs(i);
-      values[point] = column[i];
-      if (histograms != null && HistogramTable.isHistogram(column[i])) {
-        histograms[point] = evaluator.histograms.get(column[i]);
+      timesMs[point] = grid.timeMs(column.step(i));
+      values[point] = column.value(i);
+      if (histograms != null && HistogramTable.isHistogram(column.value(i))) {
+        histograms[point] = evaluator.histograms.get(column.value(i));
         values[point] = Double.NaN;
       }
       point++;

@@ -3,6 +3,7 @@ package io.rafttsdb.promql.eval;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.promql.value.Costs;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
@@ -10,85 +11,92 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A buffered series, for operators that need several at once. */
 final class Series {
 
   /** Replaces a series that was passed on, so that it can be garbage collected. */
-  private static final Series GONE = new Series(Labels.EMPTY, new double[0]);
+  private static final Series GONE = new Series(Labels.EMPTY, Column.EMPTY);
 
   static final Comparator<Series> BY_LABELS = Comparator.comparing(series -> series.labels);
 
   final Labels labels;
-  final double[] column;
 
-  Series(Labels labels, double[] column) {
+  /** Empty while the series has {@link #merged} values. */
+  Column column;
+
+  private int count; // of the values that it was given
+  private @Nullable StepTable merged; // only inside a SeriesMerge
+
+  Series(Labels labels, Column column) {
     this.labels = labels;
-    this.column = column;
+    this.count = column.count();
+    this.column = column.compact(count);
   }
 
   private long bytes() {
     return Kept.of(labels, column);
   }
 
-  /** A vector's series, held against the budget until {@link #release}. */
+  /** Counts its values and memory against the budget, until it is emitted or dropped. */
+  Series hold(Budget budget) {
+    budget.hold(count);
+    budget.keep(bytes());
+    return this;
+  }
+
+  /** The first step at which both have a value; the greatest int if there is none. */
+  int overlap(Column other) {
+    for (int i = 0; i < other.size(); i++) {
+      int step = other.step(i);
+      if (other.has(i) && !Column.isAbsent(merged == null ? column.at(step) : merged.at(step))) {
+        return step;
+      }
+    }
+    return Integer.MAX_VALUE;
+  }
+
+  /** A vector's series, all {@link #hold held}. */
   static List<Series> collect(Evaluator evaluator, Expr expr, Grid grid) {
     List<Series> collected = new ArrayList<>();
-    Budget budget = evaluator.budget;
     evaluator.vector(
         expr,
         grid,
-        (labels, column) -> {
-          budget.hold(column.length);
-          Series series = new Series(labels, column);
-          budget.keep(series.bytes());
-          collected.add(series);
-        });
+        (labels, column) -> collected.add(new Series(labels, column).hold(evaluator.budget)));
     return collected;
-  }
-
-  /** Empties the map; the series stay held against the budget. */
-  static List<Series> takeAll(Map<Labels, double[]> byLabels) {
-    List<Series> all = new ArrayList<>(byLabels.size());
-    byLabels.forEach((labels, column) -> all.add(new Series(labels, column)));
-    byLabels.clear();
-    return all;
   }
 
   /** At which steps any of them has a value. */
   static boolean[] presence(List<Series> all, Grid grid) {
     boolean[] any = new boolean[grid.count()];
     for (Series series : all) {
-      for (int i = 0; i < any.length; i++) {
-        any[i] |= !Column.isAbsent(series.column[i]);
+      for (int i = 0; i < series.column.size(); i++) {
+        any[series.column.step(i)] |= series.column.has(i);
       }
     }
     return any;
   }
 
-  /**
-   * Releases the sample count; the memory stays accounted until the series are passed on or
-   * dropped.
-   */
-  static void release(Budget budget, List<Series> collected) {
-    if (!collected.isEmpty()) {
-      budget.release((long) collected.size() * collected.getFirst().column.length);
-    }
-  }
-
   /** Releases all series and passes them to the sink, which accounts for those that it keeps. */
   static void emitAll(Budget budget, List<Series> collected, SeriesSink sink) {
-    release(budget, collected);
+    collected.forEach(series -> budget.release(series.count));
     for (int i = 0; i < collected.size(); i++) {
       Series series = collected.set(i, GONE);
       budget.drop(series.bytes());
-      budget.work(series.labels, series.column.length);
-      sink.accept(series.labels, series.column);
+      Column column = series.column;
+      if (series.merged != null) {
+        column = series.merged.column();
+        series.merged.free();
+      }
+      budget.work(series.labels, column.size() + 1L);
+      sink.accept(series.labels, column);
     }
   }
 
   static void drop(Budget budget, List<Series> collected) {
     for (Series series : collected) {
+      budget.release(series.count);
       budget.drop(series.bytes());
     }
     collected.clear();
@@ -100,29 +108,45 @@ final class Series {
     static final String SAME_LABELS = "vector cannot contain metrics with the same labelset";
 
     private final Budget budget;
-    private final Map<Labels, double[]> byLabels = new LinkedHashMap<>();
+    private final Costs ofTables;
+    private final Grid grid;
+    private final Map<Labels, Series> byLabels = new LinkedHashMap<>();
 
-    SeriesMerge(Budget budget) {
+    SeriesMerge(Budget budget, Grid grid) {
       this.budget = budget;
+      this.ofTables = budget.costs();
+      this.grid = grid;
     }
 
     @Override
-    public void accept(Labels labels, double[] column) {
-      double[] merged = byLabels.get(labels);
-      if (merged == null) {
-        budget.hold(column.length);
-        budget.keep(Kept.of(labels, column));
-        byLabels.put(labels, column);
-        return;
+    public void accept(Labels labels, Column column) {
+      add(new Series(labels, column));
+    }
+
+    /** The first series with some labels receives the values of the later ones. */
+    void add(Series series) {
+      Series first = byLabels.putIfAbsent(series.labels, series);
+      if (first == null) {
+        series.hold(budget);
+      } else if (first.overlap(series.column) < grid.count()) {
+        throw new EvaluationError(SAME_LABELS);
+      } else if (series.count > 0) {
+        budget.hold(series.count);
+        first.count += series.count;
+        table(first).put(series.column);
       }
-      for (int i = 0; i < column.length; i++) {
-        if (!Column.isAbsent(column[i])) {
-          if (!Column.isAbsent(merged[i])) {
-            throw new EvaluationError(SAME_LABELS);
-          }
-          merged[i] = column[i];
-        }
+    }
+
+    private StepTable table(Series series) {
+      StepTable table = series.merged;
+      if (table == null) {
+        table = new StepTable(1, grid, ofTables);
+        table.put(series.column);
+        budget.drop(series.column.cellBytes());
+        series.column = Column.EMPTY;
+        series.merged = table;
       }
+      return table;
     }
 
     /**
@@ -131,9 +155,9 @@ final class Series {
      * evaluated together.
      */
     void flush(SeriesSink sink) {
-
-      List<Series> all = takeAll(byLabels);
-      if (!all.isEmpty() && all.getFirst().column.length > 1) {
+      List<Series> all = new ArrayList<>(byLabels.values());
+      byLabels.clear();
+      if (grid.count() > 1) {
         all.sort(budget.counting(BY_LABELS));
       }
       emitAll(budget, all, sink);
@@ -148,6 +172,6 @@ final class Series {
    */
   @FunctionalInterface
   public interface SeriesSink {
-    void accept(Labels labels, double[] column);
+    void accept(Labels labels, Column column);
   }
 }

@@ -50,9 +50,9 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
     Kept ofGroups = new Kept(evaluator.budget);
     Map<Labels, List<Series>> groups = new LinkedHashMap<>();
     for (Series series : all) {
-      evaluator.budget.work(series.labels, k.length);
-      for (int i = 0; i < k.length; i++) {
-        if (k[i] > 0 && HistogramTable.isHistogram(series.column[i])) {
+      evaluator.budget.work(series.labels, series.column.size() + 1L);
+      for (int i = 0; i < series.column.size() && !evaluator.histograms.isEmpty(); i++) {
+        if (k[series.column.step(i)] > 0 && HistogramTable.isHistogram(series.column.value(i))) {
           ignoredHistograms.run();
           break;
         }
@@ -81,18 +81,19 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
   void first(Grouping grouping, SeriesSink sink) {
     long[] k = counts();
     Kept kept = new Kept(evaluator.budget);
-    Map<Labels, long[]> taken = new HashMap<>();
+    Map<Labels, StepTable> taken = new HashMap<>();
     SeriesSink limit =
         (labels, column) -> {
           Labels key = grouping.key(labels);
-          long[] ofGroup = taken.get(key);
+          StepTable ofGroup = taken.get(key);
           if (ofGroup == null) {
-            kept.add(Kept.of(key, column));
-            ofGroup = new long[k.length];
+            kept.add(Kept.ENTRY_BYTES + Kept.of(key));
+            ofGroup = new StepTable(1, grid, kept);
             taken.put(key, ofGroup);
           }
-          for (int i = 0; i < column.length; i++) {
-            if (!Column.isAbsent(column[i]) && ofGroup[i]++ >= k[i]) {
+          ofGroup.reserve(column);
+          for (int i = 0; i < column.size(); i++) {
+            if (column.has(i) && ofGroup.increment(column.step(i)) > k[column.step(i)]) {
               evaluator.drop(column, i);
             }
           }
@@ -115,8 +116,8 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
         grid,
         (labels, column) -> {
           double place = place(labels);
-          for (int i = 0; i < column.length; i++) {
-            double ratio = parameters[i];
+          for (int i = 0; i < column.size(); i++) {
+            double ratio = parameters[column.step(i)];
             boolean chosen = ratio >= 0 ? place < Math.min(1, ratio) : place >= 1 + ratio;
             if (!chosen) {
               evaluator.drop(column, i);
@@ -126,8 +127,8 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
         });
   }
 
-  private static void emit(Labels labels, double[] column, SeriesSink sink) {
-    if (!Column.isEmpty(column)) {
+  private static void emit(Labels labels, Column column, SeriesSink sink) {
+    if (!column.isEmpty()) {
       sink.accept(labels, column);
     }
   }
@@ -194,36 +195,36 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
    */
   private final class Ranking {
 
-    private final List<Series> group;
+    private final StepSweep sweep;
     private final boolean greatest = aggregation.op() == AggregateOp.TOPK;
-    private final double[] values; // at the step, by place in the group
+    private final double[] values; // at the step, by place in the sweep
     private final int[] heap; // the places of the best so far, with the worst on top for eviction
     private int size;
 
     Ranking(List<Series> group) {
-      this.group = group;
+      sweep =
+          new StepSweep(
+              group.stream().map(series -> series.column).toList(), evaluator.budget.costs());
       values = new double[group.size()];
       heap = new int[group.size()];
     }
 
     /** Removes all values but the k best of each step from the columns. */
     void keepBest(long[] k) {
-      for (int step = 0; step < k.length; step++) {
-        int[] chosen = best(step, k[step]);
-        for (Series series : group) {
-          series.column[step] = Column.absent();
+      while (sweep.next()) {
+        takeBest(k[sweep.step()]);
+        for (int node = 0; node < size; node++) {
+          sweep.set(heap[node], values[heap[node]]);
         }
-        for (int place : chosen) {
-          group.get(place).column[step] = values[place];
-        }
-        evaluator.budget.work(group.size());
       }
     }
 
-    /** The places of the k best series, best first. */
-    int[] best(int step, long k) {
-      for (int place = 0; place < values.length; place++) {
-        values[place] = group.get(place).column[step];
+    /** Takes the step's values from the columns, and leaves the k best in the heap. */
+    private void takeBest(long k) {
+      size = 0;
+      for (int place = 0; place < sweep.size(); place++) {
+        values[place] = sweep.value(place);
+        sweep.set(place, Column.absent());
         if (Column.isAbsent(values[place])) {
           continue;
         }
@@ -233,12 +234,6 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
           replaceWorst(place);
         }
       }
-      int[] sorted = new int[size];
-      while (size > 0) {
-        sorted[--size] = heap[0];
-        replaceWorst(heap[size]);
-      }
-      return sorted;
     }
 
     private void add(int place) {

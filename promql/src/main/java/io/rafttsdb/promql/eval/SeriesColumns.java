@@ -2,8 +2,10 @@ package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker.Made;
+import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SeriesView;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,8 +30,8 @@ final class SeriesColumns {
   /** A thread claims this share of a batch at once, so that threads seldom share a cache line. */
   private static final int RUNS_PER_BATCH = 16;
 
-  /** Memory for a value and its sample count. */
-  private static final long VALUE_BYTES = Double.BYTES + Integer.BYTES;
+  /** Memory for a value, its step and its sample count. */
+  private static final long VALUE_BYTES = Double.BYTES + 2 * Integer.BYTES;
 
   private final Budget budget;
   private final QueryHelpers helpers;
@@ -51,18 +53,18 @@ final class SeriesColumns {
     int next = 0;
     while (next < series.size()) {
       // Aligned, so that a thread's run is what the storage fetches ahead for it.
-      int size =
-          batchSize(Math.min(series.size() - next, BATCH_SERIES_MAX - next % BATCH_SERIES_MAX));
+      int most = Math.min(series.size() - next, BATCH_SERIES_MAX - next % BATCH_SERIES_MAX);
+      int size = batchSize(most);
       if (size < 2) {
         SeriesView view = series.get(next++);
         consumer.accept(view, own.apply(view));
         continue;
       }
-      SeriesBatch batch = new SeriesBatch(series.subList(next, next + size), makers);
-      long batchBytes = VALUE_BYTES * size * steps;
+      SeriesBatch batch = new SeriesBatch(series.subList(next, next + most), size, makers);
+      long batchBytes = VALUE_BYTES * batch.room.get();
       budget.keep(batchBytes);
       @Nullable Made[] made = batch.make();
-      for (int i = 0; i < size; i++) {
+      for (int i = 0; i < made.length; i++) {
         SeriesView view = batch.view(i);
         Made column = made[i];
         made[i] = null; // the consumer decides whether to keep it
@@ -70,11 +72,14 @@ final class SeriesColumns {
         consumer.accept(view, column == null ? own.apply(view) : column);
       }
       budget.drop(batchBytes);
-      next += size;
+      next += made.length;
     }
   }
 
-  /** The size of the next batch; below 2, this thread computes the next series alone. */
+  /**
+   * For how many full columns the next batch has room; below 2, this thread computes the next
+   * series alone.
+   */
   private int batchSize(int left) {
     if (isAlone || helpers.count() == 0 || budget.done() < LARGE_WORK) {
       return 0;
@@ -96,9 +101,9 @@ final class SeriesColumns {
     /** Null if the series has native histograms and this maker declines them. */
     @Nullable Made make(SampleCursor samples);
 
-    /** {@code found}: the number of samples in each step's range; empty if it is one per value. */
+    /** {@code found}: the number of samples in each cell's range; empty if it is one per value. */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
-    record Made(double[] column, int[] found) {}
+    record Made(Column column, int[] found) {}
   }
 
   /**
@@ -115,6 +120,10 @@ final class SeriesColumns {
     private final @Nullable Made[] made;
     private final @Nullable SeriesView[] views;
     private final AtomicInteger next = new AtomicInteger();
+    private final int run;
+
+    /** Cells that may still be made. Short columns leave room for more series. */
+    private final AtomicInteger room;
 
     /** Set when a column can't be computed; the rest is then left to the query's thread too. */
     private volatile boolean isStopped;
@@ -126,7 +135,9 @@ final class SeriesColumns {
     private final Phaser inside = new Phaser(1);
 
     /** Each maker gets its own budget of {@code windowMax} samples, and declines histograms. */
-    SeriesBatch(List<SeriesView> series, Function<Budget, ColumnMaker> makers) {
+    SeriesBatch(List<SeriesView> series, int fullColumns, Function<Budget, ColumnMaker> makers) {
+      this.run = Math.max(1, fullColumns / RUNS_PER_BATCH);
+      this.room = new AtomicInteger(Math.ceilDiv(fullColumns, run) * run * steps);
       this.series = series;
       this.makers = makers;
       this.made = new Made[series.size()];
@@ -143,7 +154,7 @@ final class SeriesColumns {
       return view;
     }
 
-    /** The columns in the order of the series; null where one is left to the query's thread. */
+    /** The columns of the first series, in order; null where one is left to the query's thread. */
     @Nullable Made[] make() {
       helpers.start(this::help);
       try {
@@ -154,7 +165,7 @@ final class SeriesColumns {
       } finally {
         awaitHelpers();
       }
-      return made;
+      return Arrays.copyOf(made, Math.min(next.get(), made.length));
     }
 
     private void help() {
@@ -171,18 +182,28 @@ final class SeriesColumns {
       Budget own = budget.ofPart(windowMax, () -> isStopped);
       ColumnMaker maker = makers.apply(own);
       try {
-        int run = Math.max(1, made.length / RUNS_PER_BATCH);
-        for (int from = next.getAndAdd(run); from < made.length; from = next.getAndAdd(run)) {
-          for (int i = from; i < Math.min(from + run, made.length) && !isStopped; i++) {
-            made[i] = make(maker, view(i));
-            if (made[i] == null) {
-              isStopped = true;
-            }
-          }
+        int claim = run * steps;
+        while (next.get() < made.length && room.addAndGet(-claim) >= 0) {
+          room.addAndGet(claim - makeRun(maker, next.getAndAdd(run)));
         }
       } finally {
         own.dropAll();
       }
+    }
+
+    /** Returns the number of cells made. */
+    private int makeRun(ColumnMaker maker, int from) {
+      int cells = 0;
+      for (int i = from; i < Math.min(from + run, made.length) && !isStopped; i++) {
+        Made one = make(maker, view(i));
+        made[i] = one;
+        if (one == null) {
+          isStopped = true;
+        } else {
+          cells += one.column().size();
+        }
+      }
+      return cells;
     }
 
     private static @Nullable Made make(ColumnMaker maker, SeriesView view) {

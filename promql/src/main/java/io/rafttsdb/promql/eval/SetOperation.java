@@ -14,7 +14,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** Evaluates and, or, unless: values don't matter, only at which steps a match group has any. */
 final class SetOperation {
@@ -24,7 +23,7 @@ final class SetOperation {
   private final Grid grid;
   private final Grouping grouping;
   private final Kept kept;
-  private final Map<Labels, boolean[]> present = new HashMap<>(); // by match group and step
+  private final Map<Labels, StepSet> present = new HashMap<>(); // by match group
 
   SetOperation(Evaluator evaluator, Binary binary, Grid grid) {
     this.evaluator = evaluator;
@@ -57,9 +56,9 @@ final class SetOperation {
         binary.left(),
         grid,
         (labels, column) -> {
-          boolean @Nullable [] steps = present.get(grouping.key(labels));
-          for (int i = 0; i < column.length; i++) {
-            boolean matched = steps != null && steps[i];
+          StepSet steps = present.get(grouping.key(labels));
+          for (int i = 0; i < column.size(); i++) {
+            boolean matched = steps != null && steps.contains(column.step(i));
             if (matched == unless) {
               evaluator.drop(column, i);
             }
@@ -69,17 +68,15 @@ final class SetOperation {
     kept.dropAll();
   }
 
-  private void note(Labels labels, double[] column) {
+  private void note(Labels labels, Column column) {
     Labels key = grouping.key(labels);
-    boolean[] steps = present.get(key);
+    StepSet steps = present.get(key);
     if (steps == null) {
-      kept.hold(grid.count(), Kept.ENTRY_BYTES + Kept.of(key) + grid.count());
-      steps = new boolean[grid.count()];
+      kept.add(Kept.ENTRY_BYTES + Kept.of(key));
+      steps = new StepSet(kept);
       present.put(key, steps);
     }
-    for (int i = 0; i < column.length; i++) {
-      steps[i] |= !Column.isAbsent(column[i]);
-    }
+    kept.hold(steps.addAll(column), 0);
   }
 
   /**
@@ -105,7 +102,7 @@ final class SetOperation {
     Deque<Expr> operands = new ArrayDeque<>();
     operands.add(unions.element().left());
     unions.forEach(union -> operands.add(union.right()));
-    SeriesMerge merge = new SeriesMerge(evaluator.budget);
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
     while (operands.size() > 1) {
       List<Series> series = Series.collect(evaluator, operands.pop(), grid);
       series.forEach(each -> dropPresent(each.labels, each.column));
@@ -114,7 +111,7 @@ final class SetOperation {
           evaluator.budget,
           series,
           (labels, column) -> {
-            if (!Column.isEmpty(column)) {
+            if (!column.isEmpty()) {
               note(labels, column);
               merge.accept(labels, column);
             }
@@ -132,10 +129,10 @@ final class SetOperation {
     merge.flush(sink);
   }
 
-  private void dropPresent(Labels labels, double[] column) {
-    boolean @Nullable [] steps = present.isEmpty() ? null : present.get(grouping.key(labels));
-    for (int i = 0; steps != null && i < column.length; i++) {
-      if (steps[i]) {
+  private void dropPresent(Labels labels, Column column) {
+    StepSet steps = present.isEmpty() ? null : present.get(grouping.key(labels));
+    for (int i = 0; steps != null && i < column.size(); i++) {
+      if (steps.contains(column.step(i))) {
         evaluator.drop(column, i);
       }
     }

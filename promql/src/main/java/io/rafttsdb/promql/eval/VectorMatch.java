@@ -16,7 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,12 @@ import org.jspecify.annotations.Nullable;
  * groups; in a group, at each step, one side has at most one series.
  */
 final class VectorMatch {
+
+  /** Up to so many series on the "one" side of a group, trying each is cheaper than an index. */
+  private static final int FEW_ONES = 2;
+
+  /** Up to so many labels are set one by one, which copies the others but does not decode them. */
+  private static final int FEW_LABELS = 8;
 
   private final Evaluator evaluator;
   private final Binary binary;
@@ -33,7 +41,8 @@ final class VectorMatch {
   private final Set<String> matchingLabels;
   private final Operators operators;
   private final boolean manyOnTheRight;
-  private final Kept kept; // the groups, their fill values, and results that are not merged
+  private final Kept kept; // the groups
+  private final Kept ofGroup; // what checking or matching one group takes
   private @Nullable String problem; // the error at the earliest step
   private int problemStep;
   private boolean @Nullable [] manyPresent; // at which steps the "many" side has any series
@@ -48,16 +57,17 @@ final class VectorMatch {
     this.matchingLabels = Grouping.setOf(matching.labels());
     this.operators = new Operators(binary, evaluator);
     this.kept = new Kept(evaluator.budget);
+    this.ofGroup = new Kept(evaluator.budget);
     this.manyOnTheRight = matching.cardinality() == Cardinality.ONE_TO_MANY;
   }
 
-  private record Group(Labels key, List<Series> ones, List<Series> manys) {
+  private record Group(Labels key, long bytes, List<Series> ones, List<Series> manys) {
 
     /** Memory of a group with its lists and map entry, without its key. */
     static final long BYTES = 160;
 
-    Group(Labels key) {
-      this(key, new ArrayList<>(1), new ArrayList<>(1));
+    Group(Labels key, long bytes) {
+      this(key, bytes, new ArrayList<>(1), new ArrayList<>(1));
     }
   }
 
@@ -66,34 +76,37 @@ final class VectorMatch {
         Series.collect(evaluator, manyOnTheRight ? binary.right() : binary.left(), grid);
     List<Series> one =
         Series.collect(evaluator, manyOnTheRight ? binary.left() : binary.right(), grid);
-    Map<Labels, Group> groups = new LinkedHashMap<>();
+    SequencedMap<Labels, Group> groups = new LinkedHashMap<>();
     for (Series series : many) {
       group(groups, series).manys.add(series);
     }
     for (Series series : one) {
       group(groups, series).ones.add(series);
     }
-    SeriesMerge merge = new SeriesMerge(evaluator.budget);
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
     for (Group group : groups.values()) {
       checkOnes(group, many);
     }
-    for (Group group : groups.values()) {
-      if (problemStep > 0) { // otherwise no earlier error is possible
-        fill(group);
-        match(group, merge);
-      }
+    many.clear();
+    one.clear();
+    // After an error at step 0, no earlier one is possible.
+    while (!groups.isEmpty() && problemStep > 0) {
+      Group group = groups.pollFirstEntry().getValue();
+      match(group, merge);
+      ofGroup.dropAll();
+      drop(group.manys);
+      drop(group.ones);
+      kept.add(-group.bytes);
     }
     if (problem != null) {
       throw new EvaluationError(problem);
     }
-    groups.clear();
-    kept.dropAll();
-    for (List<Series> side : List.of(many, one)) {
-      side.forEach(series -> evaluator.dropHistograms(series.column));
-      Series.release(evaluator.budget, side);
-      Series.drop(evaluator.budget, side);
-    }
     merge.flush(sink);
+  }
+
+  private void drop(List<Series> side) {
+    side.forEach(series -> evaluator.dropHistograms(series.column));
+    Series.drop(evaluator.budget, side);
   }
 
   private Group group(Map<Labels, Group> groups, Series series) {
@@ -103,8 +116,8 @@ final class VectorMatch {
     if (group == null) {
       // A key with all the labels is the series' own object.
       boolean isCopy = key.canonical().length < series.labels.canonical().length;
-      kept.add(Group.BYTES + (isCopy ? Kept.of(key) : 0));
-      group = new Group(key);
+      group = new Group(key, Group.BYTES + (isCopy ? Kept.of(key) : 0));
+      kept.add(group.bytes);
       groups.put(key, group);
     }
     return group;
@@ -122,24 +135,22 @@ final class VectorMatch {
       manyPresent = Series.presence(many, grid);
     }
     boolean[] matters = manyPresent;
-    @Nullable Series[] firsts = new Series[problemStep];
+    StepTable firsts = firsts(group.ones);
     Series earlier = null;
     Series later = null;
     int end = problemStep;
-    for (Series series : group.ones) {
-      for (int i = 0; i < end; i++) {
-        if (matters[i] && !Column.isAbsent(series.column[i])) {
-          if (firsts[i] == null) {
-            firsts[i] = series;
-          } else {
-            earlier = firsts[i];
-            later = series;
-            end = i; // only an earlier step matters now
-          }
+    for (int place = 1; place < group.ones.size(); place++) {
+      Column column = group.ones.get(place).column;
+      for (int i = 0; i < column.size() && column.step(i) < end; i++) {
+        int step = column.step(i);
+        if (matters[step] && column.has(i) && firsts.at(step) < place) {
+          earlier = group.ones.get((int) firsts.at(step));
+          later = group.ones.get(place);
+          end = step; // only an earlier step matters now
         }
       }
-      evaluator.budget.work(end + 1);
     }
+    firsts.free();
     if (earlier != null && later != null) {
       problemAt(
           end,
@@ -153,6 +164,22 @@ final class VectorMatch {
               later.labels,
               earlier.labels));
     }
+  }
+
+  /** At each step, the place of the first series that has a value. */
+  private StepTable firsts(List<Series> side) {
+    StepTable firsts = new StepTable(1, grid, ofGroup);
+    for (int place = side.size() - 1; place >= 0; place--) {
+      Column column = side.get(place).column;
+      evaluator.budget.work(column.size() + 1L);
+      double[] rows = firsts.reserve(column);
+      for (int i = 0; i < column.size(); i++) {
+        if (column.has(i)) {
+          rows[firsts.row(column.step(i))] = place;
+        }
+      }
+    }
+    return firsts;
   }
 
   /** Adds the fill values to a group, as one extra series on each side. */
@@ -171,77 +198,95 @@ final class VectorMatch {
 
   /** A series with a value at each step at which only the other side has any. */
   private Series filler(Labels key, double value, List<Series> missing, List<Series> present) {
-    kept.add(Kept.of(key, grid.count()));
-    double[] column = Column.empty(grid.count());
-    for (int i = 0; i < column.length; i++) {
-      evaluator.budget.work(present.size() + missing.size());
-      int step = i;
-      if (present.stream().anyMatch(series -> !Column.isAbsent(series.column[step]))
-          && missing.stream().allMatch(series -> Column.isAbsent(series.column[step]))) {
-        column[i] = value;
-      }
+    StepTable own = firsts(missing);
+    Column column = firsts(present).column();
+    for (int i = 0; i < column.size(); i++) {
+      boolean isMissing = column.has(i) && Column.isAbsent(own.at(column.step(i)));
+      column.set(i, isMissing ? value : Column.absent());
     }
-    return new Series(key, column);
+    ofGroup.dropAll();
+    return new Series(key, column).hold(evaluator.budget);
   }
 
   private void match(Group group, SeriesMerge merge) {
+    int unfilled = group.manys.size();
+    fill(group);
     boolean oneToOne = matching.cardinality() == Cardinality.ONE_TO_ONE;
-    boolean[] matched = oneToOne && group.manys.size() > 1 ? new boolean[grid.count()] : null;
-    Map<Labels, double[]> results = new HashMap<>();
-    for (Series many : group.manys) {
-      for (Series one : group.ones) {
-        evaluator.budget.work(grid.count());
-        double[] column =
+    StepSet matched = oneToOne && group.manys.size() > 1 ? new StepSet(ofGroup) : null;
+    StepTable firsts = group.ones.size() > FEW_ONES && unfilled > 1 ? firsts(group.ones) : null;
+    Map<Labels, Series> results = new HashMap<>();
+    for (int place = 0; place < group.manys.size(); place++) {
+      Series many = group.manys.get(place);
+      // Only a fill value can meet duplicates that checkOnes has let pass.
+      List<Series> ones =
+          firsts == null || place == unfilled
+              ? group.ones
+              : partners(many.column, group.ones, firsts);
+      for (Series one : ones) {
+        Column column =
             manyOnTheRight
                 ? operators.apply(one.column, many.column)
                 : operators.apply(many.column, one.column);
+        evaluator.budget.work(column.size() + 1L);
         if (matched != null) {
-          // For a comparison, two matches are an error even if it filters one of them out.
-          boolean isComparison = binary.op().isComparison();
-          checkOneToOne(matched, isComparison ? many.column : column, one.column);
+          checkOneToOne(matched, column, many.column, one.column);
         }
-        if (Column.isEmpty(column)) {
-          continue;
-        }
-        Labels labels = resultLabels(many.labels, one.labels);
-        evaluator.budget.work(labels, matching.include().size());
-        double[] before = results.putIfAbsent(labels, column);
-        if (before != null && !oneToOne) {
-          problemAt(
-              overlap(before, column),
-              "multiple matches for labels: grouping labels must ensure unique matches");
-        }
-        if (problem == null) {
-          merge.accept(labels, column);
-        } else if (before == null) {
-          kept.add(Kept.of(labels, column));
+        if (!column.isEmpty()) {
+          addResult(new Series(resultLabels(many.labels, one.labels), column), results, merge);
         }
       }
     }
   }
 
-  private void checkOneToOne(boolean[] matched, double[] many, double[] one) {
-    for (int i = 0; i < matched.length; i++) {
-      if (!Column.isAbsent(many[i]) && !Column.isAbsent(one[i])) {
-        if (matched[i]) {
-          problemAt(
-              i,
-              "multiple matches for labels: many-to-one matching must be explicit"
-                  + " (group_left/group_right)");
-          return;
-        }
-        matched[i] = true;
+  /** The series that are the first at some step of the column, in their order. */
+  private List<Series> partners(Column column, List<Series> ones, StepTable firsts) {
+    evaluator.budget.work(column.size() + 1L);
+    Map<Integer, Series> partners = new TreeMap<>();
+    double last = -1;
+    for (int i = 0; i < column.size(); i++) {
+      double place = firsts.at(column.step(i));
+      if (!Column.isAbsent(place) && place != last) {
+        partners.put((int) place, ones.get((int) place));
+        last = place;
       }
+    }
+    return List.copyOf(partners.values());
+  }
+
+  private void addResult(Series result, Map<Labels, Series> results, SeriesMerge merge) {
+    evaluator.budget.work(result.labels, matching.include().size());
+    if (matching.cardinality() != Cardinality.ONE_TO_ONE) {
+      Series before = results.putIfAbsent(result.labels, result);
+      if (before != null) {
+        problemAt(
+            before.overlap(result.column),
+            "multiple matches for labels: grouping labels must ensure unique matches");
+      } else if (problem != null) {
+        ofGroup.add(Kept.of(result.labels, result.column));
+      }
+    }
+    if (problem == null) {
+      merge.add(result);
     }
   }
 
-  /** The first step at which both have a value; the column's length if there is none. */
-  private static int overlap(double[] a, double[] b) {
-    int step = 0;
-    while (step < a.length && (Column.isAbsent(a[step]) || Column.isAbsent(b[step]))) {
-      step++;
+  private void checkOneToOne(StepSet matched, Column result, Column many, Column one) {
+    // For a comparison, two matches are an error even if it filters one of them out.
+    boolean isComparison = binary.op().isComparison();
+    for (int i = 0; i < result.size(); i++) {
+      int step = result.step(i);
+      boolean isMatch =
+          isComparison
+              ? !Column.isAbsent(many.at(step)) && !Column.isAbsent(one.at(step))
+              : result.has(i);
+      if (isMatch && !matched.add(step)) {
+        problemAt(
+            step,
+            "multiple matches for labels: many-to-one matching must be explicit"
+                + " (group_left/group_right)");
+        return;
+      }
     }
-    return step;
   }
 
   /** Keeps the error of the earliest step; within a step, the first one found. */
@@ -255,10 +300,15 @@ final class VectorMatch {
   private Labels resultLabels(Labels many, Labels one) {
     BinaryOp op = binary.op();
     Labels labels = op.isArithmetic() ? evaluator.names.without(many) : many;
-    if (matching.cardinality() == Cardinality.ONE_TO_ONE) {
+    if (matching.cardinality() == Cardinality.ONE_TO_ONE
+        && (matching.on() || !matchingLabels.isEmpty())) {
       labels = matching.on() ? labels.keep(matchingLabels) : labels.drop(matchingLabels);
     }
-    if (!matching.include().isEmpty()) {
+    if (matching.include().size() <= FEW_LABELS) {
+      for (String name : matching.include()) {
+        labels = labels.with(name, one.get(name));
+      }
+    } else {
       Labels.Builder builder = labels.toBuilder();
       for (String name : matching.include()) {
         builder.set(name, one.get(name));

@@ -141,6 +141,16 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
       return this.sample.apply(window, sample);
     }
 
+    /** Corrects a change if the counter was reset between two samples. */
+    T plusLost(Window window, T change, T before, T after) {
+      if (!isDrop.test(before, after)) {
+        return change;
+      }
+      T sum = plus.apply(change, before);
+      window.costs().work(sum instanceof Histogram histogram ? histogram.weight() : 1);
+      return sum;
+    }
+
     /** Interpolates between two samples; {@code fraction} is between 0 and 1. */
     T between(T before, T after, double fraction) {
       return isDrop.test(before, after)
@@ -231,19 +241,28 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
     T start = atStart(window, numbers);
     T end = atEnd(window, numbers);
     T change = numbers.minus.apply(end, start);
-    T before = start;
-    for (int i = 0; i <= window.size(); i++) {
-      boolean isEnd = i == window.size();
-      if (!isEnd && (window.timeMs(i) <= startMs(window) || window.timeMs(i) > endMs(window))) {
-        continue;
-      }
-      T next = isEnd ? end : numbers.of(window, i);
-      if (numbers.isDrop.test(before, next)) {
-        change = numbers.plus.apply(change, before);
-        window.costs().work(change instanceof Histogram sum ? sum.weight() : 1);
-      }
-      before = next;
+    int from = 0;
+    while (from < window.size() && window.timeMs(from) <= startMs(window)) {
+      from++;
     }
-    return change;
+    int to = window.size();
+    while (to > from && window.timeMs(to - 1) > endMs(window)) {
+      to--;
+    }
+    if (from == to) {
+      return numbers.plusLost(window, change, start, end);
+    }
+    change = numbers.plusLost(window, change, start, numbers.of(window, from));
+    boolean areFloats = window.histogramCount() == 0; // then the window knows where they drop
+    int candidates = areFloats ? window.dropCount() : to;
+    for (int i = 0; i < candidates; i++) {
+      int next = areFloats ? window.drop(i) : i;
+      if (next > from && next < to) {
+        change =
+            numbers.plusLost(
+                window, change, numbers.of(window, next - 1), numbers.of(window, next));
+      }
+    }
+    return numbers.plusLost(window, change, numbers.of(window, to - 1), end);
   }
 }

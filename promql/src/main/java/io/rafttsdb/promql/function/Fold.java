@@ -27,8 +27,8 @@ interface Fold {
   /** Null if the function is not a fold. */
   static @Nullable Start of(String function) {
     return switch (function) {
-      case "sum_over_time" -> (_, _) -> new Sum();
-      case "avg_over_time" -> (_, _) -> new Average();
+      case "sum_over_time" -> (_, _) -> new Sum(0, 0);
+      case "avg_over_time" -> (_, _) -> new Average(0, 0, 0);
       case "min_over_time" -> (_, _) -> new Extreme(false);
       case "max_over_time" -> (_, _) -> new Extreme(true);
       case "ts_of_min_over_time" -> (_, _) -> new TimeOfExtreme(-1);
@@ -46,6 +46,11 @@ interface Fold {
   final class Sum implements Fold {
     private final KahanSum sum = new KahanSum();
 
+    Sum(double rounded, double error) {
+      sum.add(rounded);
+      sum.addCompensation(error);
+    }
+
     @Override
     public void add(Window slice) {
       for (int i = 0; i < slice.size(); i++) {
@@ -62,6 +67,10 @@ interface Fold {
   final class Average implements Fold {
     private final Mean mean = new Mean();
 
+    Average(long count, double rounded, double error) {
+      mean.resume((double) count, rounded, error);
+    }
+
     @Override
     public void add(Window slice) {
       for (int i = 0; i < slice.size(); i++) {
@@ -75,8 +84,17 @@ interface Fold {
     }
   }
 
+  /** A fold that chooses one sample by its value. */
+  interface Choice extends Fold {
+
+    /** Whether a later sample with this value would be chosen instead. */
+    boolean yieldsTo(double value);
+
+    double extreme();
+  }
+
   /** The first minimum or maximum; NaN only if all values are. */
-  final class Extreme implements Fold {
+  final class Extreme implements Choice {
     private final boolean greatest;
     private double extreme = Double.NaN;
 
@@ -85,10 +103,20 @@ interface Fold {
     }
 
     @Override
+    public boolean yieldsTo(double value) {
+      return (greatest ? value > extreme : value < extreme) || Double.isNaN(extreme);
+    }
+
+    @Override
+    public double extreme() {
+      return extreme;
+    }
+
+    @Override
     public void add(Window slice) {
       for (int i = 0; i < slice.size(); i++) {
         double value = slice.value(i);
-        if ((greatest ? value > extreme : value < extreme) || Double.isNaN(extreme)) {
+        if (yieldsTo(value)) {
           extreme = value;
         }
       }
@@ -101,7 +129,7 @@ interface Fold {
   }
 
   /** The time in seconds of the last minimum (sign -1) or maximum (sign 1). */
-  final class TimeOfExtreme implements Fold {
+  final class TimeOfExtreme implements Choice {
     private final int sign;
     private double extreme = Double.NaN;
     private long timeMs;
@@ -111,10 +139,20 @@ interface Fold {
     }
 
     @Override
+    public boolean yieldsTo(double value) {
+      return sign * value >= sign * extreme || Double.isNaN(extreme);
+    }
+
+    @Override
+    public double extreme() {
+      return extreme;
+    }
+
+    @Override
     public void add(Window slice) {
       for (int i = 0; i < slice.size(); i++) {
         double value = slice.value(i);
-        if (sign * value >= sign * extreme || Double.isNaN(extreme)) {
+        if (yieldsTo(value)) {
           extreme = value;
           timeMs = slice.timeMs(i);
         }

@@ -7,14 +7,14 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** Ranges of a function to which every sample contributes: each has its own {@link Fold}. */
+/** Ranges of a function to which every sample contributes. */
 final class FoldedRanges implements RunningRanges {
 
   /** Memory of a range with the largest fold, without a histogram. */
   private static final long RANGE_BYTES = 256;
 
   private final String function;
-  private final Fold.Start start;
+  private final OpenFolds ofFloats;
   private final Costs costs;
   private final Output output;
   private final Deque<Range> open = new ArrayDeque<>();
@@ -23,14 +23,11 @@ final class FoldedRanges implements RunningRanges {
 
   /** {@code ofHistograms} is null if the function ignores them. */
   private record Range(
-      Fold ofFloats,
-      @Nullable HistogramFold ofHistograms,
-      long floatsBefore,
-      long histogramsBefore) {}
+      @Nullable HistogramFold ofHistograms, long floatsBefore, long histogramsBefore) {}
 
-  FoldedRanges(String function, Fold.Start start, Costs costs, Output output) {
+  FoldedRanges(String function, OpenFolds ofFloats, Costs costs, Output output) {
     this.function = function;
-    this.start = start;
+    this.ofFloats = ofFloats;
     this.costs = costs;
     this.output = output;
   }
@@ -44,8 +41,8 @@ final class FoldedRanges implements RunningRanges {
           case "avg_over_time" -> HistogramFold.mean();
           default -> null;
         };
-    open.add(
-        new Range(start.at(evaluationMs, parameters), ofHistograms, floatCount, histogramCount));
+    ofFloats.open(evaluationMs, parameters);
+    open.add(new Range(ofHistograms, floatCount, histogramCount));
   }
 
   @Override
@@ -54,10 +51,15 @@ final class FoldedRanges implements RunningRanges {
     int histograms = slice.size() - floats.size();
     floatCount += floats.size();
     histogramCount += histograms;
+    if (floats.size() > 0) {
+      ofFloats.add(floats);
+    }
+    if (histograms == 0) {
+      return;
+    }
     for (Range range : open) {
-      costs.work(floats.size() + 1);
-      range.ofFloats.add(floats);
-      if (histograms > 0 && range.ofHistograms != null) {
+      costs.work(1);
+      if (range.ofHistograms != null) {
         // It grows by at most twice the slice, which is charged, and only one range at a time does.
         long beforeBytes = range.ofHistograms.memoryBytes();
         range.ofHistograms.add(slice);
@@ -75,11 +77,12 @@ final class FoldedRanges implements RunningRanges {
   @Override
   public double close(long startMs, long endMs) {
     Range range = open.remove();
+    Fold floats = ofFloats.close();
     HistogramFold ofHistograms = range.ofHistograms;
     costs.add(-RANGE_BYTES - (ofHistograms == null ? 0 : ofHistograms.memoryBytes()));
     boolean hasFloats = floatCount > range.floatsBefore;
     if (histogramCount == range.histogramsBefore) {
-      return hasFloats ? range.ofFloats.result() : Column.absent();
+      return hasFloats ? floats.result() : Column.absent();
     }
     HistogramAnnotations annotations = output.annotations().get();
     if (!hasFloats) {
@@ -92,6 +95,6 @@ final class FoldedRanges implements RunningRanges {
       return Column.absent();
     }
     annotations.ignoredHistograms();
-    return range.ofFloats.result();
+    return floats.result();
   }
 }

@@ -67,6 +67,20 @@ public final class Functions {
           "ts_of_max_over_time",
           "ts_of_min_over_time");
 
+  private static final Set<String> SCANS_OF_SAMPLES =
+      Set.of(
+          "avg_over_time",
+          "changes",
+          "deriv",
+          "mad_over_time",
+          "max_over_time",
+          "min_over_time",
+          "stddev_over_time",
+          "stdvar_over_time",
+          "sum_over_time",
+          "ts_of_max_over_time",
+          "ts_of_min_over_time");
+
   /** Quantiles that one call of histogram_quantiles may have. */
   private static final int QUANTILES_MAX = 10;
 
@@ -84,6 +98,11 @@ public final class Functions {
 
   public static boolean isExperimental(String name) {
     return EXPERIMENTAL.contains(name);
+  }
+
+  /** Whether a function reads all samples of its range, and depends on nothing else. */
+  public static boolean scansOnlySamples(String name) {
+    return SCANS_OF_SAMPLES.contains(name);
   }
 
   /** Looks up a function that the parser has already checked. */

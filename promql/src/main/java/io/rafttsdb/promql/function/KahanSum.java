@@ -50,10 +50,34 @@ public final class KahanSum {
    */
   public static final class Mean {
 
+    /** How many numbers {@link #store} writes. */
+    public static final int NUMBERS = 4;
+
     private double count;
     private double sum;
     private double compensation;
     private boolean incremental;
+
+    /** Continues from a compensated sum of so many values, which has not overflowed. */
+    void resume(double values, double rounded, double error) {
+      count = values;
+      sum = rounded;
+      compensation = error;
+      incremental = false;
+    }
+
+    /** Continues from what {@link #store} wrote, or from zeros. */
+    public void load(double[] numbers, int at) {
+      resume(numbers[at], numbers[at + 1], numbers[at + 2]);
+      incremental = numbers[at + 3] != 0;
+    }
+
+    public void store(double[] numbers, int at) {
+      numbers[at] = count;
+      numbers[at + 1] = sum;
+      numbers[at + 2] = compensation;
+      numbers[at + 3] = incremental ? 1 : 0;
+    }
 
     public void add(double value) {
       count++;

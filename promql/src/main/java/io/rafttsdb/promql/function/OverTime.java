@@ -59,7 +59,7 @@ public final class OverTime {
   }
 
   static double quantile(Window window, double[] parameters) {
-    return quantile(parameters[0], values(window));
+    return window.sorted().quantile(parameters[0]);
   }
 
   private static double[] values(Window window) {
@@ -112,30 +112,7 @@ public final class OverTime {
    * place.
    */
   public static double quantile(double q, double[] values) {
-    if (values.length == 0) {
-      return Double.NaN;
-    }
-    if (!(q >= 0 && q <= 1)) {
-      return Elementary.quantileBeyond(q);
-    }
-    sortNanFirst(values);
-    double rank = q * (values.length - 1);
-    int lower = (int) Math.max(0, Math.floor(rank));
-    int upper = Math.min(values.length - 1, lower + 1);
-    double weight = rank - Math.floor(rank);
-    return values[lower] * (1 - weight) + values[upper] * weight;
-  }
-
-  private static void sortNanFirst(double[] values) {
     Arrays.sort(values);
-    int numbers = values.length;
-    while (numbers > 0 && Double.isNaN(values[numbers - 1])) {
-      numbers--;
-    }
-    int nans = values.length - numbers;
-    if (nans > 0) {
-      System.arraycopy(values, 0, values, nans, numbers);
-      Arrays.fill(values, 0, nans, Double.NaN);
-    }
+    return SortedValues.quantile(q, values, values.length);
   }
 }

@@ -41,15 +41,7 @@ final class Rates {
   }
 
   static double resets(Window window, double[] parameters) {
-    int resets = 0;
-    if (window.hasDrop()) {
-      for (int i = 1; i < window.size(); i++) {
-        if (window.value(i) < window.value(i - 1)) {
-          resets++;
-        }
-      }
-    }
-    return resets;
+    return window.dropCount();
   }
 
   /**
@@ -63,7 +55,7 @@ final class Rates {
       return Column.absent();
     }
     double change = window.last() - window.first();
-    if (counter && window.hasDrop()) {
+    if (counter) {
       change = plusDrops(window, change);
     }
     return stretched(change, window, intervals, counter, perSecond);
@@ -107,11 +99,9 @@ final class Rates {
 
   private static double plusDrops(Window window, double change) {
     double sum = change;
-    for (int i = 1; i < window.size(); i++) {
-      double before = window.value(i - 1);
-      if (window.value(i) < before) {
-        sum += before;
-      }
+    int drops = window.dropCount();
+    for (int i = 0; i < drops; i++) {
+      sum += window.value(window.drop(i) - 1);
     }
     return sum;
   }

@@ -13,17 +13,31 @@ import java.util.function.Supplier;
  */
 public interface RunningRanges {
 
+  /** From so many ranges that are open at once, it pays to share the work on a slice. */
+  int OVERLAP_MIN = 16;
+
+  /** Whether a function that scans a whole window is cheaper in slices, if ranges overlap. */
+  static boolean sharesSlices(String function) {
+    return function.equals("changes") || OpenFolds.shared(function) != null;
+  }
+
   /** False for a function that needs all samples of its range at once, such as a quantile. */
   static boolean supports(String function) {
     return Fold.of(function) != null || SummarizedRanges.supports(function);
   }
 
-  /** For a function that is {@link #supports supported}. It leaves its memory charged. */
-  static RunningRanges of(String function, Costs costs, Output output) {
+  /**
+   * For a function that is {@link #supports supported}, with about {@code overlap} ranges open at
+   * once. It leaves its memory charged.
+   */
+  static RunningRanges of(String function, int overlap, Costs costs, Output output) {
     Fold.Start start = Fold.of(function);
-    return start == null
-        ? new SummarizedRanges(function, costs, output)
-        : new FoldedRanges(function, start, costs, output);
+    if (start == null) {
+      return new SummarizedRanges(function, costs, output);
+    }
+    OpenFolds shared = overlap < OVERLAP_MIN ? null : OpenFolds.shared(function);
+    return new FoldedRanges(
+        function, shared == null ? new OpenFolds.Separate(start) : shared, costs, output);
   }
 
   /** Where results and annotations go; untouched as long as there are only floats. */

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +22,12 @@ public final class Window {
 
   private static final int CAPACITY_FIRST = 512;
   private static final int RUN_MAX = 128;
+  private static final int[] NO_DROPS = {};
 
   /** The lowest bit of a double's exponent. */
   private static final long EXPONENT_ONE = 1L << 52;
 
-  /** A timestamp, a value, and the copy of the value that some functions sort. */
+  /** A timestamp, a value, and either its sorted copy or its place among the drops. */
   private static final long SAMPLE_BYTES = Long.BYTES + 2 * Double.BYTES;
 
   /** With histograms: a reference, and the copy of a sample in {@link #floats}. */
@@ -50,9 +52,14 @@ public final class Window {
   private @Nullable Histogram @Nullable [] histograms;
   private int histogramCount;
   private long histogramBytes;
-  // Index of the newest sample that is less than its predecessor, among those before compared.
-  private int lastDrop = -1;
+
+  // In [firstDrop, endDrop): the indexes, below compared, of samples less than their predecessor.
+  private int[] drops = NO_DROPS;
+  private int firstDrop;
+  private int endDrop;
   private int compared;
+
+  private @Nullable SortedValues sorted; // of the first samples; null until it is asked for
 
   @SuppressWarnings("NullAway.Init") // set by reset, which precedes every slide
   private SampleCursor cursor;
@@ -104,23 +111,24 @@ public final class Window {
   public void clear() {
     costs.add(-histogramBytes);
     from = 0;
-    to = 0;
     loaded = 0;
     histograms = null;
     histogramCount = 0;
     histogramBytes = 0;
-    lastDrop = -1;
-    compared = 0;
-    startMs = Long.MIN_VALUE;
-    endMs = Long.MIN_VALUE;
+    rewind();
   }
 
-  /** Lets the next slide end before the last one did, to read that range again in slices. */
+  /** Lets the next slide move backwards, but samples that have left the window stay away. */
   public void rewind() {
     to = from;
-    endMs = startMs;
-    lastDrop = -1;
+    startMs = Long.MIN_VALUE;
+    endMs = Long.MIN_VALUE;
+    firstDrop = 0;
+    endDrop = 0;
     compared = 0;
+    if (sorted != null) {
+      sorted.clear();
+    }
   }
 
   /**
@@ -146,6 +154,9 @@ public final class Window {
     for (int place = from; place < kept && histogramCount > 0; place++) {
       forget(place);
     }
+    if (sorted != null) {
+      sorted.remove(values, from, kept);
+    }
     stride = kept - from;
     from = kept;
     takeLoaded();
@@ -158,6 +169,14 @@ public final class Window {
   /** Whether the range may have more samples, after the last one in the window. */
   public boolean isFull() {
     return SAMPLE_BYTES * size() + histogramBytes > bytesMax && size() > 0;
+  }
+
+  /** If the window is empty, it stays so until its end reaches this time, which may be never. */
+  public long nextMs() {
+    if (to < loaded) {
+      return timesMs[to];
+    }
+    return ended ? Long.MAX_VALUE : cursor.timestampMs();
   }
 
   private void takeLoaded() {
@@ -279,6 +298,7 @@ public final class Window {
     if (loaded + count <= values.length) {
       return;
     }
+    forgetDrops();
     int size = loaded - from;
     int capacity = values.length;
     while (size + count > capacity / 2) {
@@ -297,7 +317,11 @@ public final class Window {
       System.arraycopy(histograms, from, moved, 0, size);
       histograms = moved;
     }
-    lastDrop -= from;
+    for (int i = firstDrop; i < endDrop; i++) {
+      drops[i - firstDrop] = drops[i] - from;
+    }
+    endDrop -= firstDrop;
+    firstDrop = 0;
     compared -= from;
     to -= from;
     loaded = size;
@@ -411,17 +435,48 @@ public final class Window {
   }
 
   /**
-   * Whether any sample is less than its predecessor. Computed lazily, for counters only: gauges
+   * How many samples are less than their predecessor. Computed lazily, for counters only: gauges
    * drop all the time.
    */
-  public boolean hasDrop() {
-    for (int next = Math.max(compared, from + 1); next < to; next++) {
-      if (values[next] < values[next - 1]) {
-        lastDrop = next;
+  int dropCount() {
+    for (int next = nextDrop(Math.max(compared, from + 1)); next < to; next = nextDrop(next + 1)) {
+      if (endDrop == drops.length) {
+        drops = Arrays.copyOf(drops, 2 * endDrop + 2);
       }
+      drops[endDrop++] = next;
     }
     compared = Math.max(compared, to);
-    return lastDrop > from;
+    forgetDrops();
+    return endDrop - firstDrop;
+  }
+
+  private int nextDrop(int start) {
+    for (int next = start; next < to; next++) {
+      if (values[next] < values[next - 1]) {
+        return next;
+      }
+    }
+    return to;
+  }
+
+  private void forgetDrops() {
+    while (firstDrop < endDrop && drops[firstDrop] <= from) {
+      firstDrop++;
+    }
+  }
+
+  /** Which sample is one of the drops that {@link #dropCount} has just counted. */
+  int drop(int number) {
+    return drops[firstDrop + number] - from;
+  }
+
+  /** The values in order, until the next slide. */
+  SortedValues sorted() {
+    if (sorted == null) {
+      sorted = new SortedValues();
+    }
+    sorted.extend(values, from, to);
+    return sorted;
   }
 
   /** Start of the range, exclusive. */

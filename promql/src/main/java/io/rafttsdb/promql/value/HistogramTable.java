@@ -66,6 +66,10 @@ public final class HistogramTable {
     return Double.longBitsToDouble(((long) MARK << PLACE_BITS) | place);
   }
 
+  public boolean isEmpty() {
+    return freeCount == histograms.size();
+  }
+
   public Histogram get(double cell) {
     Histogram histogram = histograms.get(place(cell));
     if (histogram == null) {

@@ -48,9 +48,11 @@ final class WindowTest {
               IntStream.range(0, window.size())
                   .mapToObj(i -> Map.entry(window.timeMs(i), window.value(i))))
           .containsExactlyElementsOf(expected.entrySet());
-      assertThat(window.hasDrop())
+      assertThat(IntStream.range(0, window.dropCount()).map(window::drop).toArray())
           .isEqualTo(
-              IntStream.range(1, values.size()).anyMatch(i -> values.get(i) < values.get(i - 1)));
+              IntStream.range(1, values.size())
+                  .filter(i -> values.get(i) < values.get(i - 1))
+                  .toArray());
     }
   }
 }
