@@ -209,6 +209,64 @@ sealed interface Contender {
     }
   }
 
+  /**
+   * A single server with settings of its own. Ours is started without the demo.
+   *
+   * @param settings a peer's flags, or lines of our configuration
+   */
+  record Tuned(Contender base, String javaOptions, List<String> settings) implements Contender {
+    @Override
+    public String name() {
+      return base.name();
+    }
+
+    @Override
+    public int copies() {
+      return 1;
+    }
+
+    @Override
+    public Program program() {
+      return base.program();
+    }
+
+    @Override
+    public List<List<String>> commands(Path data, int port) throws IOException {
+      if (base instanceof RaftTsdb) {
+        return List.of(
+            LocalNodes.server(
+                program().path().orElseThrow(),
+                Files.createDirectories(data).resolve("node1"),
+                port,
+                javaOptions,
+                String.join(", ", settings)));
+      }
+      List<String> command = new ArrayList<>(base.commands(data, port).getFirst());
+      command.addAll(settings);
+      return List.of(command);
+    }
+
+    @Override
+    public String readyPath() {
+      return base.readyPath();
+    }
+
+    @Override
+    public List<URI> receivers(List<URI> servers) throws IOException {
+      return base.receivers(servers);
+    }
+
+    @Override
+    public void configure(URI server) throws IOException, InterruptedException {
+      base.configure(server);
+    }
+
+    @Override
+    public boolean isLog(Path file) {
+      return base.isLog(file);
+    }
+  }
+
   /** Whether it is installed. If not, prints why it is skipped. */
   default boolean takesPart() {
     boolean isInstalled = program().path().isPresent();

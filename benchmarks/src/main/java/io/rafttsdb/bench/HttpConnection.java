@@ -11,6 +11,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
@@ -47,6 +48,21 @@ final class HttpConnection implements AutoCloseable {
     socket.setTcpNoDelay(true);
     out = socket.getOutputStream();
     in = new BufferedInputStream(socket.getInputStream());
+  }
+
+  /** Makes requests on the present socket fail if the server is silent for this long. */
+  void limitSilence(Duration limit) throws IOException {
+    socket.setSoTimeout((int) limit.toMillis());
+  }
+
+  /** Posts a body, and throws unless it is stored. */
+  void writeOnce(byte[] body) throws IOException {
+    send(body);
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    int status = answer(text);
+    if (status / 100 != 2) {
+      throw new IOException("HTTP status " + status + ": " + text);
+    }
   }
 
   /** Posts a body without waiting. Call {@link #awaitStored} before sending the next one. */

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.bench.RunningContender.Scrape;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -24,12 +25,15 @@ final class LocalNodes implements AutoCloseable {
 
   private static final Duration WAIT_MAX = Duration.ofMinutes(10);
   private static final long POLL_MS = 500;
+  private static final String JAVA_OPTIONS = "RAFT_TSDB_JAVA_OPTS";
 
   private final Path home;
   private final int shards;
   private final int port = RunningContender.freePort();
   private final List<Process> processes = new CopyOnWriteArrayList<>();
   private int members;
+  private String javaOptions = "";
+  private String commonSettings = "";
 
   /** Empties {@code home}, and starts nothing yet. */
   LocalNodes(Path home, int shards) throws IOException {
@@ -41,6 +45,29 @@ final class LocalNodes implements AutoCloseable {
 
   /** Creates the cluster, and waits until it has split and spread its shards. */
   void found(int nodes) throws IOException, InterruptedException {
+    startMembers(nodes, "shards = " + shards + ", replicas = " + REPLICAS);
+    awaitEven();
+  }
+
+  /**
+   * Creates a cluster that was never scaled out. The options and settings hold for later nodes too.
+   */
+  void foundUnsplit(int nodes, String javaOptions, String settings)
+      throws IOException, InterruptedException {
+    this.javaOptions = javaOptions;
+    this.commonSettings = settings;
+    startMembers(nodes, "shards = " + shards);
+    for (int i = 0; i < nodes; i++) {
+      URI node = url(i);
+      await(
+          name(i) + " to be ready",
+          () ->
+              !HttpConnection.get(node, "/-/ready").isEmpty()
+                  && new NodeBlocks(node).clusterVersion() >= ClusterVersions.LONG_HISTORY);
+    }
+  }
+
+  private void startMembers(int nodes, String settings) throws IOException, InterruptedException {
     String list =
         IntStream.range(0, nodes)
             .mapToObj(node ->
@@ -52,9 +79,8 @@ final class LocalNodes implements AutoCloseable {
                     + raft(node)
                     + "\" }")
             .collect(Collectors.joining(", "));
-    start(nodes, "members = [" + list + "], shards = " + shards + ", replicas = " + REPLICAS);
+    start(nodes, "members = [" + list + "], " + settings);
     members = nodes;
-    awaitEven();
   }
 
   /** Starts nodes that wait for {@link #addSpares}. */
@@ -90,30 +116,62 @@ final class LocalNodes implements AutoCloseable {
         });
   }
 
+  /** Kills a node, and starts it with an empty directory, to wait for {@code replace-node}. */
+  void wipe(int node) throws IOException, InterruptedException {
+    processes.get(node).destroyForcibly().waitFor();
+    DurableFiles.delete(data(node));
+    processes.set(node, launch(node, "join = true"));
+    awaitStart(node);
+  }
+
   private void start(int nodes, String settings) throws IOException, InterruptedException {
     for (int i = 0; i < nodes; i++) {
       int node = processes.size();
-      Path config = home.resolve(name(node) + ".conf");
-      Files.write(
-          config,
-          List.of(
-              "raft-tsdb {",
-              "name = " + name(node),
-              "http-address = \"" + http(node) + "\"",
-              "raft-address = \"" + raft(node) + "\"",
-              "storage.path = \"" + home.resolve(name(node)) + "\"",
-              "admin-api = true, self-monitoring.enabled = false",
-              settings,
-              "}"));
-      // Linux divides the CPU among sessions, so a busy node can't take the others' share.
-      processes.add(
-          new ProcessBuilder(
-                  "setsid", Contender.RaftTsdb.LAUNCHER.toString(), "server", "--config=" + config)
-              .redirectErrorStream(true)
-              .redirectOutput(home.resolve(name(node) + ".log").toFile())
-              .start());
-      await(name(node) + " to start", () -> !HttpConnection.get(url(node), "/-/healthy").isEmpty());
+      processes.add(launch(node, settings));
+      awaitStart(node);
     }
+  }
+
+  private Process launch(int node, String settings) throws IOException {
+    // Linux divides the CPU among sessions, so a busy node can't take the others' share.
+    List<String> command = new ArrayList<>(List.of("setsid"));
+    command.addAll(
+        server(
+            Contender.RaftTsdb.LAUNCHER,
+            data(node),
+            port + node,
+            javaOptions,
+            settings + "\n" + commonSettings));
+    return new ProcessBuilder(command)
+        .redirectErrorStream(true)
+        .redirectOutput(
+            ProcessBuilder.Redirect.appendTo(home.resolve(name(node) + ".log").toFile()))
+        .start();
+  }
+
+  /**
+   * Writes the configuration of a node that is named like its directory, and returns its command.
+   */
+  static List<String> server(
+      Path launcher, Path data, int port, String javaOptions, String settings) throws IOException {
+    Path config = Path.of(data + ".conf");
+    Files.write(
+        config,
+        List.of(
+            "raft-tsdb {",
+            "name = " + data.getFileName(),
+            "http-address = \"127.0.0.1:" + port + "\"",
+            "storage.path = \"" + data + "\"",
+            "admin-api = true, self-monitoring.enabled = false",
+            settings,
+            "}"));
+    String options = System.getenv().getOrDefault(JAVA_OPTIONS, "") + " " + javaOptions;
+    return List.of(
+        "env", JAVA_OPTIONS + "=" + options, launcher.toString(), "server", "--config=" + config);
+  }
+
+  private void awaitStart(int node) throws IOException, InterruptedException {
+    await(name(node) + " to start", () -> !HttpConnection.get(url(node), "/-/healthy").isEmpty());
   }
 
   private void awaitEven() throws IOException, InterruptedException {
@@ -208,7 +266,11 @@ final class LocalNodes implements AutoCloseable {
     return new ProcessTree(processes.stream().map(Process::toHandle).toList());
   }
 
-  private static String name(int node) {
+  Path data(int node) {
+    return home.resolve(name(node));
+  }
+
+  static String name(int node) {
     return "node" + (node + 1);
   }
 

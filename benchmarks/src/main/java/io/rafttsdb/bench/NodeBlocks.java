@@ -28,14 +28,18 @@ record NodeBlocks(URI node) {
   private static final int SETTLED_SECONDS = 10;
 
   void useDenseEncoding() throws IOException, InterruptedException {
-    // A new cluster accepts the setting only once it has raised its version.
+    // A new cluster writes the newest kind of dense blocks only once it has raised its version.
     for (int second = 0; second < WAIT_SECONDS_MAX; second++) {
-      if (get("/api/v1/cluster/status").getInt("clusterVersion") >= ClusterVersions.HISTORY) {
+      if (clusterVersion() >= ClusterVersions.LONG_HISTORY) {
         break;
       }
       TimeUnit.SECONDS.sleep(1);
     }
     post(SETTINGS + "block_encoding=dense");
+  }
+
+  int clusterVersion() throws IOException {
+    return get("/api/v1/cluster/status").getInt("clusterVersion");
   }
 
   /** Imports with unlimited retention, so that blocks are split as little as possible. */

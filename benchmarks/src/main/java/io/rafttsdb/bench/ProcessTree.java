@@ -26,20 +26,41 @@ record ProcessTree(List<ProcessHandle> roots) {
 
   /** By thread id. */
   Map<String, Double> threadCpuSeconds() throws IOException {
-    Map<String, Double> seconds = new HashMap<>();
+    return byThread(ProcessTree::cpuSeconds);
+  }
+
+  /** By thread id, from the scheduler, since ticks are too coarse for a single query. */
+  Map<String, Long> threadCpuNanos() throws IOException {
+    return byThread(
+        thread -> Long.valueOf(Files.readString(thread.resolve("schedstat")).split(" ", 2)[0]));
+  }
+
+  /** Leaves out threads that have ended meanwhile. */
+  long cpuNanosSince(Map<String, Long> before) throws IOException {
+    return threadCpuNanos().entrySet().stream()
+        .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
+        .sum();
+  }
+
+  private interface ThreadFigure<T> {
+    T read(Path thread) throws IOException;
+  }
+
+  private <T> Map<String, T> byThread(ThreadFigure<T> figure) throws IOException {
+    Map<String, T> figures = new HashMap<>();
     for (long pid : pids()) {
       try (DirectoryStream<Path> threads =
           Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
         for (Path thread : threads) {
           try {
-            seconds.put(thread.getFileName().toString(), cpuSeconds(thread));
+            figures.put(thread.getFileName().toString(), figure.read(thread));
           } catch (IOException e) {
             // it has just ended
           }
         }
       }
     }
-    return seconds;
+    return figures;
   }
 
   private static double cpuSeconds(Path processOrThread) throws IOException {
@@ -60,9 +81,18 @@ record ProcessTree(List<ProcessHandle> roots) {
 
   /** The present resident size of all processes together. */
   double rssMib() throws IOException {
+    return statusMib("VmRSS:");
+  }
+
+  /** The same without mapped files, whose pages the kernel can take back. */
+  double anonymousMib() throws IOException {
+    return statusMib("RssAnon:");
+  }
+
+  private double statusMib(String name) throws IOException {
     double kib = 0;
     for (long pid : pids()) {
-      kib += figure(pid, "status", "VmRSS:");
+      kib += figure(pid, "status", name);
     }
     return kib / 1024;
   }

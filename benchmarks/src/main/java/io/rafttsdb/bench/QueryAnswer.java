@@ -5,7 +5,9 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
@@ -22,6 +24,28 @@ final class QueryAnswer {
   /** Whether two responses are equal, ignoring the order of series. */
   static boolean areSame(byte[] one, byte[] other) throws IOException {
     return isSame(data(one), data(other));
+  }
+
+  /** The size of a lookup's or a range query's answer, to show how far two are apart. */
+  static String summary(byte[] answer) throws IOException {
+    Object data = data(answer);
+    if (data instanceof List<?> found) {
+      return String.format(Locale.ROOT, "%,d found", found.size());
+    }
+    List<?> series = (List<?>) of((TreeMap<?, ?>) data, "result");
+    DoubleSummaryStatistics values =
+        series.stream()
+            .flatMap(each -> ((List<?>) of((TreeMap<?, ?>) each, "values")).stream())
+            .map(point -> ((List<?>) point).get(1).toString().replace("Inf", "Infinity"))
+            .mapToDouble(Double::parseDouble)
+            .filter(Double::isFinite)
+            .summaryStatistics();
+    return String.format(
+        Locale.ROOT,
+        "%,d series, %,d values, sum %.6g",
+        series.size(),
+        values.getCount(),
+        values.getSum());
   }
 
   /**

@@ -15,12 +15,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** The processes of a system under test, started in an empty directory. Closing stops them. */
+/** The processes of a system under test. Closing stops them. */
 final class RunningContender implements AutoCloseable {
 
   private static final Duration READY_MAX = Duration.ofMinutes(2);
   private static final long END_SECONDS_MAX = 30;
   private static final long POLL_MS = 20;
+  private static final int FIRST_PORT = Integer.getInteger("raft-tsdb.port", 20_000);
 
   private final Contender contender;
   private final Path home;
@@ -41,10 +42,20 @@ final class RunningContender implements AutoCloseable {
    */
   static RunningContender start(Contender contender, Path parent)
       throws IOException, InterruptedException {
-    Path home = parent.resolve(contender.name().replace(' ', '-'));
+    Path home = home(contender, parent);
     DurableFiles.delete(home);
     Files.createDirectories(home);
-    RunningContender running = new RunningContender(contender, home, freePort());
+    return resume(contender, parent);
+  }
+
+  static Path home(Contender contender, Path parent) {
+    return parent.resolve(contender.name().replace(' ', '-'));
+  }
+
+  /** Like {@link #start}, with the data that an earlier run has left. */
+  static RunningContender resume(Contender contender, Path parent)
+      throws IOException, InterruptedException {
+    RunningContender running = new RunningContender(contender, home(contender, parent), freePort());
     try {
       running.launch();
       contender.configure(running.url());
@@ -80,6 +91,10 @@ final class RunningContender implements AutoCloseable {
     long start = System.nanoTime();
     launch();
     return (System.nanoTime() - start) / 1e9;
+  }
+
+  boolean isAlive() {
+    return processes.stream().allMatch(Process::isAlive);
   }
 
   Contender contender() {
@@ -148,7 +163,7 @@ final class RunningContender implements AutoCloseable {
 
   /** A free base port for which the other ports of a three-node cluster are free too. */
   static int freePort() throws IOException {
-    for (int port = 20_000; port < 30_000; port += 10) {
+    for (int port = FIRST_PORT; port < 30_000; port += 10) {
       boolean free = true;
       for (int offset : new int[] {0, 1, 2, 1000, 1001, 1002}) {
         try (ServerSocket socket = new ServerSocket(port + offset)) {
@@ -161,7 +176,7 @@ final class RunningContender implements AutoCloseable {
         return port;
       }
     }
-    throw new IOException("no free ports from 20000 to 30000");
+    throw new IOException("no free ports from " + FIRST_PORT + " to 30000");
   }
 
   @Override

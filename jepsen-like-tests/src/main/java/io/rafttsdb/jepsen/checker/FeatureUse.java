@@ -33,6 +33,7 @@ public final class FeatureUse {
     uses.put("HA pairs", acknowledged(history, Action.WriteHaSender.class));
     uses.put("relabeling", acknowledged(history, Kind.RELABELED));
     uses.put("small requests", acknowledged(history, Kind.SMALL));
+    uses.put("churn", acknowledged(history, Kind.CHURNING));
     uses.put("backlog", backlog(history));
     uses.put("out-of-order window", acknowledged(history, Kind.OUT_OF_ORDER));
     uses.put("start times", acknowledged(history, Kind.STARTED));

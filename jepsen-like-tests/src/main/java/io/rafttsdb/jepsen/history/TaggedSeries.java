@@ -40,7 +40,9 @@ public record TaggedSeries(Kind kind, int key) {
     /** May be deleted. */
     DELETED,
     /** Comes in small requests from many senders. */
-    SMALL;
+    SMALL,
+    /** Lives for seconds, like a pod, and returns after it has left the Head. */
+    CHURNING;
 
     public String metric() {
       return "jepsen_" + name().toLowerCase(Locale.ROOT);

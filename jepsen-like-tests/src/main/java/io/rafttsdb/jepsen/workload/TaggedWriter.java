@@ -30,6 +30,14 @@ final class TaggedWriter implements Worker {
   /** Enough to reach the limit within seconds, also after each cut that makes room. */
   private static final int LIMITED_SERIES = 150;
 
+  /** Alive at a time. In each turn the oldest ends, and another begins. */
+  private static final int CHURNING_SERIES = 20;
+
+  /**
+   * Keys repeat after this many turns: later than their cut, and far below the limit per metric.
+   */
+  private static final int CHURN_TURNS = 600;
+
   private final Client client;
   private final List<Kind> kinds;
   private int steps;
@@ -57,6 +65,8 @@ final class TaggedWriter implements Worker {
         write(client, new WriteTagged(kind, 0, SERIES, lastMs));
         write(client, new WriteTagged(kind, 0, SERIES, lastMs - OUT_OF_ORDER_MS));
       }
+      case CHURNING ->
+          write(client, new WriteTagged(kind, turn % CHURN_TURNS, CHURNING_SERIES, lastMs));
       case STARTED -> write(client, new WriteTagged(kind, turn, 1, lastMs));
       default -> write(client, new WriteTagged(kind, 0, SERIES, lastMs));
     }

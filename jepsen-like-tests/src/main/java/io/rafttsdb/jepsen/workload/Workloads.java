@@ -56,6 +56,7 @@ public final class Workloads implements AutoCloseable {
   private static final Duration READ_PAUSE = Duration.ofMillis(120);
   private static final Duration TAGGED_PAUSE = Duration.ofMillis(200);
   private static final Duration LIMITED_PAUSE = Duration.ofMillis(700);
+  private static final Duration CHURN_PAUSE = Duration.ofMillis(400);
   private static final Duration IMPORT_PAUSE = Duration.ofSeconds(6);
   private static final Duration ALERT_PAUSE = Duration.ofMillis(500);
   private static final Duration FIRST_ALERTS_MAX = Duration.ofMinutes(1);
@@ -157,6 +158,9 @@ public final class Workloads implements AutoCloseable {
     List<Kind> mixed = List.of(Kind.OUT_OF_ORDER, Kind.HISTOGRAM, Kind.EXEMPLAR, Kind.STARTED);
     start(new TaggedWriter(client("feature writer"), mixed), TAGGED_PAUSE.multipliedBy(slowness));
     start(new TaggedWriter(client("limited writer"), List.of(Kind.LIMITED)), LIMITED_PAUSE);
+    start(
+        new TaggedWriter(client("churning writer"), List.of(Kind.CHURNING)),
+        CHURN_PAUSE.multipliedBy(slowness));
     start(new TaggedReader(client("feature reader")), DUEL_PAUSE.multipliedBy(slowness));
     start(new ImportClient(client("importer"), directory.resolve("imports")), IMPORT_PAUSE);
     start(settings, SETTINGS_PAUSE);
