@@ -23,12 +23,14 @@ import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -175,6 +177,22 @@ public final class PromQl {
   }
 
   /**
+   * On a shard that is not the asker's: passes on rows in place of those series whose columns are
+   * smaller than their chunks, and returns the other series. The result stays charged.
+   *
+   * @param selections their number, including those that are not plain
+   */
+  public List<List<SeriesView>> computeColumns(
+      byte[] request,
+      int selections,
+      List<List<SeriesView>> plain,
+      RequestBudget budget,
+      BiConsumer<Labels, byte[]> rows) {
+    return new ShardEvaluation(helpers, windowBytesMax, budget)
+        .columns(request, selections, plain, rows);
+  }
+
+  /**
    * For a divisible query: samples after the returned time can't affect steps up to {@code timeMs}.
    */
   public long newestSampleMs(Expr expr, long timeMs, long stepMs, QueryLimits within) {
@@ -233,16 +251,27 @@ public final class PromQl {
   }
 
   private Input select(Plan plan, SeriesSource source, Budget budget) {
-    if (source instanceof ShardedSource shards && hasPlainNames()) {
-      PushPlan pushed = PushPlan.of(plan, shards::isStored);
+    if (source instanceof ShardedSource shards) {
+      PushPlan pushed =
+          PushPlan.of(
+              plan,
+              features,
+              each -> shards.pushesAggregations() && hasPlainNames() && shards.isStored(each),
+              each -> shards.pushesColumns() && shards.isStored(each));
+      if (pushed.hasAggregations()) {
+        shards.noteAggregation();
+      }
       if (!pushed.isEmpty()) {
         byte[] request =
-            PushedQuery.of(shards.queryText(), features, pushed, budget).encode(budget.request());
+            PushedQuery.of(shards.queryText(), features, pushed, shards.pushesColumns(), budget)
+                .encode(budget.request());
         ShardedSource.Selected selected =
             shards.selectAndAggregate(pushed.selections(), pushed.plainCount(), request);
+        List<List<SeriesView>> series = pushed.inPlanOrder(selected.series());
         return new Input(
-            pushed.inPlanOrder(selected.series()),
-            ShardAnswers.of(pushed, selected.answers(), budget.costs()));
+            series,
+            ShardAnswers.of(pushed, selected.answers(), budget.costs())
+                .withRows(pushed, selected.rows(), selected.replacedCount(), series, budget));
       }
     }
     return new Input(source.select(plan.selections()), ShardAnswers.NONE);

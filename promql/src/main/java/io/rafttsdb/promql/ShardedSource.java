@@ -1,13 +1,14 @@
 package io.rafttsdb.promql;
 
+import io.rafttsdb.promql.value.ShardRow;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.List;
 
 /**
- * The source of one query whose aggregations are pushed down: computed in the shards, so that their
- * series need not travel. Each series must be in exactly one shard. The evaluation may throw {@link
- * io.rafttsdb.promql.value.PushDownDeclined}.
+ * The source of one query that is pushed down: computed in part by the shards, so that their
+ * samples need not travel. Each series must be in exactly one shard. The evaluation may throw
+ * {@link io.rafttsdb.promql.value.PushDownDeclined}.
  */
 public interface ShardedSource extends SeriesSource {
 
@@ -16,6 +17,19 @@ public interface ShardedSource extends SeriesSource {
 
   /** False if this source adds samples to the selection that the shards do not have. */
   boolean isStored(Selection selection);
+
+  /** Whether the shards aggregate. Only that changes how sums are rounded, or is declined. */
+  default boolean pushesAggregations() {
+    return true;
+  }
+
+  /** Called if the query has an aggregation for the shards. */
+  default void noteAggregation() {}
+
+  /** Whether some shards pass their plain selections through {@link PromQl#computeColumns}. */
+  default boolean pushesColumns() {
+    return false;
+  }
 
   /**
    * Called instead of {@link #select} if the query has something to push down. Each shard makes all
@@ -30,6 +44,16 @@ public interface ShardedSource extends SeriesSource {
    *
    * @param series as from {@link #select}, for the plain selections
    * @param answers one from each shard. Their order decides how sums are rounded
+   * @param rows of all shards
+   * @param replacedCount how many series are missing because their shards have computed the rows
    */
-  record Selected(List<List<SeriesView>> series, List<byte[]> answers) {}
+  record Selected(
+      List<List<SeriesView>> series,
+      List<byte[]> answers,
+      List<ShardRow> rows,
+      long replacedCount) {
+    public Selected(List<List<SeriesView>> series, List<byte[]> answers) {
+      this(series, answers, List.of(), 0);
+    }
+  }
 }

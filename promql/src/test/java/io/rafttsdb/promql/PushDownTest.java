@@ -9,6 +9,7 @@ import io.rafttsdb.promql.value.PushDownDeclined;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryResult;
+import io.rafttsdb.promql.value.ShardRow;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -18,6 +19,7 @@ import io.rafttsdb.testing.SeededTest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -29,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Aggregating in shards gives what the plain evaluation gives, except for the rounding of sums. */
+/** Evaluating in shards gives what the plain evaluation gives, except for the rounding of sums. */
 class PushDownTest {
   private static final int QUERIES = 120;
   private static final double TOLERANCE = 1e-12;
@@ -46,7 +48,7 @@ class PushDownTest {
           "min_over_time(last_over_time(%s[10s:7m])[9m:2m] @ start())",
           "vector(scalar(%s))");
 
-  private final PromQl engine =
+  private PromQl engine =
       new PromQl(
           QueryLimits.DEFAULT,
           EnumSet.complementOf(
@@ -63,6 +65,11 @@ class PushDownTest {
     RequestBudget budget = RequestBudget.UNLIMITED;
     UnaryOperator<byte[]> transport = request -> request;
     int plainCount = -1; // until something is pushed
+    boolean pushesAggregations = true;
+    int localCount = Integer.MAX_VALUE; // later shards are on nodes that compute columns
+    long replacedCount;
+    long rowBytes;
+    long releasedBytes;
 
     Shards(String text, SeriesSource all, int count, ToIntFunction<Labels> hash) {
       this.text = text;
@@ -74,6 +81,22 @@ class PushDownTest {
     @Override
     public String queryText() {
       return text;
+    }
+
+    Shards withOnlyColumnsFrom(int shard) {
+      pushesAggregations = false;
+      localCount = shard;
+      return this;
+    }
+
+    @Override
+    public boolean pushesAggregations() {
+      return pushesAggregations;
+    }
+
+    @Override
+    public boolean pushesColumns() {
+      return localCount < count;
     }
 
     @Override
@@ -90,12 +113,37 @@ class PushDownTest {
     public Selected selectAndAggregate(List<Selection> selections, int plainCount, byte[] request) {
       this.plainCount = plainCount;
       List<List<SeriesView>> found = all.select(selections);
-      List<byte[]> answers =
-          IntStream.range(0, count)
-              .mapToObj(shard -> found.stream().map(series -> in(shard, series)).toList())
-              .map(own -> engine.aggregate(transport.apply(request), own, budget))
-              .toList();
-      return new Selected(found.subList(0, plainCount), answers);
+      byte[] received = transport.apply(request);
+      List<byte[]> answers = new ArrayList<>();
+      List<ShardRow> rows = new ArrayList<>();
+      List<List<SeriesView>> sent = new ArrayList<>();
+      IntStream.range(0, plainCount).forEach(_ -> sent.add(new ArrayList<>()));
+      IntStream.range(0, count)
+          .forEach(shard -> {
+            List<List<SeriesView>> own = found.stream().map(series -> in(shard, series)).toList();
+            answers.add(engine.aggregate(received, own, budget));
+            List<List<SeriesView>> left = own.subList(0, plainCount);
+            if (shard >= localCount) {
+              left =
+                  engine.computeColumns(
+                      received,
+                      own.size(),
+                      left,
+                      budget,
+                      (labels, row) -> rows.add(row(labels, row)));
+            }
+            for (int i = 0; i < plainCount; i++) {
+              sent.get(i).addAll(left.get(i));
+              replacedCount += own.get(i).size() - left.get(i).size();
+            }
+          });
+      sent.forEach(series -> series.sort(Comparator.comparing(SeriesView::labels)));
+      return new Selected(sent, answers, rows, replacedCount);
+    }
+
+    private ShardRow row(Labels labels, byte[] bytes) {
+      rowBytes += bytes.length;
+      return new ShardRow(labels, bytes, length -> releasedBytes += length);
     }
 
     private List<SeriesView> in(int shard, List<SeriesView> series) {
@@ -119,6 +167,7 @@ class PushDownTest {
               source,
               random.nextInt(1, 7),
               labels -> new SplittableRandom(seed + labels.hashCode()).nextInt());
+      shards.localCount = random.nextInt(6);
       long startMs = random.nextLong(RandomData.LENGTH_MS);
       long stepMs = random.nextInt(3) * 37_000L;
       long endMs = startMs + random.nextLong(600_000);
@@ -138,6 +187,117 @@ class PushDownTest {
       }
     }
     assertThat(pushed).isGreaterThan(QUERIES / 4);
+  }
+
+  @SeededTest(12)
+  void columnsFromOtherNodesChangeNoBitOfAnAnswer(long seed) {
+    EnumSet<Feature> features = EnumSet.allOf(Feature.class);
+    features.removeIf(each ->
+        (each == Feature.DELAYED_NAME_REMOVAL && seed % 3 != 1)
+            || (each == Feature.TYPE_AND_UNIT_LABELS && seed % 4 != 3));
+    engine = new PromQl(QueryLimits.DEFAULT, features);
+    MemorySource source = RandomData.source(seed);
+    RandomQueries queries = new RandomQueries(seed);
+    SplittableRandom random = new SplittableRandom(seed);
+    int pushed = 0;
+    for (int i = 0; i < QUERIES; i++) {
+      String text = i % 4 == 0 ? aggregation(queries, random) : queries.query(i % 4);
+      Shards shards =
+          new Shards(text, source, 3, Labels::hashCode).withOnlyColumnsFrom(random.nextInt(2));
+      long startMs = random.nextLong(RandomData.LENGTH_MS / 2);
+      long stepMs = random.nextInt(4) * 110_000L;
+      long endMs = startMs + random.nextLong(RandomData.LENGTH_MS);
+      assertThat(outcome(text, startMs, endMs, stepMs, shards))
+          .as(text)
+          .isEqualTo(outcome(text, startMs, endMs, stepMs, source));
+      pushed += shards.replacedCount > 0 ? 1 : 0;
+    }
+    assertThat(pushed).isGreaterThan(QUERIES / 4);
+  }
+
+  /** Two metrics with equal labels, which sort differently without their names, and their infos. */
+  private static MemorySource scrapedEvery5Seconds() {
+    MemorySource source = new MemorySource();
+    for (String name : List.of("x", "y", "target_info")) {
+      for (int i = 0; i < 6; i++) {
+        Labels labels = Labels.of("A", "1", "__name__", name, "instance", "" + i, "job", "j");
+        for (long timeMs = 0; timeMs <= 3_600_000; timeMs += 5000) {
+          source.add(
+              i % 2 == 0 ? labels : labels.with("B", "2"),
+              timeMs,
+              Double.doubleToRawLongBits(i * Math.sqrt((double) timeMs)));
+        }
+      }
+    }
+    return source;
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          x                                                  ;  6
+          topk(2, avg_over_time(x[30m]))                     ;  6
+          sum(rate(x[5m]) * on (instance) group_left y)      ; 12
+          max_over_time(x[10m]) - min_over_time(x[10m])      ;  6
+          max_over_time((rate(x[1m]) > 0)[30m:5s])           ;  6
+          max_over_time(timestamp(x)[30m:5s])                ;  6
+          max_over_time((x / y)[30m:1m])                     ; 12
+          rate(x[5m] @ 900) + timestamp(y @ 900)             ; 12
+          absent_over_time(x[30m])                           ;  6
+          info(x)                                            ; 12
+          timestamp({__name__=~"x"})                         ;  6
+          rate({__name__=~"x"}[5m])                          ;  6
+          rate({__name__=~"x|y"}[5m]) > 1e9                  ; 12
+          label_replace(x, "instance", "", "job", ".*")      ;  6
+          double_exponential_smoothing(x[5m], 7, 7)          ;  6
+          max_over_time((x / y)[30m:5s])                     ;  0
+          quantile_over_time(scalar(min(y)), x[5m]) + x      ;  6
+          """)
+  void samplesStayInTheirShardWhereColumnsAreSmaller(String text, long replacedCount) {
+    MemorySource source = scrapedEvery5Seconds();
+    for (long stepMs : new long[] {0, 300_000}) {
+      Outcome expected = outcome(text, 1_800_000, 3_600_000, stepMs, source);
+      for (int local = 0; local < 2; local++) {
+        Shards shards = new Shards(text, source, 3, Labels::hashCode).withOnlyColumnsFrom(local);
+        assertThat(outcome(text, 1_800_000, 3_600_000, stepMs, shards)).isEqualTo(expected);
+        assertThat(shards.replacedCount).isBetween(local == 0 ? replacedCount : 0, replacedCount);
+      }
+    }
+  }
+
+  @Test
+  void aShardThatCannotPlanTheQuerySendsItsSeries() {
+    MemorySource source = scrapedEvery5Seconds();
+    Shards shards = new Shards("x", source, 1, _ -> 0).withOnlyColumnsFrom(0);
+    shards.transport = _ -> new byte[] {99};
+    assertThat(outcome("x", 900_000, 0, 0, shards)).isEqualTo(outcome("x", 900_000, 0, 0, source));
+    assertThat(shards.replacedCount).isZero();
+  }
+
+  @Test
+  void rowsOfShortLivesFollowTheirValuesAndAreNotKept() {
+    int pods = 1000;
+    long hourMs = 3_600_000;
+    MemorySource source = new MemorySource();
+    for (int pod = 0; pod < pods; pod++) {
+      for (long ageMs = 0; ageMs < 600_000; ageMs += 30_000) {
+        source.add(Labels.of("__name__", "m", "pod", "" + pod), pod * 10L * hourMs + ageMs, 0);
+      }
+    }
+    long endMs = pods * 10L * hourMs;
+    Shards shards = new Shards("m", source, 1, _ -> 0).withOnlyColumnsFrom(0);
+    CountedBudget ofShard = new CountedBudget();
+    shards.budget = ofShard;
+    assertThat(outcome("m", 0, endMs, hourMs, shards).values).hasSize(pods);
+    assertThat(shards.rowBytes).isLessThan(50L * pods);
+    assertThat(shards.releasedBytes).isEqualTo(shards.rowBytes);
+    assertThat(ofShard.peak).isLessThan(1 << 20);
+
+    Shards repeating = new Shards("count(rate(m[7d]))", source, 1, _ -> 0).withOnlyColumnsFrom(0);
+    assertThat(outcome(repeating.text, 0, endMs / 10, hourMs, repeating).values).isNotEmpty();
+    assertThat(repeating.replacedCount).isZero();
   }
 
   private static String aggregation(RandomQueries queries, SplittableRandom random) {
@@ -176,6 +336,8 @@ class PushDownTest {
         shape.add(each.labels() + " " + each.histogram());
         values.add(each.value());
       }
+    } else if (result.value() instanceof Value.Scalar scalar) {
+      values.add(scalar.value());
     } else {
       for (Value.Points each : ((Value.Matrix) result.value()).series()) {
         for (int i = 0; i < each.count(); i++) {
@@ -278,7 +440,7 @@ class PushDownTest {
   @Test
   void declinesARequestOfAnotherVersionAndRefusesATruncatedOne() {
     Shards shards = inTwoShards("sum(m)", "1");
-    shards.transport = _ -> new byte[] {2};
+    shards.transport = _ -> new byte[] {99};
     assertThatThrownBy(() -> outcome(shards.text, 0, 0, 0, shards))
         .isInstanceOf(PushDownDeclined.class);
     shards.transport = request -> Arrays.copyOf(request, request.length - 1);

@@ -9,8 +9,16 @@ public final class BadRequest extends Exception {
 
   private final int status;
 
+  /** Whether only the length is wrong, so that the request may be stored in parts. */
+  final boolean isTooLong;
+
   private BadRequest(int status, String message) {
+    this(status, message, false);
+  }
+
+  private BadRequest(int status, String message, boolean isTooLong) {
     super(message, null, false, false);
+    this.isTooLong = isTooLong;
     this.status = status;
   }
 
@@ -33,7 +41,8 @@ public final class BadRequest extends Exception {
             + decodedBytes
             + " bytes, which exceeds the limit of "
             + bytesMax
-            + ": send fewer samples at a time");
+            + ": send fewer samples at a time",
+        true);
   }
 
   static BadRequest tooMany(String what, int max) {

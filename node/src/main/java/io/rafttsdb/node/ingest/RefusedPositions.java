@@ -89,6 +89,13 @@ final class RefusedPositions {
     }
   }
 
+  /** Turns positions in a part of a request into positions in the whole. */
+  void shift(int firstPosition) {
+    for (int i = 0; i < count; i++) {
+      positions[i] += firstPosition;
+    }
+  }
+
   /** The body of the response; {@code text} is what other senders get. */
   JsonObject toJson(String text) {
     List<JsonObject> groups = new ArrayList<>();

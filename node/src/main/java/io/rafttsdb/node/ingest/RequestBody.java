@@ -51,12 +51,38 @@ record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, U
 
   /** The length of the message; 0 if that is invalid, which reading it will report. */
   int decodedLength() {
+    return isTooLong() ? 0 : declaredLength();
+  }
+
+  /** Whether it can't be read as one message. */
+  boolean isTooLong() {
+    return declaredLength() > MessageSink.MESSAGE_BYTES_MAX;
+  }
+
+  /** The length of the message, however large; 0 if the block does not tell. */
+  int declaredLength() {
     try {
-      int length = isCompressed ? Snappy.length(bytes) : bytes.length;
-      return length > MessageSink.MESSAGE_BYTES_MAX ? 0 : length;
+      return isCompressed ? Snappy.length(bytes) : bytes.length;
     } catch (MalformedMessage e) {
       return 0;
     }
+  }
+
+  /** The caller must have checked and charged the {@link #declaredLength}. */
+  byte[] decompressed() throws BadRequest {
+    try {
+      return isCompressed ? Snappy.decompress(bytes) : bytes;
+    } catch (MalformedMessage e) {
+      throw notSnappy(bytes, e);
+    }
+  }
+
+  private static BadRequest notSnappy(byte[] block, MalformedMessage problem) {
+    return BadRequest.malformed(
+        "expected a snappy block, got "
+            + block.length
+            + " bytes that are not valid snappy: "
+            + problem.getMessage());
   }
 
   /** Memory that {@link #compressed} takes: the compressor's buffer, and the result. */
@@ -123,11 +149,7 @@ record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, U
         }
         return Snappy.decompress(block, message);
       } catch (MalformedMessage e) {
-        throw BadRequest.malformed(
-            "expected a snappy block, got "
-                + block.length
-                + " bytes that are not valid snappy: "
-                + e.getMessage());
+        throw notSnappy(block, e);
       }
     }
   }

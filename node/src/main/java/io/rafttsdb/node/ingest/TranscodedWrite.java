@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Writes the messages that one request in another protocol is transcoded into, each with its own
- * deadline, and combines the responses. Stops at the first temporary failure. For one thread.
+ * Writes the messages that one request is transcoded or cut into, each with its own deadline, and
+ * combines the responses. Stops at the first temporary failure. For one thread.
  */
 public final class TranscodedWrite implements MessageSink {
 
@@ -119,19 +119,26 @@ public final class TranscodedWrite implements MessageSink {
 
   @Override
   public void take(byte[] message) throws Stopped, InterruptedException {
-    add(writeMessage(message));
+    add(writeMessage(RequestBody.plain(message)));
+  }
+
+  /** Takes a part of a request whose sender has asked for {@link RefusedPositions}. */
+  void takeWithPositions(byte[] message, int firstPosition) throws Stopped, InterruptedException {
+    WriteReply reply = writeMessage(RequestBody.plain(message).wantingPositions());
+    reply.refusals().positions().shift(firstPosition);
+    add(reply);
   }
 
   /** A sink for series that this node derives. Their refusals are not reported to the sender. */
   public MessageSink added() {
     return message -> {
-      WriteReply reply = writeMessage(message);
+      WriteReply reply = writeMessage(RequestBody.plain(message));
       add(reply.refusals().isEmpty() ? reply : WriteReply.done());
     };
   }
 
-  private WriteReply writeMessage(byte[] message) throws Stopped, InterruptedException {
-    outputBytes += message.length;
+  private WriteReply writeMessage(RequestBody message) throws Stopped, InterruptedException {
+    outputBytes += message.bytes().length;
     if (outputBytes > OUTPUT_BYTES_FREE + OUTPUT_FACTOR_MAX * inputBytes) {
       throw stop(
           WriteReply.refused(
@@ -150,11 +157,11 @@ public final class TranscodedWrite implements MessageSink {
     }
     long deadlineNanos = WriteEndpoint.deadlineNanos();
     budget.extendDeadline(deadlineNanos);
-    RequestBody body = RequestBody.plain(message);
-    body = hasWritten ? body : body.sentBy(request.client()); // a request waits at most once
+    // A request waits at most once.
+    RequestBody body = hasWritten ? message : message.sentBy(request.client());
     WriteReply reply = writer.writeMessage(body, request.userLabel(), budget, deadlineNanos);
     hasWritten = true;
-    budget.release(message.length);
+    budget.release(message.bytes().length);
     budget.extendDeadline(WriteEndpoint.deadlineNanos());
     return reply;
   }

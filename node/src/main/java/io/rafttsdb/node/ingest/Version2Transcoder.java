@@ -131,19 +131,49 @@ final class Version2Transcoder {
 
   private byte[] transcode(byte[] message, int length, Refusals refusals)
       throws BadRequest, MalformedMessage {
+    begin(message, length);
+    while (request.findField(REQUEST_SERIES)) {
+      nextSeries(refusals);
+    }
+    return out.build();
+  }
+
+  /**
+   * The same for a decompressed request, in messages of about {@link MessageSink#MESSAGE_BYTES}.
+   */
+  void transcodeInParts(
+      byte[] message, Refusals refusals, RequestBudget requestBudget, LargeWrite.Parts parts)
+      throws BadRequest, MalformedMessage, MessageSink.Stopped, InterruptedException {
+    budget = requestBudget;
+    meter = new BudgetMeter(requestBudget);
+    try {
+      begin(message, message.length);
+      while (request.findField(REQUEST_SERIES)) {
+        if (out.length() >= MessageSink.MESSAGE_BYTES) {
+          parts.take(out.build());
+        }
+        nextSeries(refusals);
+      }
+      parts.take(out.build());
+    } finally {
+      clear();
+    }
+  }
+
+  private void begin(byte[] message, int length) throws BadRequest, MalformedMessage {
     in = message;
     boolean hasSeries = readSymbols(length);
     if (hasSeries || symbols > 0) {
       checkFirstSymbol();
     }
     request.reset(in, 0, length);
-    while (request.findField(REQUEST_SERIES)) {
-      int end = request.lengthDelimitedEnd();
-      meter.work(end - request.position() + 1L);
-      series(request.position(), end, refusals);
-      request.moveTo(end);
-    }
-    return out.build();
+  }
+
+  private void nextSeries(Refusals refusals) throws MalformedMessage {
+    int end = request.lengthDelimitedEnd();
+    meter.work(end - request.position() + 1L);
+    series(request.position(), end, refusals);
+    request.moveTo(end);
   }
 
   private void grow(long bytes) {

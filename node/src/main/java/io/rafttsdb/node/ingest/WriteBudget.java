@@ -160,7 +160,7 @@ final class WriteBudget implements RequestBudget, AutoCloseable {
 
     WriteReply reply() {
       String reason = String.valueOf(getMessage());
-      return status == 503 ? WriteReply.unavailable(reason) : WriteReply.refused(status, reason);
+      return status == 503 ? WriteReply.unavailable(reason) : WriteReply.tooLong(reason);
     }
   }
 }

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code POST /api/v1/write}: remote write 1.0 and 2.0 on any node. A 1.0 request is appended to
  * the log if this node is the leader, and otherwise forwarded to the leader undecoded; with several
- * shards it is split first. A 2.0 request is transcoded to 1.0.
+ * shards it is split first. A 2.0 request is transcoded to 1.0. What turns out too long for one
+ * message becomes a {@link LargeWrite}.
  *
  * <p>204: all stored. 400: some refused, everything else stored. 413, 415: nothing stored, don't
  * retry. 503 with Retry-After: nothing known to be stored; the same request may be sent again.
@@ -126,11 +127,11 @@ public final class WriteEndpoint {
     }
     try {
       checkEncoding(request.header("content-encoding"));
-      return isVersion2(request.header("content-type"))
+      RequestBody body = body(request);
+      return isVersion2(request.header("content-type")) || body.isTooLong()
           ? null
           : writer.relay(
-              body(request).sentBy(request.client()),
-              reply -> counted(reply.withPositions().plain()));
+              body.sentBy(request.client()), reply -> counted(reply.withPositions().plain()));
     } catch (BadRequest e) {
       return null; // the handler refuses it
     }
@@ -159,11 +160,8 @@ public final class WriteEndpoint {
       }
       return counted(
           isVersion2
-              ? writeVersion2(request, deadlineNanos()).counted()
-              : writer
-                  .writeRequest(body(request).sentBy(request.client()), user, deadlineNanos())
-                  .withPositions()
-                  .plain());
+              ? writeVersion2(request).counted()
+              : writeVersion1(request).withPositions().plain());
     } catch (BadRequest e) {
       return counted(WriteReply.of(e).counted());
     }
@@ -213,7 +211,24 @@ public final class WriteEndpoint {
     return System.nanoTime() + DEADLINE.toNanos();
   }
 
-  private WriteReply writeVersion2(HttpRequest request, long deadlineNanos)
+  private WriteReply writeVersion1(HttpRequest request) throws BadRequest, InterruptedException {
+    RequestBody body = body(request);
+    if (!body.isTooLong()) {
+      WriteReply reply =
+          writer.writeRequest(body.sentBy(request.client()), request.userLabel(), deadlineNanos());
+      if (!reply.isTooLong()) { // relabeling may lengthen it
+        return reply;
+      }
+    }
+    return LargeWrite.ofVersion1(writer, request, body);
+  }
+
+  private WriteReply writeVersion2(HttpRequest request) throws BadRequest, InterruptedException {
+    WriteReply reply = writeVersion2Whole(request, deadlineNanos());
+    return reply.isTooLong() ? LargeWrite.ofVersion2(writer, request, body(request)) : reply;
+  }
+
+  private WriteReply writeVersion2Whole(HttpRequest request, long deadlineNanos)
       throws InterruptedException {
     byte[] body = request.body();
     long expectedBytes = (long) VERSION_2_FACTOR * RequestBody.snappy(body).decodedLength();
@@ -233,7 +248,7 @@ public final class WriteEndpoint {
           RequestBody version1 = RequestBody.plain(message).sentBy(request.client());
           WriteReply reply =
               writer.writeMessage(version1, request.userLabel(), budget, deadlineNanos);
-          return refusals.isEmpty()
+          return refusals.isEmpty() || reply.isTooLong()
               ? reply
               : WriteReply.joined(writer.clusterId(), List.of(WriteReply.of(refusals), reply));
         });

@@ -21,8 +21,9 @@ import java.util.UUID;
  * stored: its samples are counted when the retry succeeds.
  *
  * @param refusals what was refused; the rest of the request is stored
+ * @param isTooLong this node has refused it for its size, but may store it as a {@link LargeWrite}
  */
-public record WriteReply(HttpReply http, Refusals refusals, Written written) {
+public record WriteReply(HttpReply http, Refusals refusals, Written written, boolean isTooLong) {
 
   /** Set on the response to a forwarded request: the leader's HTTP address, for the next write. */
   static final String LEADER = "X-Raft-Tsdb-Leader";
@@ -38,6 +39,14 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
    * first attempt may have stored samples that were too old for the second.
    */
   static final String RETRIED = "X-Raft-Tsdb-Retried";
+
+  public WriteReply(HttpReply http, Refusals refusals, Written written) {
+    this(http, refusals, written, false);
+  }
+
+  static WriteReply tooLong(String reason) {
+    return new WriteReply(HttpReply.text(413, reason), new Refusals(), Written.NOTHING, true);
+  }
 
   static WriteReply stored(Refusals refusals, Written written) {
     return new WriteReply(refusals.reply(), refusals, written);
@@ -63,6 +72,9 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
 
   public static WriteReply of(BadRequest e) {
     String reason = String.valueOf(e.getMessage());
+    if (e.isTooLong) {
+      return tooLong(reason);
+    }
     return e.status() == 503 ? unavailable(reason) : refused(e.status(), reason);
   }
 
@@ -80,7 +92,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
   }
 
   WriteReply withHeader(String name, String value) {
-    return new WriteReply(http.withHeader(name, value), refusals, written);
+    return new WriteReply(http.withHeader(name, value), refusals, written, isTooLong);
   }
 
   WriteReply retried() {

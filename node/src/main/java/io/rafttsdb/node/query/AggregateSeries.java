@@ -7,12 +7,14 @@ import io.rafttsdb.node.read.ShardView;
 import io.rafttsdb.node.read.WireReader;
 import io.rafttsdb.node.read.WireWriter;
 import io.rafttsdb.promql.PromQl;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** A shard's plain selections and pushed aggregations for one query, all from one state. */
 final class AggregateSeries implements ShardOperation<AggregateSeries.Result> {
@@ -63,6 +65,15 @@ final class AggregateSeries implements ShardOperation<AggregateSeries.Result> {
         all.close();
       }
     }
+  }
+
+  /** Returns the plain series that the rows do not replace; see {@link PromQl#computeColumns}. */
+  SelectedSeries computeColumns(
+      SelectedSeries all, RequestBudget budget, BiConsumer<Labels, byte[]> rows) {
+    return new SelectedSeries(
+        all.index(),
+        engine.computeColumns(request, selections.size(), all.series(), budget, rows),
+        () -> {});
   }
 
   @Override

@@ -203,12 +203,15 @@ record LookupEndpoints(PromQl engine, Reads reads) {
           List<List<Matcher>> matcherSets = parameters.matcherSets(engine, budget);
           return read -> {
             List<T> found = List.of();
-List<String> warnings = new ArrayList<>();
+            List<String> warnings = new ArrayList<>();
             if (startMs <= endMs) {
               found =
                   lookup.in(
                       read,
                       withLimit(ReadParameters.selections(matcherSets, startMs, endMs), limit));
+              read.storage()
+                  .unevenness(() -> List.of(new Selection(List.of(), startMs, endMs)))
+                  .ifPresent(warnings::add);
             }
             return read.mark(reply(found, limit, warnings, writer), read.storage().indexes());
           };
@@ -216,12 +219,15 @@ List<String> warnings = new ArrayList<>();
   }
 
   private static <T> HttpReply reply(
-      List<T> found, int limit, List<String> warnings, Function<JsonOutput, JsonOutput.Fragment<T>> writer) {
+      List<T> found,
+      int limit,
+      List<String> warnings,
+      Function<JsonOutput, JsonOutput.Fragment<T>> writer) {
     boolean isTruncated = found.size() > limit;
     List<T> sent = isTruncated ? found.subList(0, limit) : found;
     if (isTruncated) {
-warnings.add(PrometheusApi.TRUNCATED);
-}
+      warnings.add(PrometheusApi.TRUNCATED);
+    }
     return PrometheusApi.success(json -> json.array(sent, writer.apply(json)), warnings, List.of());
   }
 

@@ -9,8 +9,10 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ShardedSource;
 import io.rafttsdb.promql.value.PushDownDeclined;
+import io.rafttsdb.promql.value.ShardRow;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
@@ -21,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets the shards compute a query's aggregations. Local shards do that too, so that sums are
- * rounded alike on every node. Thread-safe.
+ * rounded alike on every node. Shards on other nodes also compute columns, which changes no result.
+ * Thread-safe.
  */
 final class PushDown implements MetricSource {
   private static final Logger log = LoggerFactory.getLogger(PushDown.class);
@@ -58,7 +61,7 @@ final class PushDown implements MetricSource {
       PooledBudget budget,
       Function<SeriesSource, T> evaluation) {
     long beforeBytes = budget.memory().usedBytes();
-    Source source = new Source(text, querier, additions);
+    Source source = new Source(text, querier, additions, true);
     try {
       T result = evaluation.apply(source);
       pushed.add(source.hasPushed ? 1 : 0);
@@ -70,6 +73,14 @@ final class PushDown implements MetricSource {
       budget.release(budget.memory().usedBytes() - beforeBytes);
       return Optional.empty();
     }
+  }
+
+  /** A source for a query that this node aggregates alone. It is never declined. */
+  SeriesSource withoutAggregations(
+      String text, Querier querier, UnaryOperator<SeriesSource> additions) {
+    return querier.getsColumns()
+        ? new Source(text, querier, additions, false)
+        : additions.apply(querier);
   }
 
   @Override
@@ -85,12 +96,35 @@ final class PushDown implements MetricSource {
     private final String text;
     private final Querier querier;
     private final UnaryOperator<SeriesSource> additions;
+    private final boolean pushesAggregations;
+    private final boolean pushesColumns;
     private boolean hasPushed;
 
-    Source(String text, Querier querier, UnaryOperator<SeriesSource> additions) {
+    Source(
+        String text,
+        Querier querier,
+        UnaryOperator<SeriesSource> additions,
+        boolean pushesAggregations) {
       this.text = text;
       this.querier = querier;
       this.additions = additions;
+      this.pushesAggregations = pushesAggregations;
+      this.pushesColumns = querier.getsColumns();
+    }
+
+    @Override
+    public boolean pushesAggregations() {
+      return pushesAggregations;
+    }
+
+    @Override
+    public void noteAggregation() {
+      hasPushed = true;
+    }
+
+    @Override
+    public boolean pushesColumns() {
+      return pushesColumns;
     }
 
     @Override
@@ -114,16 +148,27 @@ final class PushDown implements MetricSource {
 
     @Override
     public Selected selectAndAggregate(List<Selection> selections, int plainCount, byte[] request) {
-      hasPushed = true;
-      List<AggregateSeries.Result> ofShards =
-          querier.ask(
-              new AggregateSeries(engine, selections, plainCount, request),
-              result -> ShardedStorage.count(result.plain()));
+      AggregateSeries aggregate = new AggregateSeries(engine, selections, plainCount, request);
+      List<AggregateSeries.Result> ofShards = new ArrayList<>();
+      List<ShardRow> rows = new ArrayList<>();
+      long replacedCount = 0;
+      if (pushesColumns) {
+        for (EvaluateSeries.Result each :
+            querier.ask(new EvaluateSeries(aggregate), EvaluateSeries.Result::seriesCount)) {
+          ofShards.add(each.rest());
+          rows.addAll(each.rows());
+          replacedCount += each.seriesCount() - ShardedStorage.count(each.rest().plain());
+        }
+      } else {
+        ofShards.addAll(querier.ask(aggregate, result -> ShardedStorage.count(result.plain())));
+      }
       List<List<SeriesView>> stored =
           querier.merged(ofShards.stream().map(AggregateSeries.Result::plain).toList());
       return new Selected(
           additions.apply(_ -> stored).select(selections.subList(0, plainCount)),
-          ofShards.stream().map(AggregateSeries.Result::aggregates).toList());
+          ofShards.stream().map(AggregateSeries.Result::aggregates).toList(),
+          rows,
+          replacedCount);
     }
   }
 }

@@ -2,8 +2,6 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.ArrayList;
-import java.util.List;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
@@ -24,6 +22,8 @@ import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
@@ -188,7 +188,10 @@ record QueryEndpoint(
           stats.isEmpty() ? null : new ResultJson.Stats(stats.equals("all"), waitedNanos);
       ResultJson json = new ResultJson(query, answer, limit, shown);
       List<String> warnings = new ArrayList<>(json.warnings());
-      read.storage().unevenness(() -> engine.selections(query.expr, query.startMs, query.endMs, query.stepMs, query.within)).ifPresent(warnings::add);
+      read.storage()
+          .unevenness(() ->
+              engine.selections(query.expr, query.startMs, query.endMs, query.stepMs, query.within))
+          .ifPresent(warnings::add);
       return read.mark(
           PrometheusApi.success(json::write, warnings, json.infos()),
           answer.holdsAfter().isEmpty() ? series.indexes() : answer.holdsAfter());
@@ -204,7 +207,7 @@ record QueryEndpoint(
       RangeCache.Answer answer =
           pushDown.isOn(read.storage())
               ? evaluateInShards(query, isCached, read, series)
-              : evaluateFrom(series, query, isCached, read, series);
+              : aggregateHere(query, isCached, read, series);
       series.close();
       long resultBytes = answer.result().stats().resultBytes();
       budget.release(budget.memory().usedBytes() - beforeBytes - resultBytes);
@@ -215,7 +218,11 @@ record QueryEndpoint(
       if (e.kind() != MemoryRefused.Kind.TOO_LARGE) {
         throw e;
       }
-      throw new ApiError(ApiError.Type.EXECUTION, size(query.steps(), series) + e.getMessage());
+      throw new ApiError(
+          ApiError.Type.EXECUTION,
+          series
+              .remoteRefusal(e, query.steps())
+              .orElseGet(() -> size(query.steps(), series) + e.getMessage()));
     }
   }
 
@@ -229,7 +236,14 @@ record QueryEndpoint(
             UnaryOperator.identity(),
             read.budget(),
             source -> evaluateFrom(source, query, isCached, read, series))
-        .orElseGet(() -> evaluateFrom(series, query, false, read, series));
+        .orElseGet(() -> aggregateHere(query, false, read, series));
+  }
+
+  private RangeCache.Answer aggregateHere(
+      Query query, boolean isCached, Read read, Querier series) {
+    SeriesSource source =
+        pushDown.withoutAggregations(query.text, series, UnaryOperator.identity());
+    return evaluateFrom(source, query, isCached, read, series);
   }
 
   /** {@code series} holds what the source selects. */

@@ -116,7 +116,9 @@ public final class ReadEndpoints implements MetricSource {
         SummarizeHead.NAME,
         SummarizeHead::readRequest,
         AggregateSeries.NAME,
-        in -> AggregateSeries.readRequest(engine, in));
+        in -> AggregateSeries.readRequest(engine, in),
+        EvaluateSeries.NAME,
+        in -> new EvaluateSeries(AggregateSeries.readRequest(engine, in)));
   }
 
   /** Answers with all values of a label that the request's user may see, in another API's JSON. */

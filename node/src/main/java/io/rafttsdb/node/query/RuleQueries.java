@@ -308,7 +308,8 @@ public final class RuleQueries {
                 pushDown.isOn(storage)
                     ? pushDown.attempt(text, series, additions, group, evaluation)
                     : Optional.empty();
-            return pushed.orElseGet(() -> evaluation.apply(additions.apply(series)));
+            return pushed.orElseGet(
+                () -> evaluation.apply(pushDown.withoutAggregations(text, series, additions)));
           },
           result -> result.stats().resultBytes(),
           holder);

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.query;
 
-import java.util.function.Supplier;
+import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.read.FindFirst;
@@ -14,6 +14,7 @@ import io.rafttsdb.node.read.ShardSet;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.api.SampleChanges.Unchanged;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -243,6 +245,7 @@ final class ShardedStorage {
     private List<Long> indexes = List.of();
     private long count;
     private boolean hasFailed;
+    private boolean isAsking;
 
     private Querier(RequestBudget request, int seriesMax, boolean withChunks) {
       this.withChunks = withChunks;
@@ -284,6 +287,7 @@ final class ShardedStorage {
     <T> List<T> ask(ShardOperation<T> operation, ToLongFunction<T> seriesCount) {
       List<T> results = new ArrayList<>();
       long before = count;
+      isAsking = true;
       shards.ask(
           operation,
           only,
@@ -296,6 +300,7 @@ final class ShardedStorage {
               throw new LimitExceeded(seriesMax);
             }
           });
+      isAsking = false;
       indexes = shards.indexes();
       return results;
     }
@@ -328,6 +333,26 @@ final class ShardedStorage {
     /** Whether the last selection ended with an exception. */
     boolean hasFailed() {
       return hasFailed;
+    }
+
+    /** Whether there are shards on other nodes, and those know {@link EvaluateSeries}. */
+    boolean getsColumns() {
+      return hasRemoteShards() && shards.clusterVersion() >= ClusterVersions.LONG_HISTORY;
+    }
+
+    /** What to tell the user, if memory ran out while other nodes' answers arrived. */
+    Optional<String> remoteRefusal(MemoryRefused refusal, long steps) {
+      if (!isAsking || !hasRemoteShards()) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          "the query has to hold what shards on other nodes send, and needs more than "
+              + (refusal.neededBytes() >> 20)
+              + " MiB of memory, which is above the limit of one request: ask for fewer series"
+              + (steps > 1 && getsColumns() && !hasFailed ? ", a larger step" : "")
+              + " or a shorter time, "
+              + (getsColumns() ? "" : "upgrade all nodes so that they send fewer samples, ")
+              + "or give this node more heap (-Xmx)");
     }
 
     /** Releases what was selected; the querier may then select again. */

@@ -8,6 +8,7 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.testing.Slow;
@@ -53,6 +54,9 @@ class PushDownClusterTest {
     secretOfJob3 = authority.add("team", UserLabel.parse("job=job-3"), Role.ADMIN);
     nodes = new NodesInProcess(directory, 2, more, authority.client(), admin);
     nodes.startAll();
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> nodes.shards(0).clusterVersion() == ClusterVersions.KNOWN);
     storeCounters(nodes, "few", FEW);
   }
 
@@ -64,10 +68,11 @@ class PushDownClusterTest {
   @Test
   void pushDownCutsTheBytesOfASumOfRatesAHundredfold() throws Exception {
     storeCounters(nodes, "m", 10_000);
-    // With a regular expression for the name, the same query is not pushed down.
+    // With a regular expression for the name, the same query is not aggregated there.
     long plain = receivedBytes("sum by (job) (rate({__name__=~\"m\"}[5m]))");
     long pushed = receivedBytes("sum by (job) (rate(m[5m]))");
-    System.out.printf("bytes from the shards: %d without push-down, %d with it%n", plain, pushed);
+    System.out.printf(
+        "bytes from the shards: %d for the rates, %d for their sums%n", plain, pushed);
     assertThat(pushed).isPositive().isLessThan(plain / 100);
   }
 
@@ -75,6 +80,29 @@ class PushDownClusterTest {
     long before = metric(nodes, 0, RECEIVED);
     assertThat(get(nodes, 0, hour(query, END_S))).contains("job-0", "job-9");
     return metric(nodes, 0, RECEIVED) - before;
+  }
+
+  @Test
+  void aLongWindowSendsItsResultsAndNotItsSamples() throws Exception {
+    long start = metric(nodes, 0, RECEIVED);
+    assertThat(get(nodes, 0, instant("few[1h]"))).contains("host-99");
+    long middle = metric(nodes, 0, RECEIVED);
+    // The second is declined, since its sum might overflow.
+    for (String query :
+        List.of(
+            "topk(1, count_over_time(few[1h]))",
+            "240 * group(sum(1e300 * count_over_time(few[1h])))")) {
+      long before = metric(nodes, 0, RECEIVED);
+      assertThat(get(nodes, 0, instant(query))).contains("\"240\"]");
+      assertThat(metric(nodes, 0, RECEIVED) - before).isLessThan((middle - start) / 5);
+    }
+  }
+
+  @Test
+  void aRestrictedUserGetsOnlyTheirColumns() throws Exception {
+    String path = instant("count_values('n', count_over_time(few[1h]))");
+    assertThat(nodes.get(0, path, "Authorization", "Bearer " + secretOfJob3).body())
+        .contains("\"10\"]");
   }
 
   @Test

@@ -67,7 +67,7 @@ final class ReleasedQueryMessagesTest {
     }
     shard.append(batch.build());
     shard.publish(1);
-    OtherNode other = new OtherNode(query, shard);
+    OtherNode other = new OtherNode(query, shard, false);
     QueryResult pushed = engine.range(engine.parse(query), 30_000, 90_000, 30_000, other);
     @SuppressWarnings("UnnecessaryMethodReference") // it hides that the source can aggregate
     QueryResult local = engine.range(engine.parse(query), 30_000, 90_000, 30_000, other::select);
@@ -76,15 +76,54 @@ final class ReleasedQueryMessagesTest {
     assertThat(pushed.infos()).isNotEmpty().isEqualTo(local.infos());
   }
 
+  @Test
+  void columnsBesideChunksAndAnAggregation() {
+    Shard shard = new Shard();
+    shard.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    for (int count : new int[] {2, 120}) {
+      batch.series(Labels.of("__name__", "m", "samples", "" + count));
+      for (int i = 0; i < count; i++) {
+        batch.sample(i * 1000L, Double.doubleToRawLongBits(i));
+      }
+    }
+    shard.append(batch.build());
+    shard.publish(1);
+    String query = "rate(m[2m]) / on () group_left max(m)";
+    OtherNode other = new OtherNode(query, shard, true);
+    QueryResult pushed = engine.range(engine.parse(query), 0, 36_000_000, 60_000, other);
+    @SuppressWarnings("UnnecessaryMethodReference") // it hides that the source can aggregate
+    QueryResult local = engine.range(engine.parse(query), 0, 36_000_000, 60_000, other::select);
+    assertThat(other.hasAggregated).isTrue();
+    assertThat(pushed.value()).usingRecursiveComparison().isEqualTo(local.value());
+  }
+
   /** Asks and answers through the golden files. */
   private final class OtherNode implements ShardedSource {
     private final String query;
     private final ShardView shard;
+    private final boolean pushesColumns;
     private boolean hasAggregated;
 
-    OtherNode(String query, Shard shard) {
+    OtherNode(String query, Shard shard, boolean pushesColumns) {
       this.query = query;
       this.shard = new ShardView(shard, null);
+      this.pushesColumns = pushesColumns;
+    }
+
+    @Override
+    public boolean pushesColumns() {
+      return pushesColumns;
+    }
+
+    private Selected evaluate(EvaluateSeries asked) throws IOException {
+      EvaluateSeries received =
+          new EvaluateSeries(AggregateSeries.readRequest(engine, sent("evaluate", asked)));
+      EvaluateSeries.Result result =
+          answered("evaluate", asked, received.run(shard, RequestBudget.UNLIMITED));
+      AggregateSeries.Result rest = result.rest();
+      assertThat(ShardedStorage.count(rest.plain())).isOne();
+      return new Selected(rest.plain().series(), List.of(rest.aggregates()), result.rows(), 1);
     }
 
     @Override
@@ -107,6 +146,9 @@ final class ReleasedQueryMessagesTest {
       hasAggregated = true;
       try {
         AggregateSeries asked = new AggregateSeries(engine, selections, plainCount, request);
+        if (pushesColumns) {
+          return evaluate(new EvaluateSeries(asked));
+        }
         AggregateSeries received = AggregateSeries.readRequest(engine, sent("aggregate", asked));
         AggregateSeries.Result result =
             answered("aggregate", asked, received.run(shard, RequestBudget.UNLIMITED));

@@ -6,12 +6,13 @@ import io.rafttsdb.promql.value.HistogramTable;
 /**
  * Columns in the answers of shards. There is a value for every step, XORed with the one before it.
  * A tag below 64 gives the numbers of leading and trailing zero bytes, three bits each, and the
- * other bytes follow it. A higher tag repeats the last value {@code tag - 63} times. An instance
- * reads or writes one column.
+ * other bytes follow it. A higher tag repeats the last value {@code tag - 63} times. Tag 63, which
+ * no value has, is followed by a larger number of repeats. An instance reads or writes one column.
  */
 final class ColumnCodec {
   private static final int VALUE_TAG_MAX = 63;
   private static final int REPEATS_MAX = 255 - VALUE_TAG_MAX;
+  private static final int LONG_RUN = VALUE_TAG_MAX;
 
   private long bits; // of the last value
   private int end; // the step after it
@@ -50,6 +51,10 @@ final class ColumnCodec {
   }
 
   private void writeRepeats(PushCodec.Writer out) {
+    if (out.hasLongRuns && repeats > 3 * REPEATS_MAX) {
+      out.number(LONG_RUN).number(repeats);
+      repeats = 0;
+    }
     while (repeats > 0) {
       int times = Math.min(repeats, REPEATS_MAX);
       out.put((long) VALUE_TAG_MAX + times);
@@ -90,7 +95,7 @@ final class ColumnCodec {
     for (int i = tag & 7; tag <= VALUE_TAG_MAX && i < Long.BYTES - (tag >> 3); i++) {
       bits ^= (long) in.next() << (i * Byte.SIZE);
     }
-    int times = Math.max(1, tag - VALUE_TAG_MAX);
+    int times = tag == LONG_RUN ? in.count() : Math.max(1, tag - VALUE_TAG_MAX);
     in.require(times <= grid.count() - end);
     end += times;
     return HistogramTable.clean(bits);

@@ -37,9 +37,9 @@ import java.util.function.DoubleBinaryOperator;
 
 /**
  * Evaluates one query. A vector's series are computed one at a time over all steps and streamed to
- * a sink; a scalar is an array with a value for each step. Only operators that need several series at once (groups, both
- * sides of a binary operator) buffer them. Confined to the query's thread; {@link SeriesColumns}
- * brings in helper threads.
+ * a sink; a scalar is an array with a value for each step. Only operators that need several series
+ * at once (groups, both sides of a binary operator) buffer them. Confined to the query's thread;
+ * {@link SeriesColumns} brings in helper threads.
  */
 public final class Evaluator {
 
@@ -62,7 +62,7 @@ public final class Evaluator {
   final long windowBytesMax;
 
   private final List<List<SeriesView>> series;
-  private final ShardAnswers pushed;
+  final ShardAnswers pushed;
 
   /** Series of expressions that were evaluated in advance; see {@link #prepareChain}. */
   private final IdentityHashMap<Expr, List<Series>> ready = new IdentityHashMap<>();
@@ -171,7 +171,7 @@ public final class Evaluator {
   }
 
   List<SeriesView> series(VectorSelector selector) {
-    return series.get(plan.place(selector));
+    return pushed.series(selector, series.get(plan.place(selector)));
   }
 
   private void result(Expr expr, Grid grid, SeriesSink sink) {
@@ -211,6 +211,9 @@ public final class Evaluator {
           grid.first(),
           (labels, column) -> sink.accept(labels, atAllSteps(column.at(0), grid)));
       samples.repeat(samples.ofFirstStep() - before);
+      return;
+    }
+    if (pushed.emit(this, PushedColumns.Kind.VALUES, expr, grid, sink)) {
       return;
     }
     switch (expr) {

@@ -93,6 +93,15 @@ final class InfoLabels {
     merge.flush(sink);
   }
 
+  /** The times of the info series' samples, which must be floats. */
+  static void times(Evaluator evaluator, VectorSelector selector, Grid grid, SeriesSink sink) {
+    if (!evaluator.pushed.emit(evaluator, PushedColumns.Kind.INFO_TIMES, selector, grid, sink)) {
+      InstantSelector instants = new InstantSelector(evaluator, selector, grid);
+      instants.values(InfoLabels::refuseHistograms);
+      instants.timestamps(sink);
+    }
+  }
+
   private boolean isInfo(Labels labels) {
     return !nameMatchers.isEmpty()
         && nameMatchers.stream()
@@ -149,31 +158,35 @@ final class InfoLabels {
     }
 
     @Nullable Labels at(int step) {
-      return Column.isAbsent(newest.at(step)) ? null : all.get((int) newest.cells()[newest.row(step) + 1]);
+      return Column.isAbsent(newest.at(step))
+          ? null
+          : all.get((int) newest.cells()[newest.row(step) + 1]);
     }
   }
 
   private Map<Labels, List<InfoSeries>> infos(Map<String, Set<String>> ids, boolean[] steps) {
-    InstantSelector instants = new InstantSelector(evaluator, selector, grid);
-    instants.values(InfoLabels::refuseHistograms);
     Map<Labels, Map<String, InfoSeries>> infos = new HashMap<>();
-    instants.timestamps((labels, times) -> {
-      boolean wanted =
-          ids.entrySet().stream()
-              .allMatch(
-                  id -> id.getValue().isEmpty() || id.getValue().contains(labels.get(id.getKey())));
-      if (wanted) {
-        infos
-            .computeIfAbsent(identity(labels), _ -> new LinkedHashMap<>())
-            .computeIfAbsent(
-                labels.metricName(),
-                name -> {
-                  ofInfos.add(3L * Kept.ENTRY_BYTES + Kept.of(labels));
-                  return new InfoSeries(name);
-                })
-            .add(labels, times, steps);
-      }
-    });
+    times(
+        evaluator,
+        selector,
+        grid,
+        (labels, times) -> {
+          boolean wanted =
+              ids.entrySet().stream()
+                  .allMatch(id ->
+                      id.getValue().isEmpty() || id.getValue().contains(labels.get(id.getKey())));
+          if (wanted) {
+            infos
+                .computeIfAbsent(identity(labels), _ -> new LinkedHashMap<>())
+                .computeIfAbsent(
+                    labels.metricName(),
+                    name -> {
+                      ofInfos.add(3L * Kept.ENTRY_BYTES + Kept.of(labels));
+                      return new InfoSeries(name);
+                    })
+                .add(labels, times, steps);
+          }
+        });
     Map<Labels, List<InfoSeries>> lists = new HashMap<>();
     infos.forEach((id, byName) -> lists.put(id, List.copyOf(byName.values())));
     return lists;

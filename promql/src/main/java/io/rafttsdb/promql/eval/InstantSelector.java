@@ -27,7 +27,9 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
 
   /** Emits the samples' timestamps, in seconds, instead of their values. */
   void timestamps(SeriesSink sink) {
-    each(true, sink);
+    if (!evaluator.pushed.emit(evaluator, PushedColumns.Kind.TIMES, selector, grid, sink)) {
+      each(true, sink);
+    }
   }
 
   private void each(boolean areTimes, SeriesSink sink) {

@@ -1,14 +1,9 @@
 package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.ast.Expr.Aggregation;
-import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
-import io.rafttsdb.promql.value.Annotations.Annotation;
-import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.storage.model.Labels;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,11 +40,7 @@ final class PartialAggregation {
           group(aggregator.grouping.key(labels)).add(column);
           evaluator.dropHistograms(column);
         });
-    out.number(budget.peak());
-    budget.keep((long) Double.BYTES * evaluator.plan.query.count());
-    double[] samples = Arrays.stream(evaluator.samplesPerStep()).asDoubleStream().toArray();
-    ColumnCodec.write(out, Column.from(0, samples), evaluator.plan.query, 0);
-    writeAnnotations(out);
+    PushReport.write(evaluator, out);
     out.number(groups.size());
     groups.forEach((key, group) -> {
       budget.work(key, 1);
@@ -61,17 +52,10 @@ final class PartialAggregation {
   void merge(List<PushCodec.Reader> shards, SeriesSink sink) {
     shards.forEach(in -> budget.ensure(in.number()));
     Kept scratch = new Kept(budget);
-    ColumnBuilder ofSamples = new ColumnBuilder(evaluator.plan.query, scratch);
     ColumnBuilder ofGroups = new ColumnBuilder(grid, scratch);
-    // The counts of samples, and a group's third column, are in flight too.
-    scratch.add((long) Double.BYTES * Math.max(evaluator.plan.query.count(), grid.count()));
+    scratch.add((long) Double.BYTES * grid.count()); // a group's third column is in flight too
     for (PushCodec.Reader in : shards) {
-      Column samples = ColumnCodec.read(in, evaluator.plan.query, ofSamples);
-      budget.work(samples.size());
-      for (int i = 0; i < samples.size(); i++) {
-        evaluator.samples.add(samples.step(i), (long) samples.value(i));
-      }
-      readAnnotations(in);
+      PushReport.readAfterPeak(in, evaluator);
       for (int left = in.count(); left > 0; left--) {
         group(Labels.fromCanonical(in.bytes())).merge(in, ofGroups);
       }
@@ -102,20 +86,5 @@ final class PartialAggregation {
       groups.put(key, group);
     }
     return group.partial;
-  }
-
-  private void writeAnnotations(PushCodec.Writer out) {
-    List<Annotation> all = new ArrayList<>(evaluator.annotations.warnings());
-    all.addAll(evaluator.annotations.infos());
-    out.number(all.size());
-    for (Annotation each : all) {
-      out.text(each.message()).number(each.span().start()).number(each.span().end());
-    }
-  }
-
-  private void readAnnotations(PushCodec.Reader in) {
-    for (int left = in.count(); left > 0; left--) {
-      evaluator.annotations.adopt(in.text(), new Span(in.count(), in.count()));
-    }
   }
 }

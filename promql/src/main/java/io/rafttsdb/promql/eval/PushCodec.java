@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.storage.model.RequestBudget;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * The encoding of pushed queries and their answers. Numbers are varints, and bytes and texts follow
@@ -15,16 +18,33 @@ final class PushCodec {
 
   private PushCodec() {}
 
-  /** Its buffer is charged until it is closed. */
+  /**
+   * It grows by pages, so that a large answer is not copied. They are charged until it is closed.
+   */
   static final class Writer implements AutoCloseable {
     private static final int FIRST_BYTES = 256;
+    private static final int PAGE_BYTES_MAX = 64 << 10;
+
+    /** Whether the reader knows the long runs of {@link ColumnCodec}. */
+    final boolean hasLongRuns;
 
     private final RequestBudget request;
-    private byte[] buffer = new byte[0];
-    private int size;
+    private final List<byte[]> fullPages = new ArrayList<>();
+    private int fullBytes;
+    private byte[] page = new byte[0];
+    private int used; // of the page
 
     Writer(RequestBudget request) {
+      this(request, false);
+    }
+
+    private Writer(RequestBudget request, boolean hasLongRuns) {
       this.request = request;
+      this.hasLongRuns = hasLongRuns;
+    }
+
+    static Writer withLongRuns(RequestBudget request) {
+      return new Writer(request, true);
     }
 
     Writer number(long value) {
@@ -36,56 +56,71 @@ final class PushCodec {
       return this;
     }
 
+    Writer signed(int value) {
+      return number(Integer.toUnsignedLong((value << 1) ^ (value >> 31)));
+    }
+
+    /** Short for round numbers, whose low bits are 0. */
+    Writer value(double value) {
+      return number(Long.reverse(Double.doubleToRawLongBits(value)));
+    }
+
     Writer text(String text) {
       return bytes(text.getBytes(UTF_8));
     }
 
     Writer bytes(byte[] bytes) {
-      return bytes(bytes, bytes.length);
-    }
-
-    private Writer bytes(byte[] bytes, int length) {
-      number(length);
-      reserve(length);
-      System.arraycopy(bytes, 0, buffer, size, length);
-      size += length;
+      number(bytes.length).putAll(bytes, bytes.length);
       return this;
     }
 
     void section(Writer section) {
-      bytes(section.buffer, section.size);
+      number((long) section.fullBytes + section.used);
+      section.fullPages.forEach(full -> putAll(full, full.length));
+      putAll(section.page, section.used);
+    }
+
+    private void putAll(byte[] bytes, int length) {
+      for (int i = 0; i < length; i++) {
+        put(bytes[i]);
+      }
     }
 
     void put(long lowByte) {
-      reserve(1);
-      buffer[size++] = (byte) lowByte;
+      if (used == page.length) {
+        turnPage();
+      }
+      page[used++] = (byte) lowByte;
     }
 
-    private void reserve(int more) {
-      long needed = (long) size + more;
-      if (needed <= buffer.length) {
-        return;
-      }
-      if (needed > BYTES_MAX) {
+    private void turnPage() {
+      int size = fullBytes + used;
+      if (size >= BYTES_MAX) {
         throw new QueryLimitExceeded(
             "the aggregates of one shard exceed 1 GiB; ask for fewer groups, a larger step or a shorter time");
       }
-      int before = buffer.length;
-      int capacity = Math.clamp(2L * before + FIRST_BYTES, (int) needed, BYTES_MAX);
+      int capacity = Math.clamp(size, FIRST_BYTES, PAGE_BYTES_MAX);
       request.charge(capacity);
-      buffer = Arrays.copyOf(buffer, capacity);
-      request.release(before);
+      fullPages.add(page);
+      fullBytes = size;
+      page = new byte[capacity];
+      used = 0;
     }
 
     /** The result stays charged. */
     byte[] toBytes() {
+      int size = fullBytes + used;
       request.charge(size);
-      return Arrays.copyOf(buffer, size);
+      byte[] bytes = new byte[size];
+      ByteBuffer all = ByteBuffer.wrap(bytes);
+      fullPages.forEach(all::put);
+      all.put(page, 0, used);
+      return bytes;
     }
 
     @Override
     public void close() {
-      request.release(buffer.length);
+      request.release((long) fullBytes + page.length);
     }
   }
 
@@ -128,9 +163,24 @@ final class PushCodec {
       return (int) value;
     }
 
-    Reader section() {
+    int signed() {
+      int zigzag = (int) number();
+      return (zigzag >>> 1) ^ -(zigzag & 1);
+    }
+
+    double value() {
+      return Double.longBitsToDouble(Long.reverse(number()));
+    }
+
+    /** A number of items that follow, each of at least one byte. */
+    int length() {
       int length = count();
       require(length <= end - at);
+      return length;
+    }
+
+    Reader section() {
+      int length = length();
       at += length;
       return new Reader(bytes, at - length, at);
     }

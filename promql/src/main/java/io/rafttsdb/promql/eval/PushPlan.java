@@ -4,6 +4,7 @@ import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Subquery;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
+import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.value.PushDownDeclined;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -18,12 +20,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The aggregations of a query that shards compute, and the selections that they make for it.
- * Assumes that names are dropped at once, without type and unit labels.
+ * The aggregations and columns of a query that shards compute, and the selections that they make
+ * for it.
  */
 public final class PushPlan {
   final Plan plan;
   final List<Pushed> aggregations;
+
+  /** Outside the aggregations. No other part of the query needs the samples of their selections. */
+  final List<PushedColumns> columns;
 
   /** For each selection that the shards make, its place in the plan. The plain ones come first. */
   private final int[] places;
@@ -39,7 +44,7 @@ public final class PushPlan {
     }
   }
 
-  private PushPlan(Plan plan, Predicate<Pushed> isWanted) {
+  private PushPlan(Plan plan, Predicate<Pushed> isWanted, List<PushedColumns> wanted) {
     this.plan = plan;
     List<Pushed> found = new ArrayList<>();
     find(plan.expr, plan.query, false, found);
@@ -51,26 +56,65 @@ public final class PushPlan {
     IntStream others = IntStream.range(0, plainReaders.length).filter(i -> plainReaders[i] == 0);
     places = IntStream.concat(Arrays.stream(plain), others).toArray();
     plainCount = plain.length;
+
+    Set<VectorSelector> aggregated = Collections.newSetFromMap(new IdentityHashMap<>());
+    aggregations.forEach(each -> aggregated.add(each.selector));
+    List<PushedColumns> outside =
+        wanted.stream().filter(each -> !aggregated.contains(each.selector())).toList();
+    outside.forEach(each -> plainReaders[plan.place(each.selector())]--);
+    columns =
+        outside.stream().filter(each -> plainReaders[plan.place(each.selector())] == 0).toList();
   }
 
-  /** Pushes down all that can be, over the selections that pass the test. */
-  public static PushPlan of(Plan plan, Predicate<Selection> isStored) {
+  /**
+   * Pushes down all that can be, over the selections that pass the tests. Aggregations require that
+   * names are dropped at once, without type and unit labels.
+   */
+  public static PushPlan of(
+      Plan plan,
+      Set<Feature> features,
+      Predicate<Selection> mayAggregate,
+      Predicate<Selection> mayBeColumns) {
+    List<Selection> selections = plan.selections();
     return new PushPlan(
-        plan, each -> isStored.test(plan.selections().get(plan.place(each.selector))));
+        plan,
+        each -> mayAggregate.test(selections.get(plan.place(each.selector))),
+        columns(
+            plan,
+            features,
+            each -> mayBeColumns.test(selections.get(plan.place(each.selector())))));
   }
 
   /** A shard's copy of the asker's plan. Declines if they differ, as two releases' plans may. */
-  static PushPlan at(Plan plan, List<Integer> positions, int selections) {
-    Set<Integer> wanted = new HashSet<>(positions);
-    PushPlan copy = new PushPlan(plan, each -> wanted.contains(each.position()));
-    if (!copy.positions().equals(positions) || copy.places.length != selections) {
+  static PushPlan at(Plan plan, PushedQuery query, int selections) {
+    Set<Integer> aggregations = new HashSet<>(query.positions());
+    Set<Integer> columns = new HashSet<>(query.columnPositions());
+    PushPlan copy =
+        new PushPlan(
+            plan,
+            each -> aggregations.contains(each.position()),
+            columns(plan, query.features(), each -> columns.contains(each.position())));
+    if (!copy.positions().equals(query.positions())
+        || !copy.columnPositions().equals(query.columnPositions())
+        || copy.places.length != selections) {
       throw new PushDownDeclined("the shard plans the query differently");
     }
     return copy;
   }
 
+  private static List<PushedColumns> columns(
+      Plan plan, Set<Feature> features, Predicate<PushedColumns> isWanted) {
+    return PushedColumns.in(plan, features.contains(Feature.TYPE_AND_UNIT_LABELS)).stream()
+        .filter(isWanted)
+        .toList();
+  }
+
+  public boolean hasAggregations() {
+    return !aggregations.isEmpty();
+  }
+
   public boolean isEmpty() {
-    return aggregations.isEmpty();
+    return aggregations.isEmpty() && columns.isEmpty();
   }
 
   public List<Selection> selections() {
@@ -85,6 +129,15 @@ public final class PushPlan {
   /** Where the aggregations start in the query's text. */
   List<Integer> positions() {
     return aggregations.stream().map(Pushed::position).toList();
+  }
+
+  List<Integer> columnPositions() {
+    return columns.stream().map(PushedColumns::position).toList();
+  }
+
+  /** The reverse of {@link #inPlanOrder}, for the plain selections. */
+  List<List<SeriesView>> plainOf(List<List<SeriesView>> inPlanOrder) {
+    return Arrays.stream(places, 0, plainCount).mapToObj(inPlanOrder::get).toList();
   }
 
   /** Arranges the series of the leading {@link #selections} for the evaluator; others are empty. */
@@ -133,7 +186,7 @@ public final class PushPlan {
         : null;
   }
 
-  private static int countSelectors(Expr expr) {
+  static int countSelectors(Expr expr) {
     int count = expr instanceof VectorSelector ? 1 : 0;
     for (Expr child : expr.children()) { // a stream would need several stack frames a level
       count += countSelectors(child);

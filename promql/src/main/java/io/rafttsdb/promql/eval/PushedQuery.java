@@ -17,8 +17,10 @@ import java.util.Set;
  *
  * @param stepMs 0 for an instant query
  * @param positions where the pushed aggregations start in the text
+ * @param columnPositions the same for the {@link PushedColumns}
  */
 public record PushedQuery(
+    int version,
     String text,
     Set<Feature> features,
     Grid grid,
@@ -26,14 +28,21 @@ public record PushedQuery(
     long stepMs,
     long lookbackMs,
     long samplesMax,
-    List<Integer> positions) {
+    List<Integer> positions,
+    List<Integer> columnPositions) {
 
   /** Raise it when the request, the answer or the order of a plan's selections changes. */
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
 
-  public static PushedQuery of(String text, Set<Feature> features, PushPlan pushed, Budget budget) {
+  /** Has neither columns nor long runs. Release 0.2.0 knows no other. */
+  private static final int FIRST_VERSION = 1;
+
+  /** Without {@code withColumns}, the plan must have none, and any release can read the request. */
+  public static PushedQuery of(
+      String text, Set<Feature> features, PushPlan pushed, boolean withColumns, Budget budget) {
     Plan plan = pushed.plan;
     return new PushedQuery(
+        withColumns ? VERSION : FIRST_VERSION,
         text,
         features,
         plan.query,
@@ -41,25 +50,31 @@ public record PushedQuery(
         plan.stepMs,
         plan.lookbackMs,
         budget.left(),
-        pushed.positions());
+        pushed.positions(),
+        pushed.columnPositions());
   }
 
   /** The result stays charged. */
   public byte[] encode(RequestBudget request) {
     try (PushCodec.Writer out = new PushCodec.Writer(request)) {
-      out.number(VERSION).text(text).number(features.size());
+      out.number(version).text(text).number(features.size());
       features.forEach(feature -> out.text(feature.word()));
       out.number(grid.startMs()).number(grid.stepMs()).number(grid.count());
       out.number(endMs).number(stepMs).number(lookbackMs).number(samplesMax);
       out.number(positions.size());
       positions.forEach(out::number);
+      if (version > FIRST_VERSION) {
+        out.number(columnPositions.size());
+        columnPositions.forEach(out::number);
+      }
       return out.toBytes();
     }
   }
 
   static PushedQuery decode(byte[] bytes, Costs costs) {
     PushCodec.Reader in = new PushCodec.Reader(bytes);
-    if (in.number() != VERSION) {
+    long version = in.number();
+    if (version < FIRST_VERSION || version > VERSION) {
       throw new PushDownDeclined("the shard does not know this version of the request");
     }
     costs.add(3L * bytes.length); // the texts, as bytes and as characters
@@ -72,6 +87,7 @@ public record PushedQuery(
     }
     Grid grid = new Grid(in.number(), in.number(), in.count());
     return new PushedQuery(
+        (int) version,
         text,
         features,
         grid,
@@ -79,7 +95,21 @@ public record PushedQuery(
         in.number(),
         in.number(),
         in.number(),
-        readPositions(in, costs));
+        readPositions(in, costs),
+        version > FIRST_VERSION ? readPositions(in, costs) : List.of());
+  }
+
+  /** A writer of what the asker can read. */
+  PushCodec.Writer answerWriter(RequestBudget request) {
+    return version > FIRST_VERSION
+        ? PushCodec.Writer.withLongRuns(request)
+        : new PushCodec.Writer(request);
+  }
+
+  MetricNames names() {
+    return new MetricNames(
+        features.contains(Feature.DELAYED_NAME_REMOVAL),
+        features.contains(Feature.TYPE_AND_UNIT_LABELS));
   }
 
   private static List<Integer> readPositions(PushCodec.Reader in, Costs costs) {

@@ -22,6 +22,7 @@ import io.rafttsdb.promql.function.Function.HistogramWindowFunction;
 import io.rafttsdb.promql.function.Function.OverRange;
 import io.rafttsdb.promql.function.Function.Traits;
 import io.rafttsdb.promql.function.Function.WindowFunction;
+import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.function.HistogramRanges;
 import io.rafttsdb.promql.function.RunningRanges;
@@ -42,7 +43,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates a function over a range selector or subquery in one pass, with a sliding window. From
- * the step at which a series fills the window, or at which scanning it again and again would cost more, it is read in slices through {@link RunningRanges}.
+ * the step at which a series fills the window, or at which scanning it again and again would cost
+ * more, it is read in slices through {@link RunningRanges}.
  */
 final class RangeCall {
 
@@ -155,6 +157,9 @@ final class RangeCall {
 
   /** 1 at each step with a sample in the range, for a call that has no other argument. */
   static void presence(Evaluator evaluator, Call call, Grid grid, SeriesSink sink) {
+    if (evaluator.pushed.emit(evaluator, PushedColumns.Kind.PRESENCE, call, grid, sink)) {
+      return;
+    }
     Range range = range(call);
     EndValues ends = ends(evaluator, range, call.function());
     new RangeCall(
@@ -374,14 +379,18 @@ final class RangeCall {
     }
 
     /**
-     * Computes the steps from {@code first} on, up to one without samples. Slices end wherever a range starts or ends, so that
-     * each belongs to all open ranges. Returns the next step, or -1 if the series is declined.
+     * Computes the steps from {@code first} on, up to one without samples. Slices end wherever a
+     * range starts or ends, so that each belongs to all open ranges. Returns the next step, or -1
+     * if the series is declined.
      */
     private int makeInSlices(String function, int first) {
       Kept ofRanges = new Kept(budget);
       RunningRanges ranges =
           RunningRanges.of(
-              function, overlap(first), ofRanges, new Output(evaluator.histograms, RangeCall.this::annotations));
+              function,
+              overlap(first),
+              ofRanges,
+              new Output(evaluator.histograms, RangeCall.this::annotations));
       window.rewind();
       int unopened = first;
       long readMs = startMs(first);

@@ -2,13 +2,21 @@ package io.rafttsdb.promql.eval;
 
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
+import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Costs;
 import io.rafttsdb.promql.value.PushDownDeclined;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
+import io.rafttsdb.promql.value.ShardRow;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -16,20 +24,30 @@ import java.util.Map;
  * The answers of all {@link ShardEvaluation}s of a query. They stay encoded until they are used.
  */
 public final class ShardAnswers {
-  public static final ShardAnswers NONE = new ShardAnswers(Map.of(), 0);
+  public static final ShardAnswers NONE = new ShardAnswers(Map.of(), List.of(), 0);
 
   private final Map<Integer, Sections> byPosition;
+  private final IdentityHashMap<Expr, ColumnReceiver> byExpr = new IdentityHashMap<>();
+  private final IdentityHashMap<Expr, ColumnReceiver> bySelector = new IdentityHashMap<>();
   private final long seriesCount;
 
   private record Sections(PushPlan.Pushed pushed, List<PushCodec.Reader> ofShards) {}
 
-  private ShardAnswers(Map<Integer, Sections> byPosition, long seriesCount) {
+  private ShardAnswers(
+      Map<Integer, Sections> byPosition, Collection<ColumnReceiver> columns, long seriesCount) {
     this.byPosition = byPosition;
     this.seriesCount = seriesCount;
+    for (ColumnReceiver each : columns) {
+      byExpr.put(each.pushed.expr(), each);
+      bySelector.put(each.pushed.selector(), each);
+    }
   }
 
   /** Throws if a shard has declined, or has exceeded a limit. */
   public static ShardAnswers of(PushPlan plan, List<byte[]> answers, Costs costs) {
+    if (plan.aggregations.isEmpty()) {
+      return NONE;
+    }
     costs.add((long) Kept.ENTRY_BYTES * plan.aggregations.size() * (answers.size() + 1));
     List<PushCodec.Reader> shards = answers.stream().map(PushCodec.Reader::new).toList();
     long seriesCount = 0;
@@ -47,10 +65,69 @@ public final class ShardAnswers {
           each.position(),
           new Sections(each, shards.stream().map(PushCodec.Reader::section).toList()));
     }
-    return new ShardAnswers(byPosition, seriesCount);
+    return new ShardAnswers(byPosition, List.of(), seriesCount);
   }
 
-  /** How many series the shards have selected only to aggregate them. */
+  /**
+   * Adds the rows that shards have sent in place of so many series.
+   *
+   * @param series the others, in the order of the plan
+   */
+  public ShardAnswers withRows(
+      PushPlan plan,
+      List<ShardRow> rows,
+      long replacedCount,
+      List<List<SeriesView>> series,
+      Budget budget) {
+    Map<Integer, PushedColumns> asked = new HashMap<>();
+    plan.columns.forEach(each -> asked.put(each.position(), each));
+    Map<Integer, ColumnReceiver> receivers = new HashMap<>();
+    // Not through the budget, which at the end tells the size of the result.
+    RequestBudget request = budget.request();
+    request.charge(2L * BudgetScope.SLOT_BYTES * rows.size());
+    for (ShardRow row : rows) {
+      budget.work(1);
+      receivers
+          .computeIfAbsent(
+              new PushCodec.Reader(row.bytes()).count(),
+              position -> {
+                PushedColumns pushed =
+                    requireNonNull(asked.get(position), "nothing asked for a shard's row");
+                List<SeriesView> own = series.get(plan.plan.place(pushed.selector()));
+                request.charge(Kept.ENTRY_BYTES + 2L * BudgetScope.SLOT_BYTES * own.size());
+                return new ColumnReceiver(pushed, own);
+              })
+          .add(row);
+    }
+    return new ShardAnswers(byPosition, receivers.values(), seriesCount + replacedCount);
+  }
+
+  /** The series of a selector, given those that have samples on this node. */
+  List<SeriesView> series(VectorSelector selector, List<SeriesView> withSamples) {
+    ColumnReceiver receiver = bySelector.get(selector);
+    return receiver == null ? withSamples : receiver.series();
+  }
+
+  /** Emits all these columns if shards have computed some of them; returns whether they have. */
+  boolean emit(
+      Evaluator evaluator, PushedColumns.Kind kind, Expr expr, Grid grid, SeriesSink sink) {
+    ColumnReceiver receiver = byExpr.get(expr);
+    if (receiver == null || receiver.pushed.kind() != kind || receiver.isEvaluating()) {
+      return false;
+    }
+    requireEqual(receiver.pushed.grid(), grid);
+    receiver.emit(evaluator, sink);
+    return true;
+  }
+
+  private static void requireEqual(Grid ofShards, Grid needed) {
+    if (!needed.equals(ofShards)) {
+      throw new IllegalStateException(
+          "the shards evaluated at " + ofShards + ", but the query needs " + needed);
+    }
+  }
+
+  /** How many series the shards have selected, but not sent. */
   public long seriesCount() {
     return seriesCount;
   }
@@ -61,10 +138,7 @@ public final class ShardAnswers {
 
   void merge(Evaluator evaluator, Aggregation aggregation, Grid grid, SeriesSink sink) {
     Sections sections = requireNonNull(byPosition.get(aggregation.span().start()));
-    if (!grid.equals(sections.pushed.grid())) {
-      throw new IllegalStateException(
-          "the shards aggregated at " + sections.pushed.grid() + ", but the query needs " + grid);
-    }
+    requireEqual(sections.pushed.grid(), grid);
     new PartialAggregation(evaluator, sections.pushed)
         .merge(sections.ofShards.stream().map(PushCodec.Reader::copy).toList(), sink);
   }

@@ -1,0 +1,66 @@
+package io.rafttsdb.promql.eval;
+
+import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Evaluates {@link PushedColumns} for some series, and tells which one each column came from.
+ * Columns are ordered by those labels, since their own may lack the name and sort differently.
+ */
+final class ColumnTrace {
+  @FunctionalInterface
+  interface Sink {
+    void accept(Labels stored, Labels labels, Column column);
+  }
+
+  final PushedColumns pushed;
+
+  /** What the evaluator must find for the selector. Empty outside of {@link #evaluate}. */
+  final List<SeriesView> run = new ArrayList<>();
+
+  private int next; // in the run
+
+  ColumnTrace(PushedColumns pushed) {
+    this.pushed = pushed;
+  }
+
+  /** {@code skipped} gets the series without a column. */
+  void evaluate(Evaluator evaluator, List<SeriesView> series, Sink sink, Consumer<Labels> skipped) {
+    Labels metric = Labels.EMPTY;
+    for (SeriesView each : series) {
+      if (pushed.mayCollide()) { // only within one metric do a column's labels tell its series
+        evaluator.budget.work(each.labels(), 1);
+        Labels own = each.labels().keep(evaluator.names.removed);
+        if (!own.equals(metric)) {
+          evaluateRun(evaluator, sink, skipped);
+        }
+        metric = own;
+      }
+      run.add(each);
+    }
+    evaluateRun(evaluator, sink, skipped);
+  }
+
+  private void evaluateRun(Evaluator evaluator, Sink sink, Consumer<Labels> skipped) {
+    if (run.isEmpty()) {
+      return;
+    }
+    next = 0;
+    pushed.evaluate(
+        evaluator,
+        (labels, column) -> {
+          Labels stored = run.get(next++).labels();
+          while (!stored.equals(labels) && !evaluator.names.without(stored).equals(labels)) {
+            skipped.accept(stored);
+            stored = run.get(next++).labels();
+          }
+          sink.accept(stored, labels, column);
+        });
+    run.subList(next, run.size()).forEach(each -> skipped.accept(each.labels()));
+    run.clear();
+  }
+}
