@@ -1,6 +1,5 @@
 package io.rafttsdb.cli;
 
-import java.time.Instant;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.MembersReport.Line;
 import io.rafttsdb.node.text.JsonObject;
@@ -91,7 +90,21 @@ final class StatusCommand implements Callable<Integer> {
     String beginningMs = own.get("beginningMs");
     if (beginningMs != null) {
       out.flush();
-      command.commandLine().getErr().println("History begins at " + Instant.ofEpochMilli(Long.parseLong(beginningMs)) + ".");
+      command
+          .commandLine()
+          .getErr()
+          .println("History begins at " + Instant.ofEpochMilli(Long.parseLong(beginningMs)) + ".");
+    }
+    if ("prometheus".equals(own.get("blockEncoding"))
+        && !"null".equals(own.get("bytesPerSample"))) {
+      out.flush();
+      command
+          .commandLine()
+          .getErr()
+          .println(
+              "Dense blocks store the same samples in less space: "
+                  + RaftTsdb.calledAs()
+                  + " settings block_encoding=dense (see docs/history.md)");
     }
     if (report.members().size() == 1) {
       out.flush();

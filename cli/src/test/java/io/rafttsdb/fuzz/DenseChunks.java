@@ -1,5 +1,6 @@
 package io.rafttsdb.fuzz;
 
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.DenseEncoder;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -42,7 +43,7 @@ public final class DenseChunks {
 
   static List<Chunk> of(SampleCursor samples) {
     List<Chunk> chunks = new ArrayList<>();
-    DenseEncoder encoder = new DenseEncoder(Long.MAX_VALUE, chunks::add);
+    DenseEncoder encoder = new DenseEncoder(Long.MAX_VALUE, WriterVersion.FIRST, chunks::add);
     encoder.add(samples);
     encoder.flush();
     return chunks;

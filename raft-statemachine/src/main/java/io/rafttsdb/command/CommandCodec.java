@@ -1,7 +1,5 @@
 package io.rafttsdb.command;
 
-import io.rafttsdb.storage.manifest.Beginning;
-import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.command.ByteReader.Decoder;
 import io.rafttsdb.command.ByteReader.MalformedBytes;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -16,10 +14,13 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.storage.api.Transaction.Condition;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
+import io.rafttsdb.storage.manifest.RetentionStep;
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -56,6 +57,7 @@ public final class CommandCodec {
   private static final int KIND_UNSEAL = 17;
   private static final int KIND_RELEASE = 18;
   private static final int KIND_RETAIN = 19;
+  private static final int KIND_SPARE = 20;
 
   private static final int KEY_GOES = 0;
   private static final int KEY_HAS_VALUE = 1;
@@ -137,6 +139,13 @@ public final class CommandCodec {
                 }
               });
       case LogCommand.Expire(Expiry expiry) -> encoded(KIND_EXPIRE, out -> encode(expiry, out));
+      case LogCommand.Spare(SparedBlocks spared) ->
+          encoded(
+              KIND_SPARE,
+              out -> {
+                out.uvarint(spared.lastDelete());
+                encode(spared.blocks(), out);
+              });
       case LogCommand.ClusterVersion(int version) ->
           encoded(KIND_CLUSTER_VERSION, out -> out.uvarint(version));
       case LogCommand.Freeze(Ulid name) -> encoded(KIND_FREEZE, out -> encode(name, out));
@@ -162,11 +171,14 @@ public final class CommandCodec {
           encoded(KIND_COMMIT, out -> encode(transaction, out));
       case LogCommand.SealShard(Seal seal) -> encoded(KIND_SEAL, out -> encode(seal, out));
       case LogCommand.UnsealShard(Seal seal) -> encoded(KIND_UNSEAL, out -> encode(seal, out));
-      case LogCommand.Retain(RetentionStep(Beginning.Step step, long upToMs)) -> encoded(KIND_RETAIN, out -> {
- out.signed(step.number());
- out.signed(step.upToMs());
- out.signed(upToMs);
-});
+      case LogCommand.Retain(RetentionStep(Beginning.Step step, long upToMs)) ->
+          encoded(
+              KIND_RETAIN,
+              out -> {
+                out.signed(step.number());
+                out.signed(step.upToMs());
+                out.signed(upToMs);
+              });
       case LogCommand.ReleaseShard _ -> encoded(KIND_RELEASE, _ -> {});
       case LogCommand.Malformed(String reason) ->
           throw new IllegalArgumentException("a malformed command can't be encoded: " + reason);
@@ -304,11 +316,12 @@ public final class CommandCodec {
             case KIND_COMMIT -> new LogCommand.Commit(transaction(in));
             case KIND_SPLIT -> valid("split: ", () -> split(in));
             case KIND_EXPIRE -> valid("expiry: ", () -> expire(in));
-case KIND_RETAIN -> valid("retention: ", () -> retain(in));
+            case KIND_RETAIN -> valid("retention: ", () -> retain(in));
+            case KIND_SPARE -> new LogCommand.Spare(new SparedBlocks(in.uvarint(), ulids(in)));
             case KIND_SEAL -> new LogCommand.SealShard(seal(in));
             case KIND_UNSEAL -> new LogCommand.UnsealShard(seal(in));
             case KIND_RELEASE -> new LogCommand.ReleaseShard();
-            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_RETAIN);
+            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_SPARE);
           };
       in.expectEnd("the entry");
       return command;
@@ -435,7 +448,8 @@ case KIND_RETAIN -> valid("retention: ", () -> retain(in));
   }
 
   private static LogCommand retain(ByteReader in) throws MalformedBytes {
-    return new LogCommand.Retain(new RetentionStep(new Beginning.Step(in.signed(), in.signed()), in.signed()));
+    return new LogCommand.Retain(
+        new RetentionStep(new Beginning.Step(in.signed(), in.signed()), in.signed()));
   }
 
   private static Seal seal(ByteReader in) throws MalformedBytes, UnknownFormat {

@@ -1,6 +1,5 @@
 package io.rafttsdb.command;
 
-import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
@@ -10,6 +9,8 @@ import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
+import io.rafttsdb.storage.manifest.RetentionStep;
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Texts;
@@ -96,6 +97,9 @@ public sealed interface LogCommand {
 
   /** One step of the retention of several shards; from {@link ClusterVersions#LONG_HISTORY} on. */
   record Retain(RetentionStep step) implements LogCommand {}
+
+  /** Retires deletes from blocks; from {@link ClusterVersions#LONG_HISTORY} on. */
+  record Spare(SparedBlocks spared) implements LogCommand {}
 
   /** Raises the cluster version by one, once every member supports it. */
   record ClusterVersion(int version) implements LogCommand {

@@ -1,6 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
@@ -19,6 +18,7 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
+import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
@@ -137,9 +137,11 @@ final class CommandApplier {
           reported(index, command, result(tsdb.drop(ulids)));
       case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
           reported(index, command, result(tsdb.delete(matchers, minMs, maxMs)));
-case LogCommand.Retain(RetentionStep step) -> reported(index, command, result(tsdb.retain(step)));
+      case LogCommand.Retain(RetentionStep step) ->
+          reported(index, command, result(tsdb.retain(step)));
       case LogCommand.Expire(Expiry expiry) ->
           reported(index, command, result(tsdb.expire(expiry)));
+      case LogCommand.Spare(var spared) -> reported(index, command, result(tsdb.spare(spared)));
       case LogCommand.ClusterVersion(int version) ->
           reported(
               index,

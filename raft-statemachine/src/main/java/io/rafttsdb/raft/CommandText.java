@@ -65,7 +65,11 @@ final class CommandText {
       case LogCommand.Delete(var matchers, long minMs, long maxMs) ->
           new Action(
               "delete", "deleted", "the samples of {" + list(matchers) + "} " + span(minMs, maxMs));
-case LogCommand.Retain(var step) -> new Action("delete", "deleted", "the samples before " + time(step.upToMs()) + " for the cluster's retention");
+      case LogCommand.Retain(var step) ->
+          new Action(
+              "delete",
+              "deleted",
+              "the samples before " + time(step.upToMs()) + " for the cluster's retention");
       case LogCommand.Expire(var expiry) ->
           new Action(
               "delete",
@@ -74,6 +78,9 @@ case LogCommand.Retain(var step) -> new Action("delete", "deleted", "the samples
                   + span(expiry.fromMs(), expiry.upToMs())
                   + " for the retention filter "
                   + filters(List.of(expiry.filter())));
+      case LogCommand.Spare(var spared) ->
+          new Action(
+              "record", "recorded", "that the deletes match nothing in " + blocks(spared.blocks()));
       case LogCommand.ClusterVersion(int version) ->
           new Action("raise", "raised", "the cluster version to " + version);
       case LogCommand.Freeze freeze ->

@@ -3,9 +3,10 @@ package io.rafttsdb.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.WriterVersion;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestCodec;
@@ -35,7 +36,8 @@ class StoredDeleteTest {
           0,
           List.of(),
           null,
-          BlockEncoding.PROMETHEUS);
+          BlockEncoding.PROMETHEUS,
+          WriterVersion.FIRST);
 
   @ParameterizedTest
   @CsvSource({MANY + ",x", "xa(?i)*,x", "xa\\Q\\E*,x", "x{*?,x{{", "\\Qx.,x."})
@@ -82,7 +84,14 @@ class StoredDeleteTest {
   private static Matcher throughManifest(Matcher matcher) {
     BlockDelete delete = new BlockDelete(1, List.of(matcher), 0, 1);
     Manifest manifest =
-        new Manifest(List.of(PART), List.of(), List.of(delete), 1, List.of(), Optional.empty(), Beginning.NONE);
+        new Manifest(
+            List.of(PART),
+            List.of(),
+            List.of(delete),
+            1,
+            List.of(),
+            Optional.empty(),
+            Beginning.NONE);
     Manifest read = ManifestCodec.decode(ManifestCodec.encode(manifest, ClusterVersions.KNOWN));
     return read.deletes().getFirst().matchers().getFirst();
   }

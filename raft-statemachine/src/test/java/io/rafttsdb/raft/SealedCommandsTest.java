@@ -2,8 +2,6 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.manifest.Beginning;
-import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
@@ -13,9 +11,12 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
+import io.rafttsdb.storage.manifest.RetentionStep;
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Integration;
@@ -67,7 +68,8 @@ final class SealedCommandsTest {
         new LogCommand.DropBlocks(others),
         new LogCommand.Delete(matchers, 0, Long.MAX_VALUE),
         new LogCommand.Expire(new Expiry(new RetentionFilter("a", matchers, 5), 0, 1, List.of())),
-new LogCommand.Retain(new RetentionStep(new Beginning.Step(1, 1), 1)),
+        new LogCommand.Retain(new RetentionStep(new Beginning.Step(1, 1), 1)),
+        new LogCommand.Spare(new SparedBlocks(0, List.of(ulid))),
         new LogCommand.ImportBlock(ulid, 0, 1, facts),
         new LogCommand.Restore(2, 1));
   }

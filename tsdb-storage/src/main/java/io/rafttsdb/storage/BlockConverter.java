@@ -4,9 +4,11 @@ import io.rafttsdb.storage.BackupBlock.Source;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.ForeignMeta;
 import io.rafttsdb.storage.file.CountingDisk;
 import io.rafttsdb.storage.file.Disk;
@@ -64,7 +66,7 @@ record BlockConverter(Disk disk, BlockEncoding encoding, long blockRangeMs, Long
    */
   Optional<BackupBlock> convert(Path block, Source source, Path into, DoubleConsumer progress)
       throws IOException {
-    Optional<Path> written = write(disk, block, into, progress);
+    Optional<Path> written = write(disk, block, into, writer(), progress);
     if (written.isEmpty()) {
       return Optional.empty();
     }
@@ -77,13 +79,20 @@ record BlockConverter(Disk disk, BlockEncoding encoding, long blockRangeMs, Long
   }
 
   /** Only writes the block, and returns its directory; empty if all its samples are deleted. */
-  Optional<Path> write(Path block, Path into) throws IOException {
-    return write(disk, block, into, _ -> {});
+  Optional<Path> write(Path block, Path into, WriterVersion writer) throws IOException {
+    return write(disk, block, into, writer, _ -> {});
   }
 
-  private Optional<Path> write(Disk target, Path block, Path into, DoubleConsumer progress)
+  /** A copy in XOR keeps all symbols, so that it can give back the dense block's bytes. */
+  private WriterVersion writer() {
+    return encoding == BlockEncoding.DENSE ? WriterVersion.NEWEST : WriterVersion.FIRST;
+  }
+
+  private Optional<Path> write(
+      Disk target, Path block, Path into, WriterVersion writer, DoubleConsumer progress)
       throws IOException {
-    Compactor compactor = new Compactor(target, into, pace::accept).writing(encoding, blockRangeMs);
+    Compactor compactor =
+        new Compactor(target, into, pace::accept).writing(encoding, blockRangeMs).by(writer);
     Scratch scratch = Scratch.in(disk, into);
     try (ForeignBlock foreign =
         ForeignBlock.open(block, BlockLabels.NONE, List.of(Piece.WHOLE), scratch)) {
@@ -143,7 +152,7 @@ record BlockConverter(Disk disk, BlockEncoding encoding, long blockRangeMs, Long
         new CountingDisk(disk, file -> file.resolveSibling("").endsWith(Block.CHUNKS));
     Path into = Files.createTempDirectory(scratch, "size.");
     try {
-      Optional<Path> result = write(counting, block, into, _ -> {});
+      Optional<Path> result = write(counting, block, into, writer(), _ -> {});
       return result.isEmpty()
           ? 0
           : counting.countedBytes() + Files.size(result.get().resolve(Block.INDEX));

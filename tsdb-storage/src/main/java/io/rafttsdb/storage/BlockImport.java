@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Scratch;
@@ -193,13 +194,15 @@ public final class BlockImport implements AutoCloseable {
         && !directory.keeper.verify(own.get())
         && (directory.missing.putBack(foreign.ulid(), foreign.directory())
             || (own.get().encoding() == BlockEncoding.DENSE
-                && putBackAsDense(directory, own.get())));
+                && (putBackAsDense(directory, own.get(), WriterVersion.SECOND)
+                    || putBackAsDense(directory, own.get(), WriterVersion.FIRST))));
   }
 
   /**
    * A converted copy gives the dense block's bytes again, unless deletes were carried out in it.
    */
-  private boolean putBackAsDense(ShardDirectory directory, ManifestPart own) throws IOException {
+  private boolean putBackAsDense(ShardDirectory directory, ManifestPart own, WriterVersion writer)
+      throws IOException {
     if (directory.setup.room().bytes() < own.sizeBytes()) {
       throw new IOException(
           "not enough disk space on this node to repair the block: free some space, then try again");
@@ -212,7 +215,7 @@ public final class BlockImport implements AutoCloseable {
     try {
       Optional<Path> dense =
           new BlockConverter(disk, BlockEncoding.DENSE, settings(directory).blockRangeMs(), _ -> {})
-              .write(foreign.directory(), scratch);
+              .write(foreign.directory(), scratch, writer);
       return dense.isPresent() && directory.missing.putBack(own.ulid(), dense.get());
     } finally {
       disk.delete(scratch);
@@ -300,7 +303,11 @@ public final class BlockImport implements AutoCloseable {
       directory.sweeper.hold(name);
       BlockFacts facts =
           directory.builder.rewrite(
-              name, foreign.meta().withRange(minMs, endMs), samples, encoding);
+              name,
+              foreign.meta().withRange(minMs, endMs),
+              samples,
+              encoding,
+              WriterVersion.at(directory.state.published().clusterVersion()));
       if (facts.isEmpty()) {
         throw new IOException(
             "its index lists samples that are missing from its chunks, or different"

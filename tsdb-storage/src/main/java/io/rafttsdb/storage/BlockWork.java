@@ -1,8 +1,8 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.RemoteShard;
@@ -13,9 +13,11 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper.BlockCounts;
 import io.rafttsdb.storage.shard.BlockScrubber;
+import io.rafttsdb.storage.shard.DeleteScan;
 import io.rafttsdb.storage.shard.ExpiryScan;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.TombstoneCounts;
@@ -47,12 +49,14 @@ public final class BlockWork {
   private final ShardDirectory directory;
   private final ShardState state;
   private final TombstoneCounts tombstones;
+  private final DeleteScan deletes;
   private final SplitHistory splits = new SplitHistory();
 
   BlockWork(ShardDirectory directory) {
     this.directory = directory;
     this.state = directory.state;
     this.tombstones = new TombstoneCounts(directory.store);
+    this.deletes = new DeleteScan(directory.store);
   }
 
   // ---- this node's blocks
@@ -255,7 +259,8 @@ public final class BlockWork {
 
   /** Whether {@link Shard#retain} takes the place of {@link #dueDrops}. Any thread. */
   public boolean isRetentionShared() {
-    return state.published().clusterVersion() >= ClusterVersions.LONG_HISTORY && directory.policy().shards() > 1;
+    return state.published().clusterVersion() >= ClusterVersions.LONG_HISTORY
+        && directory.policy().shards() > 1;
   }
 
   /** The blocks to {@linkplain Shard#drop drop}, by a time that other nodes agree with. */
@@ -286,6 +291,13 @@ public final class BlockWork {
         ? Optional.of(
             new ExpiryScan(directory.store, manifest, filter).upTo(planner.targetMs(filter)))
         : Optional.empty();
+  }
+
+  /** The blocks to {@linkplain Shard#spare spare}. Reads the indexes of those with new deletes. */
+  public Optional<SparedBlocks> dueSparing() {
+    return state.published().clusterVersion() < ClusterVersions.LONG_HISTORY
+        ? Optional.empty()
+        : deletes.due(state.manifest());
   }
 
   /** How far the slowest retention filter is behind. Any thread. */
@@ -340,7 +352,7 @@ public final class BlockWork {
     BlockEncoding wanted = settings.history().blockEncoding();
     return new RetentionSplit(manifest, limits, splits)
         .due(retentionOf(manifest, settings), version)
-.filter(_ -> !isRetentionShared())
+        .filter(_ -> !isRetentionShared())
         .or(() ->
             CompactionPlanner.next(
                 manifest,

@@ -1,7 +1,5 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.manifest.Beginning;
-import io.rafttsdb.storage.manifest.RetentionStep;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -23,8 +21,10 @@ import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.head.Sealing;
+import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.DeleteLimits;
@@ -34,6 +34,8 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
+import io.rafttsdb.storage.manifest.RetentionStep;
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Labels;
@@ -77,11 +79,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseClusterVersion}, {@link
  * #append}, {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link
- * #expire}, {@link #retain}, {@link #built}, {@link #compact}, {@link #split}, {@link #drop}, {@link #importBlock},
- * {@link #restore}, {@link #applySeal}, {@link #unseal}, {@link #release}, {@link #publish}, {@link
- * #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All other methods may be
- * called on any thread, and answer from the state after the last published entry, never from a
- * partly applied one.
+ * #expire}, {@link #retain}, {@link #built}, {@link #compact}, {@link #split}, {@link #drop},
+ * {@link #importBlock}, {@link #restore}, {@link #applySeal}, {@link #unseal}, {@link #release},
+ * {@link #publish}, {@link #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait.
+ * All other methods may be called on any thread, and answer from the state after the last published
+ * entry, never from a partly applied one.
  *
  * <p>The apply thread reads from disk in only one case: a repeated sample older than its series'
  * open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link
@@ -323,7 +325,7 @@ public final class Shard implements ShardReader, Closeable {
 
   private void enter(ImmutableHeadRange range, Origin origin) {
     ManifestChange change =
-        state.head().manifest().cut(range.ulid(), origin, range.fromMs(), range.upToMs());
+        state.head().manifest().cut(range.ulid(), origin, range.fromMs(), range.upToMs(), writer());
     if (!(change instanceof Accepted(Manifest changed))) {
       throw new IllegalStateException(
           "the Head was cut, but the manifest rejected the cut: " + change);
@@ -374,7 +376,14 @@ public final class Shard implements ShardReader, Closeable {
             || state.published().outOfOrderRanges().stream().anyMatch(ms -> ms < upToMs))) {
       head.delete(List.of(), Long.MIN_VALUE, upToMs - 1);
     }
-    return applySampleChange(change);
+    return applySampleChange(change, Long.MIN_VALUE, upToMs - 1);
+  }
+
+  /** Retires deletes from blocks that they do not match, which changes no sample. */
+  public ManifestChange spare(SparedBlocks spared) {
+    return state.head().clusterVersion() < ClusterVersions.LONG_HISTORY
+        ? new Refused("not all members can retire deletes: upgrade them")
+        : applyLayoutChange(spared.applyTo(state.head().manifest()));
   }
 
   /** Records that a majority of the nodes has built a planned block with identical results. */
@@ -392,12 +401,16 @@ public final class Shard implements ShardReader, Closeable {
    */
   public ManifestChange compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) {
     return applyLayoutChange(
-        ifReadable(encoding, state.head().manifest().compact(result, sources, encoding)));
+        ifReadable(encoding, state.head().manifest().compact(result, sources, encoding, writer())));
   }
 
   /** Plans a merge that keeps the encoding of its sources. */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
     return compact(result, sources, BlockEncoding.PROMETHEUS);
+  }
+
+  private WriterVersion writer() {
+    return WriterVersion.at(state.head().clusterVersion());
   }
 
   private ManifestChange ifReadable(BlockEncoding encoding, ManifestChange change) {
@@ -411,7 +424,8 @@ public final class Shard implements ShardReader, Closeable {
   public ManifestChange split(BlockSplit split) {
     return state.head().clusterVersion() < ClusterVersions.RECOVERY
         ? new Refused("not all members can split blocks: upgrade them")
-        : applyLayoutChange(ifReadable(split.encoding(), split.orderIn(state.head().manifest())));
+        : applyLayoutChange(
+            ifReadable(split.encoding(), split.orderIn(state.head().manifest(), writer())));
   }
 
   public ManifestChange drop(List<Ulid> ulids) {
@@ -733,7 +747,9 @@ public final class Shard implements ShardReader, Closeable {
 
   @Override
   public Beginning beginning() {
-    return clusterVersion() < ClusterVersions.LONG_HISTORY ? uncoordinatedBeginning() : manifest().beginning();
+    return clusterVersion() < ClusterVersions.LONG_HISTORY
+        ? uncoordinatedBeginning()
+        : manifest().beginning();
   }
 
   private Beginning uncoordinatedBeginning() {

@@ -90,7 +90,7 @@ final class BlockExportTest {
       if (tsdb.cut(upToMs, ulid) instanceof CutResult.Done(var ranges) && !ranges.isEmpty()) {
         tsdb.publish(++index);
         ImmutableHead head = tsdb.state.published().parts().getLast();
-        var facts = builder.build(head);
+        var facts = builder.build(tsdb.manifest(), head);
         assertThat(tsdb.built(ulid, facts)).isInstanceOf(ManifestChange.Accepted.class);
         if (built.size() < 3) {
           tsdb.state.head().forget(ulid); // later ones are exported from memory

@@ -194,7 +194,7 @@ final class BlockShard implements AutoCloseable {
             .filter(each -> each.range().ulid().equals(ulid))
             .findFirst()
             .orElseThrow();
-    return parts.builder.build(part);
+    return parts.builder.build(tsdb.manifest(), part);
   }
 
   /** A majority has it. */

@@ -48,7 +48,7 @@ class CarriedOutDeleteTest {
       tsdb.append(batch.build());
       assertThat(tsdb.cut(RANGE_MS, PART)).isInstanceOf(CutResult.Done.class);
       tsdb.publish(1);
-      BlockFacts built = builder.build(tsdb.state.published().parts().getFirst());
+      BlockFacts built = builder.build(tsdb.manifest(), tsdb.state.published().parts().getFirst());
       assertThat(built.series()).isEqualTo(2);
       accepted(tsdb.built(PART, built));
       accepted(

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
@@ -116,7 +117,7 @@ final class ImportTest {
       Ulid ulid = new Ulid(1 + nodes.indexOf(this), upToMs);
       assertThat(tsdb.cut(upToMs, ulid)).isInstanceOf(CutResult.Done.class);
       publish();
-      BlockFacts facts = builder.build(tsdb.state.published().parts().getLast());
+      BlockFacts facts = builder.build(tsdb.manifest(), tsdb.state.published().parts().getLast());
       assertThat(tsdb.built(ulid, facts)).isInstanceOf(Accepted.class);
       tsdb.state.head().forget(ulid);
       publish();
@@ -151,7 +152,8 @@ final class ImportTest {
       try (Block open = Block.open(block);
           Lease lease = open.acquire()) {
         BlockMeta meta = open.meta();
-        return builder.rewrite(meta.ulid(), meta, lease.block(), BlockEncoding.PROMETHEUS);
+        return builder.rewrite(
+            meta.ulid(), meta, lease.block(), BlockEncoding.PROMETHEUS, WriterVersion.NEWEST);
       }
     }
 

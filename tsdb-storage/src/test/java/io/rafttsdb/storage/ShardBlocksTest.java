@@ -99,7 +99,7 @@ final class ShardBlocksTest {
     assertThat(tsdb.cut((range + 1) * RANGE_MS, ulid)).isInstanceOf(CutResult.Done.class);
     tsdb.publish(index);
     ImmutableHead head = tsdb.state.published().parts().getLast();
-    assertThat(tsdb.built(ulid, builder.build(head))).isInstanceOf(Accepted.class);
+    assertThat(tsdb.built(ulid, builder.build(tsdb.manifest(), head))).isInstanceOf(Accepted.class);
     tsdb.publish(++index);
     return ulid;
   }

@@ -3,6 +3,7 @@ package io.rafttsdb.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.file.LocalDisk;
@@ -111,7 +112,9 @@ final class ShardNode implements AutoCloseable {
       throws IOException, InterruptedException {
     try (Block open = Block.open(foreign);
         Lease lease = open.acquire()) {
-      BlockFacts facts = builder.rewrite(open.meta().ulid(), open.meta(), lease.block(), encoding);
+      BlockFacts facts =
+          builder.rewrite(
+              open.meta().ulid(), open.meta(), lease.block(), encoding, WriterVersion.NEWEST);
       note(open.meta().ulid(), facts);
       return facts;
     }
@@ -141,7 +144,7 @@ final class ShardNode implements AutoCloseable {
     for (ImmutableHead head : tsdb.state.published().parts()) {
       Ulid ulid = head.range().ulid();
       if (!store.has(ulid)) {
-        note(ulid, builder.build(head));
+        note(ulid, builder.build(manifest, head));
         return;
       }
     }

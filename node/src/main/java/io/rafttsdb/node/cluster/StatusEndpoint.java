@@ -19,6 +19,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import java.util.ArrayList;
@@ -101,6 +102,7 @@ public record StatusEndpoint(
           .with("samples", sum(shards, HeadStats::sampleCount))
           .with("blocks", blocks(shards).size())
           .with("bytesPerSample", bytesPerSample(shards))
+          .with("blockEncoding", blockEncoding())
           .with("agreedIndex", replica.agreedIndex())
           .with("scrubbedMs", owners(shards).mapToLong(ShardReplica::scrubbedMs).min().orElse(0))
           .with("warning", warning(shards));
@@ -126,7 +128,11 @@ public record StatusEndpoint(
         .with("cpuWait", Math.round(wait.share() * 100) / 100.0)
         .with("shards", shards(shards))
         .with("members", replica == null ? members(identity) : members(replica));
-    owners(shards).mapToLong(shard -> shard.storage().manifest().beginning().atMs()).filter(ms -> ms != Long.MIN_VALUE).min().ifPresent(ms -> status.with("beginningMs", ms));
+    owners(shards)
+        .mapToLong(shard -> shard.storage().manifest().beginning().atMs())
+        .filter(ms -> ms != Long.MIN_VALUE)
+        .min()
+        .ifPresent(ms -> status.with("beginningMs", ms));
     if (shards.hasStoredPlacement()) {
       status.with("scaledOut", true);
     }
@@ -184,6 +190,11 @@ public record StatusEndpoint(
       }
     }
     return blocks;
+  }
+
+  private @Nullable String blockEncoding() {
+    Settings settings = table.settings();
+    return settings == null ? null : settings.history().blockEncoding().toString();
   }
 
   /** Rounded to three decimals; null until a block is built. */

@@ -18,6 +18,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
@@ -233,7 +234,7 @@ class RangeCacheTest {
     if (shard.cut(upToMs, ulid) instanceof CutResult.Done) {
       publish();
       for (ImmutableHead head : state.published().parts()) {
-        BlockFacts facts = builder.build(head);
+        BlockFacts facts = builder.build(shard.manifest(), head);
         var _ = shard.built(head.range().ulid(), facts);
         state.head().forget(head.range().ulid());
       }
@@ -264,7 +265,8 @@ class RangeCacheTest {
     try (Block open = Block.open(foreign.resolve(ulid.toString()));
         Lease lease = open.acquire()) {
       BlockFacts facts =
-          builder.rewrite(ulid, open.meta(), lease.block(), BlockEncoding.PROMETHEUS);
+          builder.rewrite(
+              ulid, open.meta(), lease.block(), BlockEncoding.PROMETHEUS, WriterVersion.NEWEST);
       var _ = shard.importBlock(ulid, open.meta().minMs(), open.meta().endMs(), facts);
     }
   }

@@ -14,7 +14,7 @@ final class SmallServer {
 
   public static void main(String[] args) throws Exception {
     HeapPlan heap = HeapPlan.ofThisProcess(16 << 20);
-    try (ReadServer server = new ReadServer(heap.readBytesMax(0))) {
+    try (ReadServer server = new ReadServer(heap.readBytesMax(0, 0, 0))) {
       SampleBatch.Builder batch = new SampleBatch.Builder();
       for (int i = 0; i < SERIES; i++) {
         batch.series(Labels.of("__name__", "m", "id", Integer.toString(i)));

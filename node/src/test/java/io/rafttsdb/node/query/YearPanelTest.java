@@ -164,7 +164,8 @@ final class YearPanelTest {
       Ulid ulid = new Ulid(shard.publishedIndex(), 0);
       assertThat(shard.cut(upToMs, ulid)).isInstanceOf(CutResult.Done.class);
       publish();
-      apply(shard.built(ulid, builder.build(state.published().parts().getFirst())));
+      apply(
+          shard.built(ulid, builder.build(shard.manifest(), state.published().parts().getFirst())));
       state.head().forget(ulid);
       publish();
     }

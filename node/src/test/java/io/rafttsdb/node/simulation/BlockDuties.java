@@ -2,24 +2,24 @@ package io.rafttsdb.node.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.manifest.ClusterRetention;
-import java.util.Objects;
-import io.rafttsdb.storage.manifest.RetentionStep;
-import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.manifest.ShardHistory;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.Quorum;
 import io.rafttsdb.raft.duty.UlidSource;
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.ClusterRetention;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.manifest.RetentionStep;
+import io.rafttsdb.storage.manifest.ShardHistory;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
@@ -37,7 +37,8 @@ record BlockDuties(TwinShard shard, List<TwinShard> onNode, Chance chance, UlidS
     }
     duties.round();
     if (duties.retention().isOnSharedDuty()) {
-      List<ShardHistory> all = onNode.stream().map(each -> historyOf(each.leader(), onNode.size())).toList();
+      List<ShardHistory> all =
+          onNode.stream().map(each -> historyOf(each.leader(), onNode.size())).toList();
       long rangeMs = Objects.requireNonNull(shard.leader().settings()).blockRangeMs();
       duties.retention().carryOut(new ClusterRetention(all, rangeMs, names.trustedNowMs()));
     }
@@ -70,7 +71,12 @@ record BlockDuties(TwinShard shard, List<TwinShard> onNode, Chance chance, UlidS
   }
 
   static ShardHistory historyOf(Shard storage, int shards) {
-    return ShardHistory.of(storage.manifest(), Objects.requireNonNull(storage.settings()), storage.stats(), storage.cutUpToMs(), shards);
+    return ShardHistory.of(
+        storage.manifest(),
+        Objects.requireNonNull(storage.settings()),
+        storage.stats(),
+        storage.cutUpToMs(),
+        shards);
   }
 
   private List<List<ManifestPart>> inherited() {

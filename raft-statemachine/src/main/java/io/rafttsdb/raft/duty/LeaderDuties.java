@@ -4,7 +4,6 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
@@ -13,6 +12,7 @@ import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.Ulid;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +32,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +56,7 @@ public final class LeaderDuties {
   private final UlidSource names;
   private final OverdueCompactions overdue;
   private final SiblingRewrites siblings;
-private final RetentionDuty retention;
+  private final RetentionDuty retention;
 
   private volatile boolean isEarly;
   private volatile int splitBlocks; // built with different bytes, none by a majority
@@ -80,7 +79,7 @@ private final RetentionDuty retention;
     this.quorum = quorum;
     this.filters = filters;
     this.names = names;
-this.retention = new RetentionDuty(storage, quorum, names);
+    this.retention = new RetentionDuty(storage, quorum, names);
     this.overdue = new OverdueCompactions(nanoTime);
     this.siblings = new SiblingRewrites(inheritedOnNode, nanoTime);
   }
@@ -113,7 +112,7 @@ this.retention = new RetentionDuty(storage, quorum, names);
     answerCleanings();
     if (!isOnDuty()) {
       splitBlocks = 0;
-retention.forget();
+      retention.forget();
       overdue.forget();
     }
   }
@@ -154,6 +153,12 @@ retention.forget();
       return Optional.of(new LogCommand.Expire(expiry.get()));
     }
     long cleanUpTo = cleanings.stream().mapToLong(Cleaning::lastDelete).max().orElse(0);
+    // After that number is known, so that no block is cleaned of a delete that was not searched
+    // for.
+    Optional<SparedBlocks> spared = blocks.dueSparing();
+    if (spared.isPresent()) {
+      return Optional.of(new LogCommand.Spare(spared.get()));
+    }
     return blocks
         .dueCompaction(settings, late, cleanUpTo)
         .filter(due -> siblings.mayRewrite(due.sources().getFirst()))
@@ -249,9 +254,9 @@ retention.forget();
     return false;
   }
 
-public RetentionDuty retention() {
-return retention;
-}
+  public RetentionDuty retention() {
+    return retention;
+  }
 
   public int splitBlocks() {
     return splitBlocks;

@@ -3,6 +3,7 @@ package io.rafttsdb.raft.duty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
@@ -32,7 +33,8 @@ class SiblingRewritesTest {
                 0,
                 List.of(),
                 null,
-                BlockEncoding.PROMETHEUS))
+                BlockEncoding.PROMETHEUS,
+                WriterVersion.FIRST))
         .toList();
   }
 

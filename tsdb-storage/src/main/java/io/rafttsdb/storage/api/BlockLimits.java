@@ -17,6 +17,15 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
   /** As in Prometheus: 31 days. */
   public static final long LONGEST_MS = 31L * 24 * 60 * 60 * 1000;
 
+  /**
+   * Whatever the retention size: a larger block takes hours to merge or copy, all of which a
+   * restart discards, and its index could pass the format's 64 GiB.
+   */
+  public static final long BYTES_MAX = 32L << 30;
+
+  /** Of all sources of a merge that only makes blocks longer. Its time grows with the series. */
+  public static final long MERGED_SERIES_MAX = 10_000_000;
+
   private static final int RETENTION_DIVISOR = 10;
 
   public BlockLimits {
@@ -54,10 +63,16 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
 
   /** Whether a block of [minMs, endMs) with this size of index and chunks is within the limits. */
   public boolean permits(long minMs, long endMs, long sizeBytes) {
-    return !isLonger(minMs, endMs, longestMs) && !isTooLarge(minMs, endMs, sizeBytes);
+    return !isLonger(minMs, endMs, longestMs)
+        && (sizeBytes <= newBytesMax() || !isLonger(minMs, endMs, blockRangeMs));
   }
 
-  /** Whether a block is above the size limit and long enough to be split. */
+  /** The size limit of a block that is written now. */
+  public long newBytesMax() {
+    return Math.min(largestBytes, BYTES_MAX);
+  }
+
+  /** Whether a block is too large for retention to drop it whole, and long enough to be split. */
   public boolean isTooLarge(long minMs, long endMs, long sizeBytes) {
     return sizeBytes > largestBytes && isLonger(minMs, endMs, blockRangeMs);
   }
@@ -70,7 +85,7 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
   public long splitRangeMs(long minMs, long endMs, long sizeBytes) {
     double bytesPerMs = sizeBytes / ((double) endMs - (double) minMs);
     return rangesMs().reversed().stream()
-        .filter(rangeMs -> isLonger(minMs, endMs, rangeMs) && bytesPerMs * rangeMs <= largestBytes)
+        .filter(rangeMs -> isLonger(minMs, endMs, rangeMs) && bytesPerMs * rangeMs <= newBytesMax())
         .findFirst()
         .orElse(blockRangeMs);
   }

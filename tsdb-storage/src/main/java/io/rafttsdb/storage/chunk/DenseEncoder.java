@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.chunk;
 
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.model.SampleCursor;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -16,25 +17,29 @@ public final class DenseEncoder {
 
   private final DenseWriter writer = new DenseWriter();
   private final long gapMaxMs;
+  private final WriterVersion version;
   private final Consumer<Chunk> out;
   private final long[] timesMs = new long[DenseChunk.SAMPLES_MAX];
   private final long[] bits = new long[DenseChunk.SAMPLES_MAX];
   private int count;
 
   /**
-   * No chunk spans a gap above {@code gapMaxMs}, since lookups of series go by chunks' time ranges.
+   * A chunk ends at a gap above {@code gapMaxMs}, since lookups of series go by chunks' time
+   * ranges. From the second writer on it spans those that its source spans, or rarely sampled
+   * series would fall apart into single samples.
    */
-  public DenseEncoder(long gapMaxMs, Consumer<Chunk> out) {
+  public DenseEncoder(long gapMaxMs, WriterVersion version, Consumer<Chunk> out) {
+    this.version = version;
     this.gapMaxMs = gapMaxMs;
     this.out = out;
   }
 
-  /** Adds all floats of a fresh cursor. Throws {@link CorruptChunk} if they are out of order. */
+  /** Adds all floats of one chunk. Throws {@link CorruptChunk} if they are out of order. */
   public void add(SampleCursor floats) {
-    while (floats.next()) {
+    for (boolean isFirst = true; floats.next(); isFirst = false) {
       long timeMs = floats.timestampMs();
       if (count > 0) {
-        cutBefore(timeMs);
+        cutBefore(timeMs, isFirst || version == WriterVersion.FIRST);
       }
       timesMs[count] = timeMs;
       bits[count++] = floats.valueBits();
@@ -48,12 +53,12 @@ public final class DenseEncoder {
     }
   }
 
-  private void cutBefore(long nextMs) {
+  private void cutBefore(long nextMs, boolean endsAtGap) {
     long lastMs = timesMs[count - 1];
     if (nextMs <= lastMs) {
       throw new CorruptChunk("samples are out of order: " + nextMs + " follows " + lastMs);
     }
-    if (Long.compareUnsigned(nextMs - lastMs, gapMaxMs) > 0) {
+    if (endsAtGap && Long.compareUnsigned(nextMs - lastMs, gapMaxMs) > 0) {
       emit(count);
     } else if (count == DenseChunk.SAMPLES_MAX) {
       emit(roundestCut(nextMs));

@@ -181,6 +181,10 @@ public final class HeadSnapshot implements AutoCloseable {
     return state.index();
   }
 
+  public int clusterVersion() {
+    return state.clusterVersion();
+  }
+
   public @Nullable Settings settings() {
     return state.settings();
   }

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.manifest;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
@@ -58,7 +59,7 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results, Block
    * Orders this split and cancels a merge of its source. That merge may be waiting for disk space
    * which retention can only free after the split.
    */
-  public ManifestChange orderIn(Manifest manifest) {
+  public ManifestChange orderIn(Manifest manifest, WriterVersion writer) {
     ManifestPart part = manifest.part(source).filter(ManifestPart::isSplittable).orElse(null);
     if (part == null) {
       return new Refused("no block " + source + " that can be split");
@@ -80,7 +81,7 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results, Block
       Piece piece = new Piece(minMs, i == atMs.size() ? part.endMs() : atMs.get(i), null);
       more.add(
           new OrderedCompaction(
-              results.get(i), List.of(source), manifest.lastDelete(), piece, ofPieces));
+              results.get(i), List.of(source), manifest.lastDelete(), piece, ofPieces, writer));
     }
     return manifest.with(manifest.parts(), more);
   }
@@ -99,7 +100,8 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results, Block
             done.sources(),
             done.bakedDelete(),
             new Piece(piece.minMs(), piece.endMs(), facts),
-            done.encoding()));
+            done.encoding(),
+            done.writer()));
     List<OrderedCompaction> pieces =
         all.stream().filter(each -> each.sources().equals(done.sources())).toList();
     if (!pieces.stream().allMatch(OrderedCompaction::isBuilt)) {
@@ -132,6 +134,7 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results, Block
         built.bakedDelete(),
         List.of(parent),
         piece.facts(),
-        built.encoding());
+        built.encoding(),
+        built.writer());
   }
 }

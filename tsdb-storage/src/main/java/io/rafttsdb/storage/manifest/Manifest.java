@@ -3,6 +3,7 @@ package io.rafttsdb.storage.manifest;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RetentionFilter;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
@@ -99,7 +100,8 @@ public record Manifest(
     if (children > 1 && !parts.isEmpty()) {
       more.add(BlockDelete.outside(lastDelete + 1, new Inheritance(ofChild, children)));
     }
-    return new Manifest(parts, compactions, more, lastDelete + 1, marks, Optional.of(ofChild), beginning);
+    return new Manifest(
+        parts, compactions, more, lastDelete + 1, marks, Optional.of(ofChild), beginning);
   }
 
   /**
@@ -238,7 +240,8 @@ public record Manifest(
     return deletes.stream().filter(delete -> delete.concerns(part)).toList();
   }
 
-  public ManifestChange cut(Ulid ulid, Origin origin, long minMs, long endMs) {
+  public ManifestChange cut(
+      Ulid ulid, Origin origin, long minMs, long endMs, WriterVersion writer) {
     if (isTaken(ulid)) {
       return new Refused("ULID " + ulid + " is already in use");
     }
@@ -262,7 +265,8 @@ public record Manifest(
             lastDelete,
             List.of(),
             null,
-            BlockEncoding.PROMETHEUS));
+            BlockEncoding.PROMETHEUS,
+            writer));
     return withMarksUpTo(minMs).accepted(more, compactions, deletes, lastDelete);
   }
 
@@ -271,6 +275,26 @@ public record Manifest(
     return part(ulid).isPresent()
         || compaction(ulid).isPresent()
         || parts.stream().anyMatch(part -> part.sources().contains(ulid));
+  }
+
+  /**
+   * The writer for the block of an immutable head. If that has been merged already, it is the
+   * merge's: the first writer only merges its own blocks, and the second gives the same result from
+   * either's.
+   */
+  public WriterVersion writerOf(Ulid cut) {
+    return parts.stream()
+        .filter(part ->
+            part.ulid().equals(cut)
+                || part.parents().stream().anyMatch(parent -> parent.ulid().equals(cut)))
+        .map(ManifestPart::writer)
+        .findFirst()
+        .orElse(WriterVersion.NEWEST);
+  }
+
+  boolean namesSecondWriter() {
+    return parts.stream().anyMatch(each -> each.writer() == WriterVersion.SECOND)
+        || compactions.stream().anyMatch(each -> each.writer() == WriterVersion.SECOND);
   }
 
   /** Whether a part or an ordered compaction is dense. */
@@ -295,11 +319,12 @@ public record Manifest(
 
   /** Orders a compaction that keeps the encoding of its sources. */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
-    return compact(result, sources, BlockEncoding.PROMETHEUS);
+    return compact(result, sources, BlockEncoding.PROMETHEUS, WriterVersion.FIRST);
   }
 
   /** Orders a compaction; see {@link OrderedCompaction} and {@link #encodingOfResult}. */
-  public ManifestChange compact(Ulid result, List<Ulid> sources, BlockEncoding encoding) {
+  public ManifestChange compact(
+      Ulid result, List<Ulid> sources, BlockEncoding encoding, WriterVersion writer) {
     if (isTaken(result)) {
       return new Refused("ULID " + result + " is already in use");
     }
@@ -331,7 +356,7 @@ public record Manifest(
     List<OrderedCompaction> more = new ArrayList<>(compactions);
     more.add(
         new OrderedCompaction(
-            result, sources, lastDelete, null, encodingOfResult(sources, encoding)));
+            result, sources, lastDelete, null, encodingOfResult(sources, encoding), writer));
     return accepted(parts, more, deletes, lastDelete);
   }
 
@@ -385,7 +410,8 @@ public record Manifest(
         done.bakedDelete(),
         members.stream().map(part -> new Parent(part.ulid(), carriedOut(part, done))).toList(),
         facts,
-        done.encoding());
+        done.encoding(),
+        done.writer());
   }
 
   public List<BlockDelete> carriedOut(ManifestPart source, OrderedCompaction ordered) {
@@ -458,8 +484,11 @@ public record Manifest(
             lastDelete,
             List.of(),
             facts,
-            encoding));
-    return withMarksUpTo(minMs).withBeginning(beginning.withImportFrom(minMs)).accepted(more, compactions, deletes, lastDelete);
+            encoding,
+            WriterVersion.FIRST));
+    return withMarksUpTo(minMs)
+        .withBeginning(beginning.withImportFrom(minMs))
+        .accepted(more, compactions, deletes, lastDelete);
   }
 
   /** Drops built parts for good, and cancels the compactions that have one of them as a source. */
@@ -509,7 +538,8 @@ public record Manifest(
       long lastDelete) {
     List<BlockDelete> pending =
         deletes.stream().filter(delete -> parts.stream().anyMatch(delete::concerns)).toList();
-    return new Accepted(new Manifest(parts, compactions, pending, lastDelete, marks, piece, beginning));
+    return new Accepted(
+        new Manifest(parts, compactions, pending, lastDelete, marks, piece, beginning));
   }
 
   /** The outcome of a command; the same on every replica. */
@@ -533,7 +563,8 @@ public record Manifest(
       List<Ulid> sources,
       long bakedDelete,
       BlockSplit.@Nullable Piece piece,
-      BlockEncoding encoding) {
+      BlockEncoding encoding,
+      WriterVersion writer) {
     public OrderedCompaction {
       sources = List.copyOf(sources);
       if (sources.isEmpty()) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
@@ -54,8 +55,15 @@ public final class ManifestCodec {
       List.of(
           Matcher.Type.EQUAL, Matcher.Type.NOT_EQUAL, Matcher.Type.REGEX, Matcher.Type.NOT_REGEX);
 
-  private static final List<BlockEncoding> ENCODINGS =
-      List.of(BlockEncoding.PROMETHEUS, BlockEncoding.DENSE);
+  /** How a block is written. */
+  private record Form(BlockEncoding encoding, WriterVersion writer) {}
+
+  private static final List<Form> FORMS =
+      List.of(
+          new Form(BlockEncoding.PROMETHEUS, WriterVersion.FIRST),
+          new Form(BlockEncoding.DENSE, WriterVersion.FIRST),
+          new Form(BlockEncoding.PROMETHEUS, WriterVersion.SECOND),
+          new Form(BlockEncoding.DENSE, WriterVersion.SECOND));
 
   private static final List<BlockDelete.Cause> CAUSES =
       List.of(BlockDelete.Cause.USER, BlockDelete.Cause.FILTER, BlockDelete.Cause.SPLIT);
@@ -100,12 +108,13 @@ public final class ManifestCodec {
   /** A manifest that uses nothing of a later version keeps its bytes, and so its state hash. */
   private static int versionOf(Manifest manifest, int clusterVersion) {
     if (!manifest.beginning().equals(Beginning.NONE)) {
- return VERSION_OF_BEGINNING;
-}
+      return VERSION_OF_BEGINNING;
+    }
     if (manifest.piece().isPresent()) {
       return VERSION_OF_PIECES;
     }
     if (manifest.hasDenseBlocks()
+        || manifest.namesSecondWriter()
         || !manifest.marks().isEmpty()
         || manifest.storedDeletes().stream().anyMatch(BlockDelete::isByFilter)) {
       return VERSION_OF_HISTORY;
@@ -184,12 +193,12 @@ public final class ManifestCodec {
     } else if (version >= VERSION_OF_SPLITS) {
       out.writeByte(MERGE);
     }
-    encode(compaction.encoding(), out);
+    encode(new Form(compaction.encoding(), compaction.writer()), out);
   }
 
-  private void encode(BlockEncoding encoding, DataOutputStream out) throws IOException {
+  private void encode(Form form, DataOutputStream out) throws IOException {
     if (version >= VERSION_OF_HISTORY) {
-      out.writeByte(ENCODINGS.indexOf(encoding));
+      out.writeByte(FORMS.indexOf(form));
     }
   }
 
@@ -217,7 +226,7 @@ public final class ManifestCodec {
       encodeDeletes(parent.carriedOut(), out);
     }
     encodeFacts(part.facts(), out);
-    encode(part.encoding(), out);
+    encode(new Form(part.encoding(), part.writer()), out);
   }
 
   private static void encodeFacts(@Nullable BlockFacts facts, DataOutputStream out)
@@ -326,9 +335,13 @@ public final class ManifestCodec {
     List<BlockDelete> pending = deletes(in);
     List<FilterMark> marks = marks(in);
     Beginning beginning = version >= VERSION_OF_BEGINNING ? beginning(in) : Beginning.NONE;
-    boolean hasPiece = version >= VERSION_OF_BEGINNING ? constant(in, List.of(false, true), "flag of the piece") : version == VERSION_OF_PIECES;
+    boolean hasPiece =
+        version >= VERSION_OF_BEGINNING
+            ? constant(in, List.of(false, true), "flag of the piece")
+            : version == VERSION_OF_PIECES;
     Optional<Piece> piece = hasPiece ? Optional.of(piece(in)) : Optional.empty();
-    Manifest manifest = new Manifest(parts, compactions, pending, lastDelete, marks, piece, beginning);
+    Manifest manifest =
+        new Manifest(parts, compactions, pending, lastDelete, marks, piece, beginning);
     if (stored != null && !stored.equals(List.copyOf(manifest.storedDeletes()))) {
       throw new IllegalArgumentException("manifest has unused or unsorted deletes");
     }
@@ -336,7 +349,11 @@ public final class ManifestCodec {
   }
 
   private static Beginning beginning(ByteBuffer in) {
-    return new Beginning(list(in, 2 * Long.BYTES, () -> new Beginning.Step(in.getLong(), in.getLong())), in.getLong(), in.getLong(), in.getLong());
+    return new Beginning(
+        list(in, 2 * Long.BYTES, () -> new Beginning.Step(in.getLong(), in.getLong())),
+        in.getLong(),
+        in.getLong(),
+        in.getLong());
   }
 
   private static Piece piece(ByteBuffer in) {
@@ -362,13 +379,12 @@ public final class ManifestCodec {
         version >= VERSION_OF_SPLITS && constant(in, List.of(MERGE, PIECE), "kind") == PIECE;
     BlockSplit.Piece piece =
         isPiece ? new BlockSplit.Piece(in.getLong(), in.getLong(), facts(in)) : null;
-    return new OrderedCompaction(result, sources, bakedDelete, piece, encoding(in));
+    Form form = form(in);
+    return new OrderedCompaction(result, sources, bakedDelete, piece, form.encoding, form.writer);
   }
 
-  private BlockEncoding encoding(ByteBuffer in) {
-    return version >= VERSION_OF_HISTORY
-        ? constant(in, ENCODINGS, "block encoding")
-        : BlockEncoding.PROMETHEUS;
+  private Form form(ByteBuffer in) {
+    return version >= VERSION_OF_HISTORY ? constant(in, FORMS, "block encoding") : FORMS.getFirst();
   }
 
   private ManifestPart part(ByteBuffer in) {
@@ -383,8 +399,20 @@ public final class ManifestCodec {
     List<Ulid> sources = ulids(in);
     long bakedDelete = in.getLong();
     List<Parent> parents = list(in, 2 * Long.BYTES, () -> new Parent(ulid(in), deletes(in)));
+    BlockFacts facts = facts(in);
+    Form form = form(in);
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, facts(in), encoding(in));
+        ulid,
+        origin,
+        minMs,
+        endMs,
+        level,
+        sources,
+        bakedDelete,
+        parents,
+        facts,
+        form.encoding,
+        form.writer);
   }
 
   private static @Nullable BlockFacts facts(ByteBuffer in) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.manifest;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.Comparator;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     built it yet
  * @param facts of its block, or null while no majority has built it
  * @param encoding of its block; a cut of the Head is never dense
+ * @param writer that its order named; of no meaning for an imported block, which nobody rebuilds
  */
 public record ManifestPart(
     Ulid ulid,
@@ -36,7 +38,8 @@ public record ManifestPart(
     long bakedDelete,
     List<Parent> parents,
     @Nullable BlockFacts facts,
-    BlockEncoding encoding) {
+    BlockEncoding encoding,
+    WriterVersion writer) {
 
   public static final Comparator<ManifestPart> OLDEST_FIRST =
       Comparator.comparingLong(ManifestPart::minMs).thenComparing(ManifestPart::ulid);
@@ -132,7 +135,17 @@ public record ManifestPart(
 
   ManifestPart withoutParents() {
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, bakedDelete, List.of(), facts, encoding);
+        ulid,
+        origin,
+        minMs,
+        endMs,
+        level,
+        sources,
+        bakedDelete,
+        List.of(),
+        facts,
+        encoding,
+        writer);
   }
 
   /** Without sources that it shares with a dropped piece, since those are no longer complete. */
@@ -140,16 +153,16 @@ public record ManifestPart(
     List<Ulid> rest = sources.stream().filter(each -> !incomplete.contains(each)).toList();
     List<Ulid> named = rest.isEmpty() ? List.of(ulid) : rest;
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, named, bakedDelete, parents, facts, encoding);
+        ulid, origin, minMs, endMs, level, named, bakedDelete, parents, facts, encoding, writer);
   }
 
   ManifestPart withFacts(BlockFacts found) {
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, found, encoding);
+        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, found, encoding, writer);
   }
 
   ManifestPart withBakedDelete(long number) {
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, number, parents, facts, encoding);
+        ulid, origin, minMs, endMs, level, sources, number, parents, facts, encoding, writer);
   }
 }

@@ -6,7 +6,7 @@ import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.block.Tombstones;
+import io.rafttsdb.storage.block.TombstoneFile;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.ImmutableHead;
@@ -402,10 +402,10 @@ public final class BlockKeeper {
     if (head.isEmpty()) {
       built(part.ulid(), builder.rebuild(part));
     } else if (head.get().range().ulid().equals(part.ulid())) {
-      built(part.ulid(), builder.build(head.get()));
+      built(part.ulid(), builder.build(state.manifest(), head.get()));
     } else {
       setAsideUnopened(head.get().range().ulid());
-      builder.build(head.get());
+      builder.build(state.manifest(), head.get());
     }
   }
 
@@ -448,7 +448,7 @@ public final class BlockKeeper {
     }
     Digest found;
     try {
-      var _ = Tombstones.read(block.directory().resolve(Block.TOMBSTONES));
+      long _ = TombstoneFile.check(block.directory().resolve(Block.TOMBSTONES), pace);
       found = BlockFiles.checksum(block.directory(), pace);
     } catch (NoSuchFileException e) {
       setAside(block, "incomplete", e.toString(), counts.quarantined);

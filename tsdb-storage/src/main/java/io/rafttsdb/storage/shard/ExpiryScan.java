@@ -25,7 +25,7 @@ public record ExpiryScan(Blocks blocks, Manifest manifest, RetentionFilter filte
   private static final Logger LOG = LoggerFactory.getLogger(ExpiryScan.class);
 
   /** Limit on the blocks that one step names, far below what fits in a log entry. */
-  private static final int UNAFFECTED_MAX = 10_000;
+  static final int UNAFFECTED_MAX = 10_000;
 
   /** The step from the filter's mark to a later time. */
   public Expiry upTo(long upToMs) {

@@ -5,6 +5,7 @@ import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
@@ -60,7 +61,8 @@ public final class BlockExport {
     this.disk = new PacedDisk(disk, pace);
     this.directory = directory;
     this.blocks = blocks;
-    this.compactor = new Compactor(disk, directory, pace);
+    this.compactor =
+        new Compactor(disk, directory, pace).by(WriterVersion.at(head.clusterVersion()));
   }
 
   /** Splits the blocks that are written from memory where they would exceed these limits. */

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.DenseEncoder;
 import io.rafttsdb.storage.chunk.Encoding;
@@ -184,7 +185,7 @@ final class RandomSeries {
 
   private static List<Chunk> dense(List<Chunk> chunks) {
     List<Chunk> dense = new ArrayList<>();
-    DenseEncoder encoder = new DenseEncoder(RANGE_MS, dense::add);
+    DenseEncoder encoder = new DenseEncoder(RANGE_MS, WriterVersion.FIRST, dense::add);
     chunks.forEach(chunk -> encoder.add(chunk.samples()));
     encoder.flush();
     return dense;

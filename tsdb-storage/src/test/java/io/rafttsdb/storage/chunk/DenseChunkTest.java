@@ -3,6 +3,7 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples;
@@ -172,7 +173,7 @@ class DenseChunkTest {
 
   private static List<Chunk> cut(LongStream timesMs) {
     List<Chunk> chunks = new ArrayList<>();
-    DenseEncoder encoder = new DenseEncoder(2 * HOUR_MS, chunks::add);
+    DenseEncoder encoder = new DenseEncoder(2 * HOUR_MS, WriterVersion.FIRST, chunks::add);
     timesMs.forEach(timeMs -> {
       XorWriter one = new XorWriter();
       one.append(timeMs, 0);

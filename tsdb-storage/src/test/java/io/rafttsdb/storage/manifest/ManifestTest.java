@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.RetentionFilter;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
@@ -52,7 +53,8 @@ final class ManifestTest {
   }
 
   private static Manifest cut(Manifest manifest, int number) {
-    return accepted(manifest.cut(ulid(number), Origin.HEAD, number * R, (number + 1) * R));
+    return accepted(
+        manifest.cut(ulid(number), Origin.HEAD, number * R, (number + 1) * R, WriterVersion.FIRST));
   }
 
   private static Manifest block(Manifest manifest, int number) {
@@ -72,14 +74,17 @@ final class ManifestTest {
     assertThat(built.part(ulid(1)).orElseThrow().facts()).isEqualTo(facts(5));
     assertRefused(built.built(ulid(1), facts(5)), "already");
     assertRefused(built.built(ulid(9), facts(5)), "no block with ULID");
-    assertRefused(built.cut(ulid(1), Origin.HEAD, 0, R), "already in use");
+    assertRefused(built.cut(ulid(1), Origin.HEAD, 0, R, WriterVersion.FIRST), "already in use");
   }
 
   @Test
   void atMostTwoInOrderHeadsAwaitTheirBlocks() {
     Manifest two = cut(cut(Manifest.EMPTY, 1), 2);
-    assertRefused(two.cut(ulid(3), Origin.HEAD, 3 * R, 4 * R), "waiting to be written as blocks");
-    assertThat(accepted(two.cut(ulid(3), Origin.OUT_OF_ORDER, 0, R)).parts()).hasSize(3);
+    assertRefused(
+        two.cut(ulid(3), Origin.HEAD, 3 * R, 4 * R, WriterVersion.FIRST),
+        "waiting to be written as blocks");
+    assertThat(accepted(two.cut(ulid(3), Origin.OUT_OF_ORDER, 0, R, WriterVersion.FIRST)).parts())
+        .hasSize(3);
   }
 
   @Test
@@ -99,7 +104,7 @@ final class ManifestTest {
     assertThat(result.sources()).containsExactly(ulid(1), ulid(2));
     assertThat(result.minMs()).isEqualTo(R);
     assertThat(result.endMs()).isEqualTo(3 * R);
-    assertRefused(done.cut(ulid(1), Origin.HEAD, 0, R), "already in use");
+    assertRefused(done.cut(ulid(1), Origin.HEAD, 0, R, WriterVersion.FIRST), "already in use");
   }
 
   @Test
@@ -118,7 +123,7 @@ final class ManifestTest {
   @Test
   void anOverlappingPartThatCameBetweenTheSourcesForbidsTheCompaction() {
     Manifest manifest = block(Manifest.EMPTY, 1);
-    manifest = accepted(manifest.cut(ulid(5), Origin.OUT_OF_ORDER, R, 2 * R));
+    manifest = accepted(manifest.cut(ulid(5), Origin.OUT_OF_ORDER, R, 2 * R, WriterVersion.FIRST));
     manifest = accepted(manifest.built(ulid(5), facts(1)));
     manifest = block(manifest, 2);
     assertRefused(manifest.compact(ulid(7), List.of(ulid(1), ulid(2))), "came between them");
@@ -148,7 +153,11 @@ final class ManifestTest {
     Manifest deleted = accepted(Manifest.EMPTY.delete(ALL, 0, 10));
     assertThat(deleted.deletes()).isEmpty();
     assertThat(deleted.lastDelete()).isEqualTo(1);
-    assertThat(accepted(deleted.cut(ulid(1), Origin.HEAD, 0, R)).parts().getFirst().bakedDelete())
+    assertThat(
+            accepted(deleted.cut(ulid(1), Origin.HEAD, 0, R, WriterVersion.FIRST))
+                .parts()
+                .getFirst()
+                .bakedDelete())
         .isEqualTo(1);
   }
 
@@ -167,7 +176,7 @@ final class ManifestTest {
     Manifest manifest = block(block(block(Manifest.EMPTY, 1), 2), 3);
     manifest = accepted(manifest.delete(ALL, R, 2 * R));
     manifest = accepted(manifest.compact(ulid(7), List.of(ulid(1), ulid(2))));
-    return accepted(manifest.cut(ulid(8), Origin.OUT_OF_ORDER, 0, R));
+    return accepted(manifest.cut(ulid(8), Origin.OUT_OF_ORDER, 0, R, WriterVersion.FIRST));
   }
 
   /** The bytes of format version 1 stay as they are. */
@@ -186,9 +195,9 @@ final class ManifestTest {
   private static Manifest sampleWithSplits() {
     Manifest manifest = accepted(sample().built(ulid(7), facts(2)));
     manifest = accepted(manifest.delete(ALL, 0, 9 * R));
-    manifest = accepted(split(7, 2 * R, 10).orderIn(manifest));
+    manifest = accepted(split(7, 2 * R, 10).orderIn(manifest, WriterVersion.FIRST));
     manifest = accepted(accepted(manifest.built(ulid(11), facts(1))).built(ulid(10), facts(1)));
-    manifest = accepted(split(11, 2 * R + 1, 12).orderIn(manifest));
+    manifest = accepted(split(11, 2 * R + 1, 12).orderIn(manifest, WriterVersion.FIRST));
     manifest = accepted(manifest.compact(ulid(14), List.of(ulid(3))));
     return accepted(manifest.built(ulid(12), facts(1)));
   }
@@ -263,7 +272,7 @@ final class ManifestTest {
   void aSplitCancelsAMergeOfItsSource() {
     Manifest merging = accepted(sampleWithSplits().compact(ulid(20), List.of(ulid(10))));
 
-    Manifest splitting = accepted(split(10, R + 1, 21).orderIn(merging));
+    Manifest splitting = accepted(split(10, R + 1, 21).orderIn(merging, WriterVersion.FIRST));
 
     assertThat(splitting.pendingBlocks()).contains(ulid(14), ulid(21), ulid(22));
     assertRefused(splitting.built(ulid(20), facts(1)), "is scheduled to be built");
@@ -272,12 +281,15 @@ final class ManifestTest {
   @Test
   void aSplitThatDoesNotFitIsRefused() {
     Manifest manifest = sampleWithSplits();
-    assertRefused(split(7, 2 * R, 20).orderIn(manifest), "no block");
-    assertRefused(split(3, 3 * R + 1, 20).orderIn(manifest), "no block");
-    assertRefused(split(11, 2 * R + 5, 20).orderIn(manifest), "is being split");
-    assertRefused(split(10, R, 20).orderIn(manifest), "expected boundaries within");
-    assertRefused(split(10, 2 * R, 20).orderIn(manifest), "expected boundaries within");
-    assertRefused(split(10, R + 1, 13).orderIn(manifest), "is already in use");
+    assertRefused(split(7, 2 * R, 20).orderIn(manifest, WriterVersion.FIRST), "no block");
+    assertRefused(split(3, 3 * R + 1, 20).orderIn(manifest, WriterVersion.FIRST), "no block");
+    assertRefused(
+        split(11, 2 * R + 5, 20).orderIn(manifest, WriterVersion.FIRST), "is being split");
+    assertRefused(
+        split(10, R, 20).orderIn(manifest, WriterVersion.FIRST), "expected boundaries within");
+    assertRefused(
+        split(10, 2 * R, 20).orderIn(manifest, WriterVersion.FIRST), "expected boundaries within");
+    assertRefused(split(10, R + 1, 13).orderIn(manifest, WriterVersion.FIRST), "is already in use");
   }
 
   /** Otherwise an import of such a source would be skipped although some samples are gone. */
@@ -346,8 +358,9 @@ final class ManifestTest {
     }
     long minMs = random.nextInt(20) * R;
     return switch (random.nextInt(6)) {
-      case 0 -> manifest.cut(ulid(step), Origin.HEAD, minMs, minMs + R);
-      case 1 -> manifest.cut(ulid(step), Origin.OUT_OF_ORDER, minMs, minMs + R);
+      case 0 -> manifest.cut(ulid(step), Origin.HEAD, minMs, minMs + R, WriterVersion.FIRST);
+      case 1 ->
+          manifest.cut(ulid(step), Origin.OUT_OF_ORDER, minMs, minMs + R, WriterVersion.FIRST);
       case 2 -> manifest.compact(ulid(step), some);
       case 3 -> manifest.built(ulid(1 + random.nextInt(step)), facts(random.nextInt(3)));
       case 4 -> manifest.delete(ALL, minMs, minMs + random.nextInt(3000));

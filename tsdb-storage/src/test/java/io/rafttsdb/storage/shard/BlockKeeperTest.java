@@ -12,6 +12,7 @@ import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.file.LocalDisk;
@@ -201,7 +202,8 @@ class BlockKeeperTest {
               PART,
               old.block().meta().withRange(0, RANGE_MS / 2),
               old.block(),
-              BlockEncoding.PROMETHEUS);
+              BlockEncoding.PROMETHEUS,
+              WriterVersion.NEWEST);
     }
     assertThat(second).isNotEqualTo(first);
     assertThat(tsdb.importBlock(PART, 0, RANGE_MS / 2, second))

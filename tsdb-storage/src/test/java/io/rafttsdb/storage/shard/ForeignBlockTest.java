@@ -9,6 +9,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
@@ -99,7 +100,13 @@ class ForeignBlockTest {
         Ulid name = block.idIn(shard);
         names.add(name);
         BlockFacts facts =
-            builder(store).rewrite(name, block.meta(), block.part(shard), BlockEncoding.PROMETHEUS);
+            builder(store)
+                .rewrite(
+                    name,
+                    block.meta(),
+                    block.part(shard),
+                    BlockEncoding.PROMETHEUS,
+                    WriterVersion.NEWEST);
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
         found.addAll(series);
         assertThat(series)
@@ -126,7 +133,13 @@ class ForeignBlockTest {
         assertThat(name)
             .isEqualTo(ShardRouting.partOf(external.nameOf(NAME).derived(meta), shard, 16));
         BlockFacts _ =
-            builder(store).rewrite(name, block.meta(), block.part(shard), BlockEncoding.PROMETHEUS);
+            builder(store)
+                .rewrite(
+                    name,
+                    block.meta(),
+                    block.part(shard),
+                    BlockEncoding.PROMETHEUS,
+                    WriterVersion.NEWEST);
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
         assertThat(series).allMatch(labels -> ShardRouting.shardOf(labels, shards) == shard);
         found.addAll(series);
@@ -177,7 +190,13 @@ class ForeignBlockTest {
       assertThat(block.shards()).containsExactly(0);
       assertThat(block.idIn(0)).isEqualTo(ForeignBlock.idOf(foreign, BlockLabels.NONE));
       BlockFacts facts =
-          builder(store).rewrite(NAME, block.meta(), block.part(0), BlockEncoding.PROMETHEUS);
+          builder(store)
+              .rewrite(
+                  NAME,
+                  block.meta(),
+                  block.part(0),
+                  BlockEncoding.PROMETHEUS,
+                  WriterVersion.NEWEST);
       assertThat(facts.samples()).isEqualTo(2 * SERIES);
     }
   }

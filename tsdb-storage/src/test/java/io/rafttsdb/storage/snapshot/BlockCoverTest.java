@@ -2,6 +2,7 @@ package io.rafttsdb.storage.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -39,13 +40,13 @@ final class BlockCoverTest {
     Manifest manifest = Manifest.EMPTY;
     int range = 0;
     for (Ulid ulid : List.of(BUILT, LEFT, RIGHT)) {
-      manifest = after(manifest.cut(ulid, Origin.HEAD, range, range + 1));
+      manifest = after(manifest.cut(ulid, Origin.HEAD, range, range + 1, WriterVersion.FIRST));
       manifest = after(manifest.built(ulid, facts(100 + range)));
       range++;
     }
     manifest = after(manifest.compact(MERGED, List.of(LEFT, RIGHT)));
     manifest = after(manifest.built(MERGED, facts(500)));
-    return after(manifest.cut(WAITING, Origin.HEAD, range, range + 1));
+    return after(manifest.cut(WAITING, Origin.HEAD, range, range + 1, WriterVersion.FIRST));
   }
 
   private static Manifest after(ManifestChange change) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.shard.compact;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.BlockWriter;
 import io.rafttsdb.storage.chunk.Chunk;
@@ -26,10 +27,10 @@ final class ChunkConverter {
   private final DenseEncoder dense;
   private long unpacedBytes;
 
-  ChunkConverter(BlockEncoding encoding, long blockRangeMs, PacedDisk pace) {
+  ChunkConverter(BlockEncoding encoding, WriterVersion version, long blockRangeMs, PacedDisk pace) {
     this.encoding = encoding;
     this.pace = pace;
-    this.dense = new DenseEncoder(blockRangeMs, this::addDense);
+    this.dense = new DenseEncoder(blockRangeMs, version, this::addDense);
   }
 
   /** The list is valid until the next call. The series' deletes must have been carried out. */

@@ -286,7 +286,12 @@ public final class CompactionPlanner {
       for (List<BlockEntry> window : windowsOf(byStart, rangeMs)) {
         long endMs = endMsOf(window);
         boolean isComplete = endMs - window.getFirst().minMs() == rangeMs || endMs <= newestMinMs;
-        if (window.size() > 1 && isComplete && isFree(window, blocked) && isPermitted(window)) {
+        if (window.size() > 1
+            && isComplete
+            && isFree(window, blocked)
+            && isPermitted(window)
+            && window.stream().mapToLong(BlockEntry::series).sum()
+                <= BlockLimits.MERGED_SERIES_MAX) {
           return Optional.of(window);
         }
       }

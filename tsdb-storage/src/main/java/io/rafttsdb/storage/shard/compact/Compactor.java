@@ -2,6 +2,7 @@ package io.rafttsdb.storage.shard.compact;
 
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.BlockMeta.Parent;
@@ -43,48 +44,41 @@ public final class Compactor {
   private final Path blocks;
   private final BlockEncoding encoding;
   private final long blockRangeMs;
-  private final Symbols symbols;
+  private final WriterVersion version;
 
-  /** Which symbols a block gets. */
-  private enum Symbols {
-    OF_SOURCES,
-    ONLY_USED
-  }
-
-  /** Writes Prometheus's encoding, whatever the sources have. */
+  /** Writes Prometheus's encoding by the first writer's rules, whatever the sources have. */
   public Compactor(Disk disk, Path blocks, Pace pace) {
     this(
         new PacedDisk(disk, pace),
         blocks,
         BlockEncoding.PROMETHEUS,
         Settings.BLOCK_RANGE_DEFAULT_MS,
-        Symbols.OF_SOURCES);
+        WriterVersion.FIRST);
   }
 
   private Compactor(
-      PacedDisk disk, Path blocks, BlockEncoding encoding, long blockRangeMs, Symbols symbols) {
+      PacedDisk disk,
+      Path blocks,
+      BlockEncoding encoding,
+      long blockRangeMs,
+      WriterVersion version) {
     this.disk = disk;
     this.blocks = blocks;
     this.encoding = encoding;
     this.blockRangeMs = blockRangeMs;
-    this.symbols = symbols;
+    this.version = version;
   }
 
   /**
-   * A compactor that writes this encoding. No dense chunk spans a gap above the shard's block
-   * range.
+   * A compactor that writes this encoding. Dense chunks end at gaps above the shard's block range.
    */
   public Compactor writing(BlockEncoding encoding, long blockRangeMs) {
-    return new Compactor(disk, blocks, encoding, blockRangeMs, symbols);
+    return new Compactor(disk, blocks, encoding, blockRangeMs, version);
   }
 
-  /**
-   * A compactor that writes exactly the symbols of the series that are left, at the cost of a
-   * second pass over the sources' indexes. Its blocks have other bytes, so replicas must agree on
-   * its use.
-   */
-  public Compactor withOnlyUsedSymbols() {
-    return new Compactor(disk, blocks, encoding, blockRangeMs, Symbols.ONLY_USED);
+  /** A compactor that follows these rules. The second writer reads the sources' indexes twice. */
+  public Compactor by(WriterVersion writer) {
+    return new Compactor(disk, blocks, encoding, blockRangeMs, writer);
   }
 
   /** A block to be merged, on which the caller has a lease. */
@@ -92,7 +86,7 @@ public final class Compactor {
 
     /**
      * Without most symbols of deleted series, at the cost of 1 MiB and a second pass over the
-     * index. To be rid of all, use {@link Compactor#withOnlyUsedSymbols}.
+     * index. Only the first writer needs it.
      */
     public Source withoutUnusedSymbols() {
       return new Source(meta, new TimeSlice(chunks, meta.minMs(), meta.endMs()));
@@ -140,7 +134,7 @@ public final class Compactor {
   public Optional<BlockMeta> piece(
       Ulid ulid, BlockReader part, long minMs, long endMs, List<String> hints)
       throws IOException, InterruptedException {
-    BlockReader slice = symbols == Symbols.ONLY_USED ? part : new TimeSlice(part, minMs, endMs);
+    BlockReader slice = version == WriterVersion.SECOND ? part : new TimeSlice(part, minMs, endMs);
     return build(ulid, slice, minMs, endMs, hints);
   }
 
@@ -176,9 +170,9 @@ public final class Compactor {
     try (BlockWriter writer =
         new BlockWriter(disk, blocks, ulid, encoding, BlockWriter.SEGMENT_BYTES_MAX)) {
       try {
-        switch (symbols) {
-          case OF_SOURCES -> writer.symbols(merge.symbols());
-          case ONLY_USED -> writer.symbols(merge.symbols(), labelsIn(parts, minMs, endMs));
+        switch (version) {
+          case FIRST -> writer.symbols(merge.symbols());
+          case SECOND -> writer.symbols(merge.symbols(), labelsIn(parts, minMs, endMs));
         }
         fill(writer, merge);
         BlockMeta meta = writer.finish(minMs, endMs, compaction);
@@ -223,7 +217,7 @@ public final class Compactor {
   }
 
   private void fill(BlockWriter writer, SeriesMerge merge) throws IOException {
-    ChunkConverter converter = new ChunkConverter(encoding, blockRangeMs, disk);
+    ChunkConverter converter = new ChunkConverter(encoding, version, blockRangeMs, disk);
     for (Iterator<ChunkSeries> all = merge.series(); all.hasNext(); ) {
       ChunkSeries series = all.next();
       writer.series(series.labels(), converter.convert(series));

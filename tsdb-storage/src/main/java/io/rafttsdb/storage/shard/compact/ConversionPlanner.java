@@ -76,9 +76,10 @@ public final class ConversionPlanner {
   }
 
   /**
-   * The encoding for the result of any compaction. Dense chunks end at gaps above a block range, so
-   * imported chunks that span such gaps fall apart into single samples. They stay as they are while
-   * that growth could make retention drop a block, unless another source is dense.
+   * The encoding for the result of any compaction. The first writer ends dense chunks at gaps above
+   * a block range, so imported chunks that span such gaps fall apart into single samples. They stay
+   * as they are while that growth could make retention drop a block, unless another source is
+   * dense.
    */
   public static BlockEncoding encodingOf(
       CompactionPlan plan, Manifest manifest, BlockLimits limits, BlockEncoding wanted) {
@@ -116,7 +117,7 @@ public final class ConversionPlanner {
     long openFromMs = newestFirst.get(Math.min(1, newestFirst.size() - 1)).minMs();
     return windowsAround(part).stream()
         .filter(window -> window.number >= Math.floorDiv(openFromMs, window.rangeMs))
-        .anyMatch(window -> windowBytes.getOrDefault(window, 0L) <= limits.largestBytes());
+        .anyMatch(window -> windowBytes.getOrDefault(window, 0L) <= limits.newBytesMax());
   }
 
   /** A block of very sparse series can grow, which must not make retention drop another. */

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard.part;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
@@ -48,7 +49,8 @@ public record PartBuilder(
       new BlockFacts(Digest.of(new byte[Digest.BYTES]), 0, 0, 0, 0);
 
   /** Builds, checks and opens the block of an immutable head, whose samples are held meanwhile. */
-  public BlockFacts build(ImmutableHead head) throws IOException, InterruptedException {
+  public BlockFacts build(Manifest manifest, ImmutableHead head)
+      throws IOException, InterruptedException {
     ImmutableHeadRange range = head.range();
     List<String> hints =
         switch (range.kind()) {
@@ -57,7 +59,10 @@ public record PartBuilder(
         };
     try (ChunkLease _ = head.hold()) {
       return added(
-          range.ulid(), compactor.build(range.ulid(), head, range.fromMs(), range.upToMs(), hints));
+          range.ulid(),
+          compactor
+              .by(manifest.writerOf(range.ulid()))
+              .build(range.ulid(), head, range.fromMs(), range.upToMs(), hints));
     }
   }
 
@@ -74,16 +79,27 @@ public record PartBuilder(
     }
     Piece piece = ordered.piece();
     return piece == null
-        ? merge(ordered.result(), parents, ordered.encoding())
+        ? merge(ordered.result(), parents, ordered.encoding(), ordered.writer())
         : piece(
-            ordered.result(), parents.getFirst(), piece.minMs(), piece.endMs(), ordered.encoding());
+            ordered.result(),
+            parents.getFirst(),
+            piece.minMs(),
+            piece.endMs(),
+            ordered.encoding(),
+            ordered.writer());
   }
 
   /** Rebuilds a certified block from its parents. */
   public BlockFacts rebuild(ManifestPart part) throws IOException, InterruptedException {
     return part.origin() == ManifestPart.Origin.SPLIT
-        ? piece(part.ulid(), part.parents().getFirst(), part.minMs(), part.endMs(), part.encoding())
-        : merge(part.ulid(), part.parents(), part.encoding());
+        ? piece(
+            part.ulid(),
+            part.parents().getFirst(),
+            part.minMs(),
+            part.endMs(),
+            part.encoding(),
+            part.writer())
+        : merge(part.ulid(), part.parents(), part.encoding(), part.writer());
   }
 
   /**
@@ -91,13 +107,16 @@ public record PartBuilder(
    * keeps the time range, and leaves out deleted samples, those outside the range, and unused
    * symbols. If no sample is left, no block is written and the facts are empty.
    */
-  public BlockFacts rewrite(Ulid name, BlockMeta foreign, BlockReader part, BlockEncoding encoding)
+  public BlockFacts rewrite(
+      Ulid name, BlockMeta foreign, BlockReader part, BlockEncoding encoding, WriterVersion writer)
       throws IOException, InterruptedException {
     Compactor.Source source = new Compactor.Source(foreign, part);
-    return added(name, writing(encoding).piece(name, source, foreign.minMs(), foreign.endMs()));
+    return added(
+        name, writing(encoding, writer).piece(name, source, foreign.minMs(), foreign.endMs()));
   }
 
-  private BlockFacts merge(Ulid result, List<Parent> parents, BlockEncoding encoding)
+  private BlockFacts merge(
+      Ulid result, List<Parent> parents, BlockEncoding encoding, WriterVersion writer)
       throws IOException, InterruptedException {
     List<Lease> leases = new ArrayList<>();
     try {
@@ -107,24 +126,31 @@ public record PartBuilder(
         Compactor.Source source = sourceOf(parent, leases.getLast());
         // Otherwise each child of a split would keep the label values of all its siblings.
         boolean isInherited = new PartDeletes(parent.carriedOut()).isInherited();
-        sources.add(isInherited ? source.withoutUnusedSymbols() : source);
+        sources.add(
+            isInherited && writer == WriterVersion.FIRST ? source.withoutUnusedSymbols() : source);
       }
-      return added(result, writing(encoding).compact(result, sources));
+      return added(result, writing(encoding, writer).compact(result, sources));
     } finally {
       leases.forEach(Lease::close);
     }
   }
 
   private BlockFacts piece(
-      Ulid result, Parent parent, long minMs, long endMs, BlockEncoding encoding)
+      Ulid result,
+      Parent parent,
+      long minMs,
+      long endMs,
+      BlockEncoding encoding,
+      WriterVersion writer)
       throws IOException, InterruptedException {
     try (Lease lease = acquire(parent)) {
-      return added(result, writing(encoding).piece(result, sourceOf(parent, lease), minMs, endMs));
+      return added(
+          result, writing(encoding, writer).piece(result, sourceOf(parent, lease), minMs, endMs));
     }
   }
 
-  private Compactor writing(BlockEncoding encoding) {
-    return compactor.writing(encoding, blockRangeMs.getAsLong());
+  private Compactor writing(BlockEncoding encoding, WriterVersion writer) {
+    return compactor.writing(encoding, blockRangeMs.getAsLong()).by(writer);
   }
 
   private Lease acquire(Parent parent) {

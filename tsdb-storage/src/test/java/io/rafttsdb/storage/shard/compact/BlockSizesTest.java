@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit;
@@ -28,6 +29,8 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The planners keep blocks within their limits, whatever blocks there are to begin with. A block is
@@ -115,7 +118,9 @@ class BlockSizesTest {
       accept(manifest.compact(name(), plan.sources()));
     } else {
       List<Ulid> pieces = Stream.generate(this::name).limit(plan.splitAtMs().size() + 1).toList();
-      accept(new BlockSplit(plan.sources().getFirst(), plan.splitAtMs(), pieces).orderIn(manifest));
+      accept(
+          new BlockSplit(plan.sources().getFirst(), plan.splitAtMs(), pieces)
+              .orderIn(manifest, WriterVersion.FIRST));
     }
     for (OrderedCompaction each : manifest.compactions()) {
       BlockSplit.Piece piece = each.piece();
@@ -153,6 +158,21 @@ class BlockSizesTest {
     if (limits.largestBytes() == Long.MAX_VALUE) {
       assertNoOverlaps();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"14, 5000000, true", "15, 1, false", "1, 5000001, false"})
+  void mergesHaveLimitsWithoutARetentionSize(long gibibytes, long series, boolean merges) {
+    BlockFacts facts =
+        new BlockFacts(new Digest(0, 0, 0, 0), gibibytes << 30, series, series, series);
+    for (int i = 0; i < 3; i++) {
+      accept(manifest.enter(name(), i * RANGE_MS, (i + 1) * RANGE_MS, facts));
+    }
+    BlockLimits limits = new BlockLimits(RANGE_MS, 2, DAY_MS, Long.MAX_VALUE);
+    assertThat(
+            CompactionPlanner.next(manifest, limits, ClusterVersions.KNOWN, _ -> 0, Set.of(), 0)
+                .isPresent())
+        .isEqualTo(merges);
   }
 
   private void assertNoOverlaps() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
@@ -52,7 +53,7 @@ final class ConversionPlannerTest {
       CompactionPlan plan = due.get();
       assertThat(names).as("blocks written").isLessThan(200);
       Ulid result = new Ulid(1, names++);
-      apply(manifest.compact(result, plan.sources(), DENSE));
+      apply(manifest.compact(result, plan.sources(), DENSE, WriterVersion.FIRST));
       apply(manifest.built(result, USUAL));
       if (plan.reason() == CompactionPlan.Reason.ENCODING) {
         converted.add(plan.minMs());
@@ -105,7 +106,9 @@ final class ConversionPlannerTest {
     add(0, 80, USUAL);
     add(80, 160, USUAL);
     Ulid result = new Ulid(2, 0);
-    apply(manifest.compact(result, next(Set.of()).orElseThrow().sources(), DENSE));
+    apply(
+        manifest.compact(
+            result, next(Set.of()).orElseThrow().sources(), DENSE, WriterVersion.FIRST));
     assertThat(next(Set.of())).isEmpty();
     assertThat(next(Set.of(result)).map(CompactionPlan::minMs)).contains(0L);
   }

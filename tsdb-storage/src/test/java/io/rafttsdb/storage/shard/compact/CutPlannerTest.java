@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
@@ -72,7 +73,8 @@ class CutPlannerTest {
   }
 
   private static Manifest waiting(Origin origin) {
-    return ((Accepted) Manifest.EMPTY.cut(new Ulid(1, 1), origin, 100, 200)).manifest();
+    return ((Accepted) Manifest.EMPTY.cut(new Ulid(1, 1), origin, 100, 200, WriterVersion.FIRST))
+        .manifest();
   }
 
   private static List<Long> dueStarts(Manifest manifest, long endMaxMs) {

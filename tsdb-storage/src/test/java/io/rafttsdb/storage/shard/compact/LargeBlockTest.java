@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.api.WriterVersion;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +8,6 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
-import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
@@ -69,7 +69,12 @@ final class LargeBlockTest {
     } finally {
       process.destroy();
     }
-    assertThat(Files.readAllLines(output)).contains("merge 0abb5c8b83d4b6d016074c60f90a287a0cfae044a67a5e966c74cd62d6eb1c41", "piece c1859af9413d0e242aa7b18852cffef4437241bc95348fde489387ed50013d87", "rewrite aa0dbac50800c38e4685f406809d4b48ae8cd478882177cd55c7167a9be4009e", "exact 6dec95334bd066a5080f4c49ea2d8910ab6d5e6c3332f72e7290807aef5cc7db");
+    assertThat(Files.readAllLines(output))
+        .contains(
+            "merge 0abb5c8b83d4b6d016074c60f90a287a0cfae044a67a5e966c74cd62d6eb1c41",
+            "piece c1859af9413d0e242aa7b18852cffef4437241bc95348fde489387ed50013d87",
+            "rewrite aa0dbac50800c38e4685f406809d4b48ae8cd478882177cd55c7167a9be4009e",
+            "exact 6dec95334bd066a5080f4c49ea2d8910ab6d5e6c3332f72e7290807aef5cc7db");
   }
 
   /** Writes and verifies blocks, and prints their checksums. */
@@ -90,7 +95,7 @@ final class LargeBlockTest {
         print("piece", dense.piece(new Ulid(1, 2), whole, 5_000, 25_000));
         Source rest = new Source(one.meta(), new Deleted(one, 10_000, 120_000));
         print("rewrite", xor.compact(new Ulid(1, 3), List.of(rest.withoutUnusedSymbols())));
-        print("exact", xor.withOnlyUsedSymbols().compact(new Ulid(1, 4), List.of(whole)));
+        print("exact", xor.by(WriterVersion.SECOND).compact(new Ulid(1, 4), List.of(whole)));
       }
     }
 
@@ -109,7 +114,7 @@ final class LargeBlockTest {
   @Test
   void exactlyTheUsedSymbolsAreLeftAndNoScratchFile() throws Exception {
     BlockReader part = new Deleted(new ShortLivedSeries(0, SERIES + 500), 3, 9_000);
-    Path path = build(part, compactor(Pace.UNBOUNDED).withOnlyUsedSymbols());
+    Path path = build(part, compactor(Pace.UNBOUNDED).by(WriterVersion.SECOND));
     assertThat(BlockFiles.list(path))
         .map(file -> String.valueOf(file.getFileName()))
         .containsExactly(Block.CHUNKS, Block.INDEX, Block.META, Block.TOMBSTONES);

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -40,7 +41,7 @@ class ManifestPlansTest {
 
   private Ulid cut(Origin origin, long minMs) {
     Ulid ulid = nextUlid();
-    accept(manifest.cut(ulid, origin, minMs, minMs + 20));
+    accept(manifest.cut(ulid, origin, minMs, minMs + 20, WriterVersion.FIRST));
     return ulid;
   }
 

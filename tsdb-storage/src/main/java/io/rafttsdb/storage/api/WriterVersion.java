@@ -1,0 +1,21 @@
+package io.rafttsdb.storage.api;
+
+/**
+ * The rules by which a block is written. Readers need not know them, but replicas must write the
+ * same bytes, so the manifest keeps the version of each order, and no version is ever removed.
+ */
+public enum WriterVersion {
+  /** May keep the labels of deleted series, and ends a dense chunk at every long gap. */
+  FIRST,
+
+  /** Keeps only the labels in use, and lets a dense chunk span the gaps that its source spans. */
+  SECOND;
+
+  /** For blocks that no other replica has to match. */
+  public static final WriterVersion NEWEST = SECOND;
+
+  /** For the blocks that a shard orders at this cluster version. */
+  public static WriterVersion at(int clusterVersion) {
+    return clusterVersion >= ClusterVersions.LONG_HISTORY ? SECOND : FIRST;
+  }
+}
