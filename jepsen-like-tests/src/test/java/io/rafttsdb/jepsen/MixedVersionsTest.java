@@ -12,6 +12,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -55,7 +57,8 @@ class MixedVersionsTest {
 
   @Test
   void underALeaderOfThisVersion() throws Exception {
-    run(NEWCOMER::equals);
+    // Without a founder of the release, the cluster version would rise above what that knows.
+    run(Set.of(NEWCOMER, "node2")::contains);
   }
 
   @Test
@@ -68,6 +71,22 @@ class MixedVersionsTest {
   @Nightly
   void replacesInADefaultClusterWithOneNodeOfTheRelease() throws Exception {
     replaceInDefaultCluster("node3"::equals);
+  }
+
+  @Test
+  void aNodeOfTheReleaseJoinsANewerClusterOnlyOnceUpgraded() throws Exception {
+    Cluster cluster = workshop.cluster(ground("node2"::equals), 1, "admin-api = true");
+    NodeProcess newcomer = workshop.stranger(cluster);
+    cluster.nodes().forEach(NodeProcess::start);
+    String add = "members?" + newcomer.asParameters();
+
+    assertThat(cluster.node(1).awaitReady().change("POST", add).body()).contains("older release");
+
+    newcomer.kill();
+    LinkedGround.install(newcomer, Path.of(CommandLineTest.launcher()));
+    newcomer.start();
+    change(cluster.node(1), add);
+    newcomer.awaitReady();
   }
 
   /** The only node of its version is replaced, and then leads while another one is. */
@@ -141,6 +160,8 @@ class MixedVersionsTest {
   private static void join(Cluster cluster, NodeProcess newcomer) {
     cluster.others(newcomer).forEach(NodeProcess::awaitReady);
     awaitShards(cluster.others(newcomer), List.of(0, 1));
+    lead(cluster.node(1), 0);
+    lead(cluster.node(1), 1);
     change(cluster.node(1), "members?" + newcomer.asParameters());
     newcomer.awaitReady();
   }

@@ -192,7 +192,7 @@ final class JoinJob {
   }
 
   private ChangeResult join(Member node)
-      throws NotLeader, Unavailable, Ended, InterruptedException {
+      throws IOException, NotLeader, Unavailable, Ended, InterruptedException {
     Membership now = replica.membership().present();
     if (goal.kind() == JoinGoal.Kind.ADD) {
       Optional<Refusal> refusal =
@@ -206,6 +206,7 @@ final class JoinJob {
     requirePredecessorStopped(node);
     step = "the node is starting";
     awaitRunning(node);
+    requireClusterVersion(node);
     if (!peers.isListening(goal.node().raft())) {
       return new ChangeResult.Refused(
           node.name()
@@ -217,6 +218,23 @@ final class JoinJob {
     awaitFollowed();
     String role = shards.members().isVoter(node) ? " is a voter" : " is a member";
     return new ChangeResult.Done(node.name() + role + (now.isVoter(node) ? "" : " now") + losses);
+  }
+
+  /** An older program would end at the first entry or snapshot that it can't read. */
+  private void requireClusterVersion(Member node) throws IOException, Ended, InterruptedException {
+    int known =
+        new ShardPeers(
+                peers.transport(), cluster.clusterId(), replica.shard(), cluster.foundersVersion())
+            .knownVersion(node);
+    int needed = shards.clusterVersion();
+    if (known < needed) {
+      throw new Ended(
+          new ChangeResult.Refused(
+              node.name()
+                  + " runs an older release, which does not know cluster version "
+                  + needed
+                  + "; upgrade it, and repeat the request"));
+    }
   }
 
   /** Has no time limit while the node answers, since a download may take hours. */
