@@ -6,11 +6,12 @@ import static io.rafttsdb.storage.BlockShard.ulid;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.fuzz.DenseChunks;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.DenseEncoder;
+import io.rafttsdb.storage.chunk.XorReader;
+import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -154,7 +155,11 @@ final class CleanedBlocksTest {
     List<Chunk> written = new ArrayList<>();
     DenseEncoder encoder = new DenseEncoder(0, writer, written::add);
     for (long startMs : List.of(0L, RANGE_MS)) {
-      encoder.add(DenseChunks.of(startMs, 10, i -> i).getFirst().samples());
+      XorWriter source = new XorWriter();
+      for (int i = 0; i < 10; i++) {
+        source.append(startMs + i, i);
+      }
+      encoder.add(new XorReader(source.toBytes(), 10));
     }
     encoder.flush();
     assertThat(written).hasSize(chunks);
