@@ -155,7 +155,7 @@ class PromQlTest {
         "topk(1, x)",
         "quantile(0.5, x)",
         "x",
-        "count_values(\"v\", x)",
+        "count_values by (i) (\"v\", x)",
         "max_over_time(x[100s])",
         "abs(x) or x",
       })

@@ -103,7 +103,8 @@ record PushedColumns(
     private void visitCall(Call call, Grid grid) {
       String name = call.function();
       Expr first = Expr.unwrap(call.arguments().getFirst());
-      if (addMapping(call, grid)) {
+      // A row can be read once, but histogram_quantiles evaluates its operand for each quantile.
+      if (name.equals("histogram_quantiles") || addMapping(call, grid)) {
         return;
       }
       if (name.equals("timestamp") && first instanceof VectorSelector selector) {
