@@ -124,7 +124,7 @@ public final class LeaderDuties {
   /** The first command that is due. ULIDs are drawn only for that one. */
   private Optional<LogCommand> next(Settings settings) throws InterruptedException {
     Manifest manifest = storage.manifest();
-    if (blocks.isMerging()) {
+    if (blocks.isMergingFirstTime()) {
       overdue.extend();
     }
     Set<Ulid> late = overdue.in(manifest);
@@ -281,7 +281,10 @@ public final class LeaderDuties {
 
     private static final Logger LOG = LoggerFactory.getLogger(OverdueCompactions.class);
 
-    /** Counted from when this node last worked on a merge, since one may take many hours. */
+    /**
+     * Counted from when this node last worked on a first attempt at a merge, since one may take
+     * many hours.
+     */
     static final Duration LIMIT = Duration.ofHours(1);
 
     private final LongSupplier nanoTime;
@@ -313,7 +316,7 @@ public final class LeaderDuties {
       for (Ulid each : ordered) {
         if (!overdue.contains(each) && !manifest.compaction(each).orElseThrow().isBuilt()) {
           LOG.warn(
-              "no majority has built block {}, and this node has not worked on it for {}: search the"
+              "no majority has built block {}, although this node ended its first attempt {} ago: search the"
                   + " nodes' logs for it; other compactions continue",
               each,
               LIMIT);

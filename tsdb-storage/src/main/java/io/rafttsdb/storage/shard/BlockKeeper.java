@@ -41,6 +41,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,7 +95,9 @@ public final class BlockKeeper {
   /** The blocks that a step is working on. */
   private final Set<Ulid> claimed = new HashSet<>();
 
-  private volatile boolean isMerging;
+  /** The block that the merging thread builds, or waits for its turn to build. */
+  private volatile @Nullable Ulid merging;
+
   private final Map<Ulid, Long> retryAtNanos = new ConcurrentHashMap<>();
 
   private final Set<Ulid> postponed = new HashSet<>();
@@ -160,11 +163,11 @@ public final class BlockKeeper {
   /** Builds or checks one block that is made of others. */
   public boolean mergeStep() throws InterruptedException {
     Set<Need> needs = EnumSet.of(Need.MERGE, Need.REBUILD);
-    isMerging = next(needs).isPresent();
+    merging = next(needs).map(Task::ulid).orElse(null);
     try {
-      return isMerging && runInTurn(needs, Kind.MERGE);
+      return isMerging() && runInTurn(needs, Kind.MERGE);
     } finally {
-      isMerging = false;
+      merging = null;
     }
   }
 
@@ -178,7 +181,9 @@ public final class BlockKeeper {
     }
     Set<Need> needs = EnumSet.of(Need.REBUILD);
     Optional<Permit> permit =
-        isMerging && next(needs).isPresent() ? background.tryBegin(Kind.REBUILD) : Optional.empty();
+        isMerging() && next(needs).isPresent()
+            ? background.tryBegin(Kind.REBUILD)
+            : Optional.empty();
     if (permit.isEmpty()) {
       return false;
     }
@@ -189,7 +194,13 @@ public final class BlockKeeper {
 
   /** Whether a merge runs, or waits for those of other shards. Any thread. */
   public boolean isMerging() {
-    return isMerging;
+    return merging != null;
+  }
+
+  /** The same, but not for a merge that has failed before. Any thread. */
+  public boolean isMergingFirstTime() {
+    Ulid block = merging;
+    return block != null && !retryAtNanos.containsKey(block);
   }
 
   /** Chooses the task after the wait, during which the manifest and the free space change. */

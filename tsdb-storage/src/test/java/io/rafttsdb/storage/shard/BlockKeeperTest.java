@@ -15,6 +15,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
+import io.rafttsdb.storage.block.TombstoneFile;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -376,7 +377,7 @@ class BlockKeeperTest {
     try (Permit _ = background.begin(Kind.MERGE)) {
       queued = start(keeper::mergeStep);
       await().until(() -> background.waiting(Kind.MERGE) == 1);
-      assertThat(keeper.isMerging()).isTrue();
+      assertThat(keeper.isMergingFirstTime()).isTrue();
       assertThat(keeper.repairStep()).isFalse();
       assertThat(tsdb.built(merged, facts)).isInstanceOf(ManifestChange.Accepted.class);
       tsdb.publish(1004);
@@ -414,7 +415,7 @@ class BlockKeeperTest {
     assertThat(scrubber.demand()).isInfinite();
     assertThat(scrubber.step()).isFalse();
     assertThat(scrubber.demand()).isEqualTo((double) bytes / BlockScrubber.ROUND.toSeconds());
-    assertThat(scrubber.readBytes.sum()).isEqualTo(bytes);
+    assertThat(scrubber.readBytes.sum()).isEqualTo(bytes + TombstoneFile.EMPTY_BYTES);
   }
 
   @ParameterizedTest
