@@ -153,7 +153,11 @@ public final class IndexVerifier {
     for (long i = 0; i < count; i++) {
       long offset = table.position();
       byte[] previousName = entry.name;
+      long previousList = entry.postings;
       entry.read(table);
+      if (entry.postings <= previousList) {
+        throw corrupt(offset, "postings after offset " + previousList, "some at " + entry.postings);
+      }
       boolean isNewName = !Arrays.equals(entry.name, previousName);
       if (isNewName) {
         name = names.findNext(entry.name);

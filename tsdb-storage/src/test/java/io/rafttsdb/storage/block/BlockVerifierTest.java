@@ -57,8 +57,7 @@ class BlockVerifierTest {
     BlockMeta meta = BlockVerifier.verify(block, read::addAndGet);
     assertThat(meta).isEqualTo(BlockMeta.read(block.resolve("meta.json")));
     assertThat(read.get())
-        .isGreaterThan(
-            Files.size(block.resolve("index")) + Files.size(block.resolve("chunks/000001")));
+        .isEqualTo(Files.size(block.resolve("index")) + Files.size(block.resolve("chunks/000001")));
   }
 
   @SeededTest(6)
