@@ -56,7 +56,7 @@ final class HeapSharesTest {
                           && Objects.requireNonNull(each.storage().settings()).ingest().shards()
                               == 2));
       assertThat(nodes.get(0, "/api/v1/cluster/status").body())
-          .containsPattern("\"scrubbedMs\":[1-9]");
+          .containsPattern("\"scrubbedMs\" : [1-9]");
 
       double before = metric(nodes, "read_memory_bytes_max");
       SampleBatch.Builder batch =

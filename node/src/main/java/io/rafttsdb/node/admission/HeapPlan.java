@@ -4,8 +4,8 @@ import io.rafttsdb.storage.api.BackgroundWork;
 
 /**
  * How the Java heap is divided: two Heads, since a follower that receives a snapshot holds its old
- * one too; a part for writes, the log and the JVM; background jobs and cached tombstones; exemplars
- * and metadata; and the rest for reads.
+ * one too; a part for writes, the log and the JVM; background jobs; exemplars and metadata; and the
+ * rest for reads.
  *
  * <p>All reads share one {@link MemoryPool}, because limits per query don't keep a node alive: one
  * query of 3,000 series and 10,900 steps took 1 GiB, running out of memory ends the process, and
@@ -55,8 +55,6 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   /** The most that is kept free for background jobs that are not running. */
   private static final int IDLE_JOBS_SHARE = 16;
 
-  private static final int TOMBSTONES_SHARE = 64;
-
   public static HeapPlan ofThisProcess(long headBytesMax) {
     return new HeapPlan(Runtime.getRuntime().maxMemory(), headBytesMax);
   }
@@ -94,11 +92,6 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
     return backgroundJobs() * BackgroundWork.JOB_BYTES;
   }
 
-  /** The limit of the cached tombstones of all blocks. */
-  public long tombstoneBytesMax() {
-    return heapBytes / TOMBSTONES_SHARE;
-  }
-
   /**
    * Leaves room for the Heads to reach their limit, or to double during an install. A small heap
    * lends reads a part of the background's share while no job needs it.
@@ -109,7 +102,7 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   public long readBytesMax(long headBytes, long attachmentBytes, long jobBytes) {
     long jobs = Math.max(jobBytes, Math.min(backgroundBytesMax(), heapBytes / IDLE_JOBS_SHARE));
     long heads = Math.max(headBytesMax, 2 * Math.min(headBytes, headBytesMax));
-    long kept = heads + attachmentBytes + jobs + tombstoneBytesMax();
+    long kept = heads + attachmentBytes + jobs;
     long left = heapBytes - heapBytes / COLLECTOR_SHARE - othersBytes() - kept;
     return Math.max(left, heapBytes / READS_SHARE_MIN);
   }

@@ -31,8 +31,8 @@ final class HeapPlanTest {
   @Test
   void readsGetTheMemoryThatHeadsDoNotUse() {
     HeapPlan plan = new HeapPlan(4096 * MIB, 1536 * MIB);
-    assertThat(plan.readBytesMax(100 * MIB, 0, 0)).isEqualTo(1360 * MIB);
-    assertThat(plan.readBytesMax(1000 * MIB, 0, 0)).isEqualTo(896 * MIB);
+    assertThat(plan.readBytesMax(100 * MIB, 0, 0)).isEqualTo(1424 * MIB);
+    assertThat(plan.readBytesMax(1000 * MIB, 0, 0)).isEqualTo(960 * MIB);
     assertThat(plan.readBytesMax(9000 * MIB, 0, 0)).isEqualTo(256 * MIB);
   }
 
@@ -64,15 +64,15 @@ final class HeapPlanTest {
     HeapPlan plan = new HeapPlan(heap, HeapPlan.headBytesMaxOf(heap));
     assertThat(plan.backgroundJobs()).isEqualTo(jobs);
     long background = plan.backgroundBytesMax();
-    long kept = plan.headBytesMax() + plan.othersBytes() + plan.tombstoneBytesMax();
+    long kept = plan.headBytesMax() + plan.othersBytes();
     assertThat(kept + background + plan.readBytesMax(0, 0, background)).isLessThan(heap);
   }
 
   @Test
   void aSmallHeapLendsReadsWhatNoJobUses() {
     HeapPlan plan = new HeapPlan(128 * MIB, 32 * MIB);
-    assertThat(plan.readBytesMax(0, 0, 0)).isEqualTo(38 * MIB);
-    assertThat(plan.readBytesMax(0, 0, 32 * MIB)).isEqualTo(14 * MIB);
+    assertThat(plan.readBytesMax(0, 0, 0)).isEqualTo(40 * MIB);
+    assertThat(plan.readBytesMax(0, 0, 32 * MIB)).isEqualTo(16 * MIB);
   }
 
   @ParameterizedTest
@@ -81,7 +81,7 @@ final class HeapPlanTest {
     long heap = (long) ((3.4 * headMiB + 0.8 * 1024) * MIB);
     HeapPlan plan = new HeapPlan(heap, HeapPlan.headBytesMaxOf(heap));
     long limit = headMiB * MIB * 10 / 7;
-    long background = plan.backgroundBytesMax() + plan.tombstoneBytesMax();
+    long background = plan.backgroundBytesMax();
     assertThat(plan.headBytesMax()).isGreaterThan(limit);
     assertThat(2 * limit + plan.othersBytes() + background + 80 * MIB).isLessThan(heap / 8 * 7);
   }
