@@ -1,6 +1,5 @@
 package io.rafttsdb.command;
 
-import io.rafttsdb.storage.manifest.SparedBlocks;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,6 +22,7 @@ import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Expiry;
 import io.rafttsdb.storage.manifest.RetentionStep;
+import io.rafttsdb.storage.manifest.SparedBlocks;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.Exemplar;
@@ -559,12 +559,15 @@ class CommandCodecTest {
     assertThat(CommandCodec.decode(entry)).isInstanceOf(LogCommand.Malformed.class);
   }
 
-  @Test void sparedBlocksHaveAFixedForm() throws UnknownFormat {
-LogCommand command = new LogCommand.Spare(new SparedBlocks(7, List.of(new Ulid(2, 3))));
-byte[] entry = {1, 20, 7, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3};
-assertThat(CommandCodec.encode(command)).isEqualTo(entry); assertThat(CommandCodec.decode(entry)).isEqualTo(command); }
+  @Test
+  void sparedBlocksHaveAFixedForm() throws UnknownFormat {
+    LogCommand command = new LogCommand.Spare(new SparedBlocks(7, List.of(new Ulid(2, 3))));
+    byte[] entry = {1, 20, 7, 1, 2, 0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0};
+    assertThat(CommandCodec.encode(command)).isEqualTo(entry);
+    assertThat(CommandCodec.decode(entry)).isEqualTo(command);
+  }
 
-@Test
+  @Test
   void aStepOfTheClustersRetentionHasAFixedForm() throws UnknownFormat {
     LogCommand command = new LogCommand.Retain(new RetentionStep(new Beginning.Step(1, 3), 2));
     byte[] entry = {1, 19, 2, 6, 4};

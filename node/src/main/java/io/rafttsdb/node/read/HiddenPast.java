@@ -34,8 +34,8 @@ final class HiddenPast {
 
   private Selection narrowed(Selection asked) {
     return asked.maxMs() < upToMs
-        ? new Selection(NO_SERIES, upToMs, upToMs)
-        : new Selection(asked.matchers(), Math.max(asked.minMs(), upToMs), asked.maxMs());
+        ? asked.withMatchers(NO_SERIES).withRange(upToMs, upToMs)
+        : asked.withRange(Math.max(asked.minMs(), upToMs), asked.maxMs());
   }
 
   /**

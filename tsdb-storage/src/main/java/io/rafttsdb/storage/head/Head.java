@@ -279,7 +279,7 @@ public final class Head implements Closeable {
       liveCount += contents.table.isLive(ref) ? 1 : 0;
       SeriesPage page = contents.table.page(ref);
       long newestMs = page == null ? Long.MIN_VALUE : page.newestMs(ref);
-      if (minMs <= newestMs) {
+      if (minMs <= newestMs && maxMs >= contents.immutableHeads.floorMs()) {
         inOrder.add(ref, minMs, Math.min(maxMs, newestMs));
       }
     }
