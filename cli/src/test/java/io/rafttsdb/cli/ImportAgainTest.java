@@ -157,6 +157,18 @@ final class ImportAgainTest {
   }
 
   @Test
+  void oneShardMayImportMoreThanItsShareButNotMoreThanAllHaveLeft() throws Exception {
+    cluster.close();
+    cluster = new ImportCluster(Files.createDirectory(directory.resolve("two")), 1, "shards = 2");
+    cluster.ran("settings", "retention_size=24KB");
+    cluster.ran("import", noise("first", 0, 2));
+    for (String metric : List.of("a", "b", "c")) {
+      assertThat(cluster.failed("import", noise(metric, 0, 2))).contains("retention_size");
+    }
+    assertThat(cluster.values("first")).hasSize(2000);
+  }
+
+  @Test
   void nothingIsImportedThatWouldMakeRetentionDropBlocks() throws Exception {
     cluster.ran("settings", "retention_size=24KB");
     String first = noise("first", 0, 2);

@@ -233,6 +233,8 @@ public final class Node implements AutoCloseable {
             (security == null ? "http://" : "https://") + config.self().http(),
             config.alertmanagers(),
             tracker);
+    UlidSource names = new UlidSource(clock, random, clockGauge::isTrusted);
+    this.retention = new RetentionLoop(table, transport, names::trustedNowMs);
     this.shardJobs = new ShardJobs(table, transport, monitor::answering);
     Backups localBackups =
         new Backups(directory.path(), table, shardJobs, peers, disk, clock, shares.background());
@@ -242,6 +244,7 @@ public final class Node implements AutoCloseable {
             localBackups,
             shardJobs,
             peers,
+            retention::freeBytes,
             directory.path(),
             clock,
             disk,
@@ -259,8 +262,7 @@ public final class Node implements AutoCloseable {
             store,
             peers,
             new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts));
-    UlidSource names = new UlidSource(clock, random, clockGauge::isTrusted);
-    this.retention = new RetentionLoop(table, transport, names::trustedNowMs);
+
     this.replicaReports = new ReplicaReports(table, disk, head, config.zone());
     this.metrics = metrics();
 

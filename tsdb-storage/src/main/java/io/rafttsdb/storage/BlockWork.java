@@ -51,6 +51,7 @@ public final class BlockWork {
   private final TombstoneCounts tombstones;
   private final DeleteScan deletes;
   private final SplitHistory splits = new SplitHistory();
+  private volatile long clusterFreeBytes;
 
   BlockWork(ShardDirectory directory) {
     this.directory = directory;
@@ -88,6 +89,11 @@ public final class BlockWork {
   /** Whether a merge runs here, or waits for those of other shards. Any thread. */
   public boolean isMerging() {
     return directory.keeper.isMerging();
+  }
+
+  /** The same, but not for a merge that has failed before. Any thread. */
+  public boolean isMergingFirstTime() {
+    return directory.keeper.isMergingFirstTime();
   }
 
   /**
@@ -328,7 +334,20 @@ public final class BlockWork {
   }
 
   private BlockLimits limitsOf(Settings settings) {
-    return BlockLimits.of(settings, directory.policy().shards());
+    int shards = directory.policy().shards();
+    BlockLimits limits = BlockLimits.of(settings, shards);
+    return isRetentionShared()
+        ? limits.retaining(
+            state.manifest().share(BlockFacts::sizeBytes) + clusterFreeBytes / shards)
+        : limits;
+  }
+
+  /**
+   * What all shards leave of the retention size. Optional rewrites may take this shard's share of
+   * it. Any thread.
+   */
+  public void noteClusterFreeBytes(long bytes) {
+    clusterFreeBytes = bytes;
   }
 
   /**

@@ -79,6 +79,7 @@ public final class BackupEndpoints {
       Backups backups,
       ShardJobs jobs,
       PeerClient peers,
+      ClusterRoom room,
       Path data,
       InstantSource clock,
       DiskGauge disk,
@@ -87,7 +88,7 @@ public final class BackupEndpoints {
       throws IOException {
     this.backups = backups;
     this.uploads = new Uploads(data);
-    this.imports = new Imports(table, jobs, uploads, peers, clock);
+    this.imports = new Imports(table, jobs, uploads, peers, room, clock);
     this.disk = disk;
     this.admin = new AdminApi(table, isOpen);
     this.backupApi = new AdminApi(table, isOpen || allowsBackups);

@@ -55,11 +55,16 @@ final class Imports {
   private final Semaphore exclusive = new Semaphore(1);
 
   Imports(
-      ShardTable table, ShardJobs jobs, Uploads uploads, PeerClient peers, InstantSource clock) {
+      ShardTable table,
+      ShardJobs jobs,
+      Uploads uploads,
+      PeerClient peers,
+      ClusterRoom room,
+      InstantSource clock) {
     this.jobs = jobs;
     this.uploads = uploads;
     this.commands = new ShardCommands(table, peers);
-    this.local = new ShardImport(peers, commands, commands::stage, clock);
+    this.local = new ShardImport(peers, commands, commands::stage, room, clock);
     this.majority = new BlockMajority(peers, commands::stage);
   }
 

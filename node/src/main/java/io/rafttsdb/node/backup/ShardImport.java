@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +42,7 @@ final class ShardImport {
   private final PeerClient peers;
   private final ShardCommands commands;
   private final Stager stager;
+  private final ClusterRoom room;
   private final InstantSource clock;
 
   /** One block at a time, whichever node was asked for it, which bounds the memory. */
@@ -53,10 +55,16 @@ final class ShardImport {
         throws IOException, InterruptedException;
   }
 
-  ShardImport(PeerClient peers, ShardCommands commands, Stager stager, InstantSource clock) {
+  ShardImport(
+      PeerClient peers,
+      ShardCommands commands,
+      Stager stager,
+      ClusterRoom room,
+      InstantSource clock) {
     this.peers = peers;
     this.commands = commands;
     this.stager = stager;
+    this.room = room;
     this.clock = clock;
   }
 
@@ -105,6 +113,8 @@ final class ShardImport {
       throws BackupFailure, IOException, InterruptedException {
     Map<LocalShard, Staged> stagedByShard = new LinkedHashMap<>();
     List<Integer> targets = foreign.shards();
+    OptionalLong sharedBytes = checksSize ? sharedBytes(shards) : OptionalLong.empty();
+    long stagedBytes = 0;
     try {
       for (int position : targets) {
         LocalShard shard = shards.get(position);
@@ -116,7 +126,12 @@ final class ShardImport {
         Staged staged = foreign.stage(position, shard.replica()::newUlid);
         List<Ulid> lost = foreign.notCompared(position);
         requireLost(shard.replica(), lost);
-        if (checksSize && !staged.pieces().isEmpty() && !foreign.fits(position, staged.pieces())) {
+        stagedBytes += staged.pieces().stream().mapToLong(piece -> piece.facts().sizeBytes()).sum();
+        boolean fits =
+            sharedBytes.isPresent()
+                ? stagedBytes <= sharedBytes.getAsLong()
+                : foreign.fits(position, staged.pieces());
+        if (checksSize && !staged.pieces().isEmpty() && !fits) {
           throw new BackupFailure(
               Kind.REFUSED,
               "with this block, shard "
@@ -133,6 +148,25 @@ final class ShardImport {
         foreign.release();
       }
     }
+  }
+
+  /**
+   * Where all shards have one limit, the part of its rest that these may take while other nodes
+   * import too.
+   */
+  private OptionalLong sharedBytes(List<LocalShard> shards)
+      throws BackupFailure, InterruptedException {
+    if (shards.stream().noneMatch(shard -> shard.replica().retention().sharesSizeLimit())) {
+      return OptionalLong.empty();
+    }
+    long freeBytes =
+        room.freeBytes()
+            .orElseThrow(() ->
+                new BackupFailure(
+                    Kind.NOT_NOW,
+                    "retention_size can't be checked, because a shard does not answer; try again"));
+    return OptionalLong.of(
+        shards.stream().mapToLong(shard -> freeBytes / shard.piece().count()).sum());
   }
 
   /** A block that another node has may hold other values, which would hide the imported ones. */

@@ -108,6 +108,24 @@ public final class RetentionLoop implements AutoCloseable {
     }
   }
 
+  /**
+   * What the blocks of all shards leave of the retention size; empty unless all answer. Any thread.
+   */
+  public OptionalLong freeBytes() throws InterruptedException {
+    ShardMap map = locator.table.current();
+    Settings settings = locator.table.settings();
+    try {
+      List<ShardHistory> shards = survey(map, Consistency.LINEARIZABLE);
+      return settings == null || shards.size() < map.routes().shards().size()
+          ? OptionalLong.empty()
+          : OptionalLong.of(
+              new ClusterRetention(shards, settings.blockRangeMs(), OptionalLong.empty())
+                  .freeBytes());
+    } catch (ApiError e) {
+      return OptionalLong.empty();
+    }
+  }
+
   /** Of the shards that answer in time. It reads as rules do, so that queries can't hold it up. */
   private List<ShardHistory> survey(ShardMap map, Consistency consistency)
       throws ApiError, InterruptedException {

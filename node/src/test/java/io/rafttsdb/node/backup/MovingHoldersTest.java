@@ -35,6 +35,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -114,7 +115,8 @@ final class MovingHoldersTest {
           }
           moved.await();
         };
-    ShardImport work = new ShardImport(peers, commands, stager, InstantSource.system());
+    ShardImport work =
+        new ShardImport(peers, commands, stager, OptionalLong::empty, InstantSource.system());
     LocalShard shard = shardOn(importer);
     Ulid source = BackupDescription.read(backup).blocks().getFirst().ulid();
     BlockLabels labels = BlockLabels.of(Map.of(), Map.of("origin", "imported"));
@@ -236,7 +238,8 @@ final class MovingHoldersTest {
       throws Exception {
     PeerClient peers = new PeerClient(transport);
     ShardCommands commands = new ShardCommands(tableOf(node), peers);
-    return new ShardImport(peers, commands, commands::stage, InstantSource.system())
+    return new ShardImport(
+            peers, commands, commands::stage, OptionalLong::empty, InstantSource.system())
         .run(List.of(shardOn(node)), Ulid.parse("" + source.getFileName()), source, labels, false)
         .result();
   }

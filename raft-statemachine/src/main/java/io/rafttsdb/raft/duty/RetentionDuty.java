@@ -61,13 +61,22 @@ public final class RetentionDuty {
     return due.expired().stream().limit(DROPS_MAX).toList();
   }
 
+  /** Whether there is a retention size, and it applies to all shards together. */
+  public boolean sharesSizeLimit() {
+    Settings settings = storage.settings();
+    return settings != null
+        && settings.retentionBytes() != Settings.UNLIMITED
+        && storage.blocks().isRetentionShared();
+  }
+
   /** Whether this node leads a shard that follows the cluster's plans. */
   public boolean isOnSharedDuty() {
     return quorum.leads() && !storage.isSealedOrReleased() && storage.blocks().isRetentionShared();
   }
 
-  /** Tells the operator what a plan waits for. */
+  /** Tells the operator what a plan waits for, and the shard how much room it leaves. */
   public void report(ClusterRetention plan) {
+    storage.blocks().noteClusterFreeBytes(plan.freeBytes());
     plan.heldBackBy().ifPresent(newest -> warnOfFuture(newest.ulid(), newest.endMs()));
     isHeldBack = plan.heldBackBy().isPresent();
     Manifest manifest = storage.manifest();

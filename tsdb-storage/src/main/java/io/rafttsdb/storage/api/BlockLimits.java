@@ -11,8 +11,10 @@ import java.util.List;
  * @param longestMs a tenth of the retention time and at most 31 days, but at least one block range
  * @param largestBytes a tenth of the shard's share of the retention size, or {@link
  *     Settings#UNLIMITED}
+ * @param retainedBytes up to this total size of its blocks, the shard makes retention drop nothing
  */
-public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, long largestBytes) {
+public record BlockLimits(
+    long blockRangeMs, int rangeFactor, long longestMs, long largestBytes, long retainedBytes) {
 
   /** As in Prometheus: 31 days. */
   public static final long LONGEST_MS = 31L * 24 * 60 * 60 * 1000;
@@ -35,6 +37,20 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
     }
   }
 
+  /** For a shard that may fill its share of the retention size. */
+  public BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, long largestBytes) {
+    this(
+        blockRangeMs,
+        rangeFactor,
+        longestMs,
+        largestBytes,
+        (long) ((double) largestBytes * RETENTION_DIVISOR));
+  }
+
+  public BlockLimits retaining(long bytes) {
+    return new BlockLimits(blockRangeMs, rangeFactor, longestMs, largestBytes, bytes);
+  }
+
   /** The limits in each of the given number of shards, which share the retention size evenly. */
   public static BlockLimits of(Settings settings, int shards) {
     long longestMs = Math.min(LONGEST_MS, settings.retentionMs() / RETENTION_DIVISOR);
@@ -46,10 +62,9 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
         bytes == Settings.UNLIMITED ? bytes : bytes / shards / RETENTION_DIVISOR);
   }
 
-  /** Whether blocks of this total size are sure to fit the shard's share of the retention size. */
+  /** Whether blocks of this total size are sure to fit the retention size. */
   public boolean retains(double totalBytes) {
-    return largestBytes == Settings.UNLIMITED
-        || totalBytes <= (double) largestBytes * RETENTION_DIVISOR;
+    return largestBytes == Settings.UNLIMITED || totalBytes <= (double) retainedBytes;
   }
 
   /** The lengths that compaction aims at, ascending from the block range. */

@@ -43,6 +43,7 @@ public final class ClusterRetention {
   /** Without those that a step has already given up. */
   private final List<Span> newestFirst = new ArrayList<>();
 
+  private final long freeBytes;
   private final long upToMs;
   private final long splitAtMs;
   private final Optional<Span> heldBackBy;
@@ -66,6 +67,7 @@ public final class ClusterRetention {
       newestFirst.addAll(left);
     }
     newestFirst.sort(Comparator.comparingLong(Span::endMs).reversed());
+    this.freeBytes = limitBytes - newestFirst.stream().mapToLong(Span::sizeBytes).sum();
     long bySizeMs = fitsFromMs(limitBytes);
 
     boolean isDue = trustedNowMs.isPresent() && Math.max(byTimeMs, bySizeMs) != NEVER;
@@ -167,6 +169,11 @@ public final class ClusterRetention {
       }
       boundaries.addFirst(boundary * rangeMs);
     }
+  }
+
+  /** What the blocks leave of the retention size; negative if they exceed it. */
+  public long freeBytes() {
+    return freeBytes;
   }
 
   /** The newest block, if nothing is deleted because it ends in the future. */

@@ -1,0 +1,11 @@
+package io.rafttsdb.node.backup;
+
+import java.util.OptionalLong;
+
+/** What the blocks of all shards leave of the retention size. */
+@FunctionalInterface
+public interface ClusterRoom {
+
+  /** Empty if a shard does not answer. */
+  OptionalLong freeBytes() throws InterruptedException;
+}
