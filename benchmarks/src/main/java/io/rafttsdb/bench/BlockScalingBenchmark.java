@@ -29,6 +29,10 @@ final class BlockScalingBenchmark {
 
   private static final int RATIO_MAX = 13;
   private static final int SERIES_PER_RANGE = 10_000;
+
+  /** The Head frees the series that were cut off in small steps, one with each entry. */
+  private static final int ENTRIES_PER_RANGE = 500;
+
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
   private static final Settings SETTINGS =
       new Settings(
@@ -121,6 +125,9 @@ final class BlockScalingBenchmark {
       publish();
       if (shard.cut()) {
         long _ = shard.build();
+      }
+      for (int entry = 0; entry < ENTRIES_PER_RANGE; entry++) {
+        publish();
       }
     }
     List<Ulid> blocks = blocks();
