@@ -377,7 +377,7 @@ public final class Shard implements ShardReader, Closeable {
       head.delete(List.of(), Long.MIN_VALUE, upToMs - 1);
     }
     // Up to the time of the step, since reads have hidden the imports that it spares.
-return applySampleChange(change, Long.MIN_VALUE, step.step().upToMs() - 1);
+    return applySampleChange(change, Long.MIN_VALUE, step.step().upToMs() - 1);
   }
 
   /** Retires deletes from blocks that they do not match, which changes no sample. */

@@ -39,7 +39,8 @@ final class CommonBeginning {
       Consumer<ShardAnswer<T>> receiver) {
     Deque<ShardAnswer<ReadFrom.Result<T>>> held = new ArrayDeque<>();
     // Labels are not exact in time anyway, and all shards' lists take many times their union.
-    ShardOperation<T> lookup = operation instanceof FindFirst<T> first ? first.lookup() : operation; boolean isHeld = !(lookup instanceof FindLabels);
+    ShardOperation<T> lookup = operation instanceof FindFirst<T> first ? first.lookup() : operation;
+    boolean isHeld = !(lookup instanceof FindLabels);
     try {
       long fromMs;
       do {

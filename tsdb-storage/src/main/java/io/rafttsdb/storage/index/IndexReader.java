@@ -147,10 +147,7 @@ public final class IndexReader {
     PostingsList list = new PostingsList(from, toc, position);
     budget.charge(Refs.bytesOf(list.remaining()));
     budget.work(list.remaining());
-    long[] ids = new long[list.remaining()];
-    for (int i = 0; i < ids.length; i++) {
-      ids[i] = list.next();
-    }
+    long[] ids = list.rest();
     return new Refs(ids, ids.length);
   }
 

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.index;
 
 import io.rafttsdb.storage.file.CorruptFile;
+import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.index.IndexFormat.Toc;
@@ -11,6 +12,8 @@ public final class PostingsList {
 
   /** Small, because each list gets a window, and a label with many values has short lists. */
   private static final int WINDOW_BYTES = 512;
+
+  private static final int RUN_IDS = 256;
 
   private final FileScanner in;
   private int remaining;
@@ -43,11 +46,40 @@ public final class PostingsList {
     return remaining;
   }
 
-  public long next() throws IOException {
-    long id = in.uint32();
-    if (id <= previous) {
-      throw in.corrupt("ascending series ids", id + " after " + previous);
+  /** All that remain, several times as fast as one by one. */
+  long[] rest() throws IOException {
+    long[] ids = new long[remaining];
+    int at = 0;
+    byte[] run = new byte[remaining > RUN_IDS ? RUN_IDS * Integer.BYTES : 0];
+    for (; remaining > RUN_IDS; remaining -= RUN_IDS, at += RUN_IDS) {
+      in.bytes(run, 0, run.length);
+      decode(run, ids, at);
     }
+    while (remaining > 0) {
+      ids[at++] = next();
+    }
+    return ids;
+  }
+
+  private void decode(byte[] run, long[] ids, int at) throws CorruptFile {
+    long last = previous;
+    for (int i = 0; i < RUN_IDS; i++) {
+      last =
+          ascending(last, Integer.toUnsignedLong((int) FileBytes.INT.get(run, i * Integer.BYTES)));
+      ids[at + i] = last;
+    }
+    previous = last;
+  }
+
+  private long ascending(long before, long id) throws CorruptFile {
+    if (id <= before) {
+      throw in.corrupt("ascending series ids", id + " after " + before);
+    }
+    return id;
+  }
+
+  public long next() throws IOException {
+    long id = ascending(previous, in.uint32());
     previous = id;
     if (--remaining == 0) {
       in.checkChecksum("postings");

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.model;
 
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The distinct label names or values that a lookup has found, charged as they are added. */
 public class ChargedStrings {
+
+  private static final long EMPTY_BYTES = bytesOf("");
 
   /**
    * In order of arrival. An index hands them on sorted, and then neither set nor sort is needed.
@@ -21,6 +24,9 @@ public class ChargedStrings {
   private final BudgetScope budget;
 
   private final int limit;
+
+  /** Strings of one byte a character sort bytewise in their own order, which is much faster. */
+  private boolean areLatin = true;
 
   /** Once enough strings are known, none after this one is among the first. */
   private @Nullable String last;
@@ -42,23 +48,28 @@ public class ChargedStrings {
   }
 
   private boolean contains(String text) {
+    return !isAfterAll(text) && distinct().contains(text);
+  }
+
+  private boolean isAfterAll(String text) {
+    return distinct == null
+        && (found.isEmpty() || Bytewise.ORDER.compare(found.getLast(), text) < 0);
+  }
+
+  private Set<String> distinct() {
     if (distinct == null) {
-      if (found.isEmpty() || Bytewise.ORDER.compare(found.getLast(), text) < 0) {
-        return false;
-      }
       distinct = new HashSet<>(found);
     }
-    return distinct.contains(text);
+    return distinct;
   }
 
   public void add(String text) {
     budget.work(1);
-    if (needs(text)) {
-      budget.charge(bytesOf(text));
+    if (!isBeyondLimit(text) && (isAfterAll(text) || distinct().add(text))) {
+      long bytes = bytesOf(text);
+      budget.charge(bytes);
+      areLatin &= bytes == EMPTY_BYTES + text.length();
       found.add(text);
-      if (distinct != null) {
-        distinct.add(text);
-      }
       if (found.size() == (last == null ? limit : 2L * limit)) {
         keepFirst();
         last = found.getLast();
@@ -72,7 +83,7 @@ public class ChargedStrings {
 
   private void keepFirst() {
     if (distinct != null) {
-      found.sort(budget.counting(Bytewise.ORDER));
+      found.sort(budget.counting(areLatin ? Comparator.<String>naturalOrder() : Bytewise.ORDER));
       distinct = null;
     }
     while (found.size() > limit) {
