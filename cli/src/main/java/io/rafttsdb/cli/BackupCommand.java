@@ -96,7 +96,7 @@ final class BackupCommand implements Callable<Integer> {
   }
 
   /** Has a node make a backup on its own disk, and returns its answer. */
-  private static JsonObject snapshot(
+  static JsonObject snapshot(
       ClusterOptions cluster, URI node, boolean skipHead, boolean isTemporary)
       throws IOException, InterruptedException {
     Request request = cluster.request("POST", SNAPSHOT).to(node).with("skip_head", skipHead);
@@ -312,46 +312,6 @@ final class BackupCommand implements Callable<Integer> {
             Pause.of(PAUSE);
           }
         }
-      }
-    }
-  }
-
-  @Command(
-      name = "snapshot",
-      description = {
-        "Makes a backup of the cluster on the node given by --url and prints its name, a"
-            + " directory under backups/ in that node's data directory. Needs a user with the"
-            + " role admin or, without users, backup.api = true (backups only) or"
-            + " admin-api = true (--web.enable-admin-api). See also restore."
-      },
-      footer = "  raft-tsdb snapshot --url http://b1:9090")
-  static final class Snapshot implements Callable<Integer> {
-
-    @Option(
-        names = "--skip-head",
-        description =
-            "Leave out samples that are not in blocks yet. This is fast, since blocks are"
-                + " only linked.")
-    private boolean skipHead;
-
-    @Mixin private ClusterOptions cluster;
-
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-      try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-        JsonObject made = snapshot(cluster, cluster.url(), skipHead, false);
-        progress.say(made.text("name"));
-        if (made.has("dense")) {
-          progress.note(
-              "It has dense blocks. restore reads them, but Prometheus needs a converted copy:");
-          progress.note(
-              "  "
-                  + RaftTsdb.calledAs()
-                  + " convert DATA_DIR/backups/"
-                  + made.text("name")
-                  + " --to DIR");
-        }
-        return ExitCode.OK;
       }
     }
   }

@@ -48,7 +48,7 @@ final class CommandErrors
   public int handleParseException(ParameterException mistake, String[] arguments) {
     CommandLine command = mistake.getCommandLine();
     PrintWriter err = command.getErr();
-    if (mistake instanceof RaftTsdb.NoCommand) {
+    if (mistake instanceof NoCommand) {
       err.println(mistake.getMessage());
       err.flush();
       return ExitCode.USAGE;
@@ -199,7 +199,7 @@ final class CommandErrors
       return "Expected a running node at "
           + cluster.url()
           + ": start one ("
-          + RaftTsdb.calledAs()
+          + ProgramName.calledAs()
           + " server), or name another with --url or RAFT_TSDB_URL";
     }
     if (failure instanceof SSLException tls && certificateProblem(tls).isPresent()) {
@@ -209,9 +209,15 @@ final class CommandErrors
       return "The TLS connection failed. Use an http:// URL if the node has no TLS. If it"
           + " has a private CA, set --authorities or RAFT_TSDB_AUTHORITIES";
     }
-    return command.getCommand() instanceof QueryCommand query
-        ? query.mistake(failure.getMessage() + "")
+    return command.getCommand() instanceof Advising advising
+        ? advising.mistake(failure.getMessage() + "")
         : "";
+  }
+
+  /** A command that can say more about a node's refusal. */
+  interface Advising {
+    /** Empty if it has nothing to add. */
+    String mistake(String refusal);
   }
 
   /** A readable message: Java's file exceptions carry only the file name. */

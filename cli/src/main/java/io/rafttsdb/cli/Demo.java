@@ -41,6 +41,8 @@ import org.slf4j.LoggerFactory;
 /** Runs the demo: starts the nodes, waits for them, shows how to use them, and stops them. */
 final class Demo {
 
+  private static final String MAIN_CLASS = "io.rafttsdb.cli.RaftTsdb";
+
   private static final Logger log = LoggerFactory.getLogger(Demo.class);
   private static final Duration POLL = Duration.ofMillis(200);
   private static final Duration REDRAW = Duration.ofSeconds(1);
@@ -376,8 +378,7 @@ final class Demo {
         command.add("-XX:MaxRAMPercentage=" + HEAPS_PERCENT / layout.members().size());
       }
       command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-      command.addAll(
-          List.of("-cp", System.getProperty("java.class.path"), RaftTsdb.class.getName()));
+      command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
       command.addAll(List.of("server", "--config", configuration.toString()));
       command.addAll(List.of("--parent", Long.toString(ProcessHandle.current().pid())));
       Process process =

@@ -163,7 +163,7 @@ final class DemoScreen {
         "@|bold HA pair|@: a and b scrape the same targets every "
             + DemoPair.SCRAPE.toSeconds()
             + " s. They take turns pausing. To see which one writes:");
-    say("", "  " + RaftTsdb.calledAs() + " ha --url " + node, "");
+    say("", "  " + ProgramName.calledAs() + " ha --url " + node, "");
     say(
         "Every full minute still has "
             + DemoPair.SCRAPES_A_MINUTE
@@ -201,7 +201,7 @@ final class DemoScreen {
   }
 
   private static String startCommand(Path configuration) {
-    return "  " + RaftTsdb.calledAs() + " server --config " + configuration;
+    return "  " + ProgramName.calledAs() + " server --config " + configuration;
   }
 
   void stopped(boolean keepsData) {

@@ -195,7 +195,7 @@ final class DirectoryConversion {
       omissions.add(
           "A node's own blocks lack its newest samples and its pending deletes. To get those, convert"
               + " the result of `"
-              + RaftTsdb.calledAs()
+              + ProgramName.calledAs()
               + " snapshot`");
     }
     if (Files.exists(from.resolve(ConversionTarget.UNFINISHED))) {

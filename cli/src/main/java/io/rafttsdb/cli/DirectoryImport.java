@@ -365,7 +365,7 @@ record DirectoryImport(
               + " that as well:");
       progress.say("  curl -XPOST http://PROMETHEUS/api/v1/admin/tsdb/snapshot");
       progress.say(
-          "  " + RaftTsdb.calledAs() + " import " + directory.resolve("snapshots") + "/NAME");
+          "  " + ProgramName.calledAs() + " import " + directory.resolve("snapshots") + "/NAME");
     }
   }
 }

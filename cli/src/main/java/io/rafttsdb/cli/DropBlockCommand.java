@@ -101,7 +101,7 @@ final class DropBlockCommand implements Callable<Integer> {
       cluster.say(
           "Nothing was dropped. If you have a backup, import it. To drop the block and"
               + " lose its data:");
-      cluster.say("  " + RaftTsdb.calledAs() + " drop-block " + block + " --accept-loss");
+      cluster.say("  " + ProgramName.calledAs() + " drop-block " + block + " --accept-loss");
       return ExitCode.NOT_DONE;
     }
     var _ = ask(block, "true");
@@ -127,7 +127,9 @@ final class DropBlockCommand implements Callable<Integer> {
     List<JsonObject> blocks = cluster.request("GET", LOST_BLOCKS).data().list("blocks", b -> b);
     if (blocks.isEmpty()) {
       cluster.say(
-          "No block is known to be lost. " + RaftTsdb.calledAs() + " verify checks every block.");
+          "No block is known to be lost. "
+              + ProgramName.calledAs()
+              + " verify checks every block.");
       return ExitCode.OK;
     }
     for (JsonObject each : blocks) {

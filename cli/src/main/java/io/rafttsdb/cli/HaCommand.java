@@ -126,7 +126,7 @@ final class HaCommand implements Callable<Integer> {
       out.println("Deduplication of HA pairs is turned off. To turn it on:");
       out.println();
       out.println(
-          RaftTsdb.example("  raft-tsdb settings " + IngestSettings.REPLICA_LABEL + "=" + label)
+          ProgramName.example("  raft-tsdb settings " + IngestSettings.REPLICA_LABEL + "=" + label)
               + " --url "
               + cluster.url());
       out.println();
@@ -214,7 +214,7 @@ final class HaCommand implements Callable<Integer> {
 
     private static String texts(List<HaSender> haSenders) {
       return haSenders.isEmpty()
-          ? "those that `" + RaftTsdb.calledAs() + " ha` shows: there are none"
+          ? "those that `" + ProgramName.calledAs() + " ha` shows: there are none"
           : haSenders.stream().map(HaCommand::text).collect(Collectors.joining(", "));
     }
   }

@@ -86,7 +86,7 @@ final class ImportLosses {
             + keptFrom()
             + ": that is older than the cluster's retention."
             + " See "
-            + RaftTsdb.calledAs()
+            + ProgramName.calledAs()
             + " settings retention_time=...");
   }
 
@@ -157,7 +157,7 @@ final class ImportLosses {
   }
 
   private static String command(Loss loss) {
-    return RaftTsdb.calledAs() + " settings " + loss.sufficient();
+    return ProgramName.calledAs() + " settings " + loss.sufficient();
   }
 
   private static boolean overlap(Span one, Span other) {
@@ -214,7 +214,7 @@ final class ImportLosses {
       progress.say("Queries still fail, because no node has " + block);
       progress.say(
           "To keep what was imported of that range and give up the rest: "
-              + RaftTsdb.calledAs()
+              + ProgramName.calledAs()
               + " drop-block "
               + block.ulid()
               + " "

@@ -204,7 +204,7 @@ final class InitCommand implements Callable<Integer> {
   }
 
   private void printNextSteps(InitPlan plan, PrintWriter out) {
-    String program = RaftTsdb.calledAs();
+    String program = ProgramName.calledAs();
     out.println("Wrote the files of a cluster with TLS and users to " + directory + ".");
     if (plan.members().size() < 3) {
       out.println("With fewer than three nodes, it stops when one of them fails.");

@@ -35,7 +35,7 @@ final class PrometheusFlags {
 
   /** Empty if the flag is not one of Prometheus's. */
   private static String replacement(String flag) {
-    String program = RaftTsdb.calledAs();
+    String program = ProgramName.calledAs();
     if (ConfigReader.FLAGS.containsKey(flag)) {
       return "put it after the command: " + program + " server " + flag;
     }

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb query --last 1h 'sum(rate(node_network_receive_bytes_total[5m]))'",
       "  raft-tsdb query --csv --start 2026-01-01T00:00:00Z --last 2d --step 1h up"
     })
-final class QueryCommand implements Callable<Integer> {
+final class QueryCommand implements Callable<Integer>, CommandErrors.Advising {
 
   private static final int STEPS_DEFAULT = 60;
 
@@ -192,7 +192,8 @@ final class QueryCommand implements Callable<Integer> {
   }
 
   /** The expression with a caret under the parse error; empty if the response has no position. */
-  String mistake(String answer) {
+  @Override
+  public String mistake(String answer) {
     return mistake(expression, answer);
   }
 

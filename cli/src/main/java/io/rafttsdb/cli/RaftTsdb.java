@@ -1,24 +1,17 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.cli.MembersCommand.SettingsCommand;
 import java.io.IOException;
 import java.net.JarURLConnection;
 import java.net.URL;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The entry point: parses the command line and runs a command. */
 @Command(
@@ -43,36 +36,34 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ImportCommand.class,
       ExportCommand.class,
       MembersCommand.class,
-      MembersCommand.AddNode.class,
-      MembersCommand.DrainNode.class,
-      MembersCommand.RemoveNode.class,
-      MembersCommand.ReplaceNode.class,
-      MembersCommand.MoveLeader.class,
+      AddNodeCommand.class,
+      DrainNodeCommand.class,
+      RemoveNodeCommand.class,
+      ReplaceNodeCommand.class,
+      MoveLeaderCommand.class,
       ScaleOutCommand.class,
       PlacementCommand.class,
       SettingsCommand.class,
       HaCommand.class,
       RulesCommand.class,
-      SecurityCommands.Certificates.class,
-      SecurityCommands.AddUser.class,
+      CertificatesCommand.class,
+      UserCommand.class,
       BackupCommand.class,
-      BackupCommand.Snapshot.class,
+      SnapshotCommand.class,
       RestoreCommand.class,
       ConvertCommand.class,
       VerifyCommand.class,
       BenchCommand.class,
-      RecoveryCommands.Recover.class,
-      RecoveryCommands.Repair.class,
+      RecoverCommand.class,
+      RepairCommand.class,
       RecoverShardCommand.class,
       DropBlockCommand.class,
       TrainCommand.class,
-      RaftTsdb.CompletionCommand.class,
-      RaftTsdb.HelpCommand.class,
-      RaftTsdb.VersionCommand.class
+      CompletionCommand.class,
+      HelpCommand.class,
+      VersionCommand.class
     })
 public final class RaftTsdb implements Runnable {
-
-  private static final String NAME = "raft-tsdb";
 
   @Spec private CommandSpec spec;
 
@@ -92,7 +83,7 @@ public final class RaftTsdb implements Runnable {
   /** The parser for these arguments; without arguments it knows all commands. */
   static CommandLine commandLine(String... arguments) {
     CommandErrors errors = new CommandErrors();
-    CommandLine program = commands(arguments).setCommandName(RaftTsdb.calledAs());
+    CommandLine program = commands(arguments).setCommandName(ProgramName.calledAs());
     addHelp(program);
     return ArgumentTypes.register(program, InstantSource.system())
         .setCaseInsensitiveEnumValuesAllowed(true)
@@ -116,7 +107,7 @@ public final class RaftTsdb implements Runnable {
     command.getCommandSpec().versionProvider(new Version());
     if (help.footer().length > 0) {
       help.footerHeading("%nExamples:%n");
-      String[] examples = Stream.of(help.footer()).map(RaftTsdb::example).toArray(String[]::new);
+      String[] examples = Stream.of(help.footer()).map(ProgramName::example).toArray(String[]::new);
       // Not wrapped at 80 columns like the rest, so that examples can be copied.
       command
           .getHelpSectionMap()
@@ -133,54 +124,6 @@ public final class RaftTsdb implements Runnable {
   @Override
   public void run() {
     throw new NoCommand(spec.commandLine());
-  }
-
-  /** The name by which the user called the program, for hints; the launcher passes it in. */
-  static String calledAs() {
-    return System.getProperty("rafttsdb.command", NAME);
-  }
-
-  /** Replaces the program's name in an example line with {@link #calledAs}. */
-  static String example(String line) {
-    String start = "  " + NAME + " ";
-    return line.startsWith(start) ? "  " + calledAs() + " " + line.substring(start.length()) : line;
-  }
-
-  /**
-   * No command was given. This is usually a new user, so show how to begin instead of the full
-   * list.
-   */
-  static final class NoCommand extends ParameterException {
-    private static final long serialVersionUID = 1;
-
-    private static final List<String> BEGINNING =
-        List.of(
-            "raft-tsdb is a replicated time series database for Prometheus metrics. Which command?",
-            "",
-            "Try it:",
-            "  raft-tsdb demo                    three nodes on this machine, with live data",
-            "",
-            "Run it:",
-            "  raft-tsdb server                  one node: HTTP on 127.0.0.1:9090, data in data/",
-            "  raft-tsdb init NODE=HOST ...      the files for a cluster with TLS and users",
-            "  raft-tsdb server --config FILE    one member of a cluster",
-            "",
-            "Use a running node (http://127.0.0.1:9090 unless you pass --url):",
-            "  raft-tsdb status                  the status of each node",
-            "  raft-tsdb query up --last 1h      a query, drawn in the terminal",
-            "  raft-tsdb write 'room_celsius 21.5'",
-            "  raft-tsdb import DIR              import a Prometheus data directory",
-            "",
-            "All commands:",
-            "  raft-tsdb --help");
-
-    NoCommand(CommandLine program) {
-      super(
-          program,
-          BEGINNING.stream()
-              .map(RaftTsdb::example)
-              .collect(Collectors.joining(System.lineSeparator())));
-    }
   }
 
   /** The version that the build wrote into the jar. */
@@ -207,53 +150,6 @@ public final class RaftTsdb implements Runnable {
         return commit == null ? "unknown" : commit;
       }
       return "unknown";
-    }
-  }
-
-  @Command(
-      name = "completion",
-      description = "Prints a completion script for bash and zsh.",
-      footer = "  raft-tsdb completion                 for /etc/bash_completion.d/raft-tsdb")
-  static final class CompletionCommand implements Runnable {
-
-    @Spec private CommandSpec spec;
-
-    @Override
-    public void run() {
-      spec.commandLine().getOut().print(AutoComplete.bash("raft-tsdb", spec.root().commandLine()));
-    }
-  }
-
-  @Command(name = "help", description = "Lists the commands, or prints the help of one.")
-  static final class HelpCommand implements Runnable {
-
-    @Spec private CommandSpec spec;
-
-    @Parameters(paramLabel = "COMMAND", description = "Such as server, or rules load.")
-    private List<String> names = new ArrayList<>();
-
-    @Override
-    public void run() {
-      CommandLine command = spec.root().commandLine();
-      for (String name : names) {
-        CommandLine next = command.getSubcommands().get(name);
-        if (next == null) {
-          throw new UnmatchedArgumentException(command, List.of(name));
-        }
-        command = next;
-      }
-      command.usage(spec.commandLine().getOut());
-    }
-  }
-
-  @Command(name = "version", description = "Prints the version.")
-  static final class VersionCommand implements Runnable {
-
-    @Spec private CommandSpec spec;
-
-    @Override
-    public void run() {
-      spec.commandLine().printVersionHelp(spec.commandLine().getOut());
     }
   }
 }

@@ -84,7 +84,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    List<RuleGroup> groups = RuleNamespaces.parse(cluster.get(RulesCommand.PATH)).get(namespace);
+    List<RuleGroup> groups = RuleNamespaces.parse(cluster.get(ClusterRules.PATH)).get(namespace);
     RuleGroup group =
         groups == null
             ? null

@@ -12,7 +12,6 @@ import io.rafttsdb.node.rules.RuleFile.RuleError;
 import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
 import io.rafttsdb.node.rules.RuleFiles;
 import io.rafttsdb.node.rules.RuleGroup;
-import io.rafttsdb.node.rules.RuleNamespaces;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.promql.parse.Feature;
 import java.io.IOException;
@@ -68,8 +67,6 @@ import picocli.CommandLine.Spec;
     })
 final class RulesCommand implements Runnable {
 
-  static final String PATH = "/config/v1/rules";
-
   @Spec private CommandSpec spec;
 
   @Override
@@ -82,15 +79,6 @@ final class RulesCommand implements Runnable {
     return InstantSource.system().instant();
   }
 
-  static SortedMap<String, List<RuleGroup>> present(ClusterOptions cluster)
-      throws IOException, InterruptedException {
-    return RuleNamespaces.parse(cluster.get(PATH));
-  }
-
-  static String path(String namespace) {
-    return PATH + "/" + ClusterOptions.escaped(namespace);
-  }
-
   /** Uploads the changed namespaces first, then deletes those that are no longer wanted. */
   private static void make(
       ClusterOptions cluster, List<RuleChange> changes, SortedMap<String, List<RuleGroup>> wanted)
@@ -101,12 +89,15 @@ final class RulesCommand implements Runnable {
       List<RuleGroup> groups = wanted.get(namespace);
       if (groups != null) {
         String file = RuleFile.write(groups);
-        cluster.request("PUT", path(namespace)).body(BodyPublishers.ofString(file)).submit();
+        cluster
+            .request("PUT", ClusterRules.path(namespace))
+            .body(BodyPublishers.ofString(file))
+            .submit();
       }
     }
     for (String namespace : namespaces) {
       if (!wanted.containsKey(namespace)) {
-        cluster.request("DELETE", path(namespace)).submit();
+        cluster.request("DELETE", ClusterRules.path(namespace)).submit();
       }
     }
   }
@@ -176,7 +167,7 @@ final class RulesCommand implements Runnable {
       if (groups.isEmpty()) {
         out.println("The cluster has no rules. To load those of a file that Prometheus reads:");
         out.println();
-        out.println(RaftTsdb.example("  raft-tsdb rules load FILE") + " --url " + cluster.url());
+        out.println(ProgramName.example("  raft-tsdb rules load FILE") + " --url " + cluster.url());
         return ExitCode.OK;
       }
       TextTable table =
@@ -273,7 +264,7 @@ final class RulesCommand implements Runnable {
     @Override
     public final Integer call() throws IOException, InterruptedException, ConfigError {
       SortedMap<String, List<RuleGroup>> wanted = RuleFiles.read(files);
-      SortedMap<String, List<RuleGroup>> present = new TreeMap<>(present(cluster));
+      SortedMap<String, List<RuleGroup>> present = new TreeMap<>(ClusterRules.present(cluster));
       if (keepsOthers()) {
         present.keySet().retainAll(wanted.keySet());
       }
@@ -347,7 +338,7 @@ final class RulesCommand implements Runnable {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      SortedMap<String, List<RuleGroup>> present = present(cluster);
+      SortedMap<String, List<RuleGroup>> present = ClusterRules.present(cluster);
       List<RuleGroup> known = present.get(namespace);
       if (known == null) {
         throw unknown("namespace " + namespace, present.keySet());
@@ -363,10 +354,12 @@ final class RulesCommand implements Runnable {
               .filter(group -> !groups.isEmpty() && !groups.contains(group.name()))
               .toList();
       for (String group : groups) {
-        cluster.request("DELETE", path(namespace) + "/" + ClusterOptions.escaped(group)).submit();
+        cluster
+            .request("DELETE", ClusterRules.path(namespace) + "/" + ClusterOptions.escaped(group))
+            .submit();
       }
       if (groups.isEmpty()) {
-        cluster.request("DELETE", path(namespace)).submit();
+        cluster.request("DELETE", ClusterRules.path(namespace)).submit();
       }
       print(
           cluster,

@@ -67,7 +67,7 @@ final class RulesExportCommand implements Callable<Integer> {
   private SortedMap<String, String> ofCluster(List<String> unreadable)
       throws IOException, InterruptedException {
     SortedMap<String, String> files = new TreeMap<>();
-    RulesCommand.present(cluster)
+    ClusterRules.present(cluster)
         .forEach((namespace, groups) -> {
           if (RuleNamespaces.isUnreadable(groups)) {
             unreadable.add(namespace);

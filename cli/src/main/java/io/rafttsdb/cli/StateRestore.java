@@ -176,7 +176,7 @@ final class StateRestore {
             "timed out waiting for shard "
                 + behind.keySet().iterator().next().number()
                 + " to adopt the settings. Check `"
-                + RaftTsdb.calledAs()
+                + ProgramName.calledAs()
                 + " status`, then run the restore again");
       }
     }
@@ -234,13 +234,13 @@ final class StateRestore {
     if (state.rules().isEmpty()) {
       return;
     }
-    Map<String, List<RuleGroup>> loaded = RulesCommand.present(cluster);
+    Map<String, List<RuleGroup>> loaded = ClusterRules.present(cluster);
     for (Map.Entry<String, String> each : state.rules().entrySet()) {
       String what = "rules " + each.getKey();
       List<RuleGroup> own = loaded.get(each.getKey());
       if (own == null) {
         try {
-          Request put = cluster.request("PUT", RulesCommand.path(each.getKey()));
+          Request put = cluster.request("PUT", ClusterRules.path(each.getKey()));
           send(put.body(BodyPublishers.ofString(each.getValue(), UTF_8)));
           cluster.say(what + ": added");
         } catch (ClusterOptions.Refused e) {
@@ -267,7 +267,7 @@ final class StateRestore {
   }
 
   static String settingsCommand(ClusterOptions cluster, String changes) {
-    return RaftTsdb.calledAs() + " settings " + changes + " --url " + cluster.url();
+    return ProgramName.calledAs() + " settings " + changes + " --url " + cluster.url();
   }
 
   private void omit(String what, String why) {

@@ -103,7 +103,7 @@ final class StatusCommand implements Callable<Integer> {
           .getErr()
           .println(
               "Dense blocks store the same samples in less space: "
-                  + RaftTsdb.calledAs()
+                  + ProgramName.calledAs()
                   + " settings block_encoding=dense (see docs/history.md)");
     }
     if (report.members().size() == 1) {
@@ -113,7 +113,7 @@ final class StatusCommand implements Callable<Integer> {
           .getErr()
           .println(
               "This cluster has a single member, so its data is not replicated. To add members, see "
-                  + RaftTsdb.calledAs()
+                  + ProgramName.calledAs()
                   + " add-node --help");
     }
     return allServe ? ExitCode.OK : ExitCode.NOT_DONE;
@@ -123,7 +123,7 @@ final class StatusCommand implements Callable<Integer> {
     out.println();
     out.println(
         "ROLE to BEHIND describe shard 0; SERIES and BLOCKS count each node's own shards. See also "
-            + RaftTsdb.calledAs()
+            + ProgramName.calledAs()
             + " placement.");
     placement.printSummary(out);
   }

@@ -430,7 +430,7 @@ final class RestoreCommandTest {
         List.of("a/b", "a_b", "A_B", "../up", "größe", "v1.2", "x".repeat(300))) {
       byte[] group =
           "{name: g, rules: [{record: r, expr: nothing}]}".getBytes(StandardCharsets.UTF_8);
-      assertThat(other.post(0, RulesCommand.path(namespace), group).statusCode()).isEqualTo(202);
+      assertThat(other.post(0, ClusterRules.path(namespace), group).statusCode()).isEqualTo(202);
     }
     Path odd = directory.resolve("odd");
     assertThat(ran(other, "rules", "export", odd.toString()).lines())
