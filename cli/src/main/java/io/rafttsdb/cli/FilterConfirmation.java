@@ -3,7 +3,7 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.config.RetentionFilterText;
-import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.RetentionFilter;
@@ -31,9 +31,9 @@ record FilterConfirmation(ClusterOptions cluster, Instant now) {
     List<RetentionFilter> present;
     List<RetentionFilter> wanted;
     try {
-      present = SettingsText.ofBlocks(settings).history().retentionFilters();
+      present = SettingsTable.ofBlocks(settings).history().retentionFilters();
       settings.put(HistorySettings.RETENTION_FILTER, text);
-      wanted = SettingsText.ofBlocks(settings).history().retentionFilters();
+      wanted = SettingsTable.ofBlocks(settings).history().retentionFilters();
     } catch (IllegalArgumentException e) {
       say("not done: " + e.getMessage());
       return false;

@@ -5,7 +5,7 @@ import io.rafttsdb.node.cluster.Recovery.Recovered;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.raft.ReplicaRecovery.Report;
 import io.rafttsdb.raft.log.DirectoryOwner;
 import io.rafttsdb.raft.log.DirectoryRefused;
@@ -25,7 +25,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-
 
 @Command(
     name = "recover",
@@ -66,7 +65,7 @@ final class RecoverCommand implements Callable<Integer> {
       print(out, recovered, config);
       return ExitCode.OK;
     } catch (IOException e) {
-      return RecoveryCommands.refuse(err, "not recovered: ", e);
+      return OfflineOptions.refuse(err, "not recovered: ", e);
     }
   }
 
@@ -126,7 +125,7 @@ final class RecoverCommand implements Callable<Integer> {
   }
 
   private static void printSettings(PrintWriter out, Settings kept, SettingsChange configured) {
-    Map<String, String> texts = SettingsText.of(kept);
+    Map<String, String> texts = SettingsTable.texts(kept);
     out.println(
         "The settings are retention_time="
             + texts.get("retention_time")

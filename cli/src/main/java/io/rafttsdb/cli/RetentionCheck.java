@@ -3,7 +3,7 @@ package io.rafttsdb.cli;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.config.PrometheusSize;
 import io.rafttsdb.node.config.RetentionFilterText;
-import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -89,7 +89,7 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
 
   private static Settings settings(Map<String, String> texts) throws IOException {
     try {
-      return SettingsText.ofBlocks(texts);
+      return SettingsTable.ofBlocks(texts);
     } catch (IllegalArgumentException e) {
       throw new IOException("has settings that this release can't read: " + e.getMessage(), e);
     }

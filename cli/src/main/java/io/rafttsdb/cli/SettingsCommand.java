@@ -1,6 +1,11 @@
 package io.rafttsdb.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.cli.ClusterOptions.Request;
+import io.rafttsdb.node.config.Setting;
+import io.rafttsdb.node.config.SettingsTable;
+import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.HistorySettings;
 import java.io.IOException;
@@ -12,29 +17,21 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-
 
 @Command(
     name = "settings",
     description = {
-      "Shows the cluster-wide settings, or changes some of them on all nodes. See Settings in"
-          + " docs/http-api.md.",
-      "Storage: out_of_order_window, retention_time, retention_size, block_range_factor,"
-          + " block_encoding.",
-      "Ingestion: ha_replica_label, ha_cluster_label, ha_failover_timeout,"
-          + " ha_max_clusters, receive_relabel_configs, max_global_series_per_user,"
-          + " max_global_series_per_metric.",
-      "Retention by selector: retention_filter, once for each filter. A call replaces the whole"
-          + " list, and an empty value clears it. See docs/retention.md.",
-      "Protocols: influx_bucket_label, promote_resource_attributes, otlp_instance_from_host,"
-          + " start_time_zeros.",
-      "Placement: replicas, balance, replace_after, move_rate. See docs/scaling.md.",
-      "Rules: evaluation_interval, rule_query_offset, rules_catch_up, rule_lookback_delta,"
-          + " external_url, external_labels, alert_relabel_configs, alertmanagers."
+      "Shows the cluster-wide settings, or changes some of them on all nodes. See docs/settings.md.",
+      "Give retention_filter once for each filter. A call replaces the whole list, and an empty value clears it."
     },
+    modelTransformer = SettingsCommand.ListedNames.class,
     footer = {
       "  raft-tsdb settings",
       "  raft-tsdb settings retention_time=30d retention_size=none",
@@ -52,6 +49,28 @@ final class SettingsCommand implements Callable<Integer> {
 
   @Option(names = "--yes", description = "Change retention_filter without asking.")
   private boolean isConfirmed;
+
+  /** Adds the names to the help only when it is shown, so that other commands start no slower. */
+  static final class ListedNames implements IModelTransformer {
+    @Override
+    public CommandSpec transform(CommandSpec command) {
+      command
+          .usageMessage()
+          .sectionMap()
+          .put(UsageMessageSpec.SECTION_KEY_DESCRIPTION, ListedNames::describe);
+      return command;
+    }
+
+    private static String describe(Help help) {
+      StringBuilder text = new StringBuilder(help.description());
+      for (Setting.Topic topic : Setting.Topic.values()) {
+        text.append(
+            help.createHeading(
+                "%s: %s.%n", topic.title(), String.join(", ", SettingsTable.names(topic))));
+      }
+      return text.toString();
+    }
+  }
 
   /** Repeated filters add up; any other setting may be given once. */
   private Map<String, String> changes() {
@@ -82,13 +101,17 @@ final class SettingsCommand implements Callable<Integer> {
         && !new FilterConfirmation(cluster, InstantSource.system().instant()).confirms(filters)) {
       return ExitCode.NOT_DONE;
     }
-    Request request =
-        cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
+    Request request = cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
     changes.forEach(request::with);
+    Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.settings().texts();
+    String answer = request.text();
+    Map<String, String> settings =
+        JsonObject.parse(answer.getBytes(UTF_8), body -> body.object("settings").texts());
+    SettingsTable.differences(changes.keySet(), before, settings)
+        .forEach(cluster.command().commandLine().getErr()::println);
     if (json) {
-      out.print(request.text());
+      out.print(answer);
     } else {
-      Map<String, String> settings = request.json().object("settings").texts();
       int width = settings.keySet().stream().mapToInt(String::length).max().orElse(0);
       settings.forEach(
           (name, value) -> out.println(name + " ".repeat(width + 1 - name.length()) + value));

@@ -6,7 +6,7 @@ import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.RuleFile;
 import io.rafttsdb.node.rules.RuleGroup;
@@ -92,8 +92,8 @@ final class StateRestore {
   private boolean isUntouched(String name) {
     Settings first =
         new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.NEW_CLUSTER);
-    Map<String, String> defaults = new LinkedHashMap<>(SettingsText.of(first));
-    defaults.putAll(RuleSettings.DEFAULT.texts());
+    Map<String, String> defaults = new LinkedHashMap<>(SettingsTable.texts(first));
+    defaults.putAll(SettingsTable.texts(RuleSettings.DEFAULT));
     return present.containsKey(name)
         && !explicit.contains(name)
         && Objects.equals(defaults.get(name), present.get(name));
@@ -162,7 +162,7 @@ final class StateRestore {
 
   /** A shard that still had the earlier retention would drop the blocks that it is given. */
   private void awaitShards() throws IOException, InterruptedException {
-    Settings planned = SettingsText.ofBlocks(plannedSettings());
+    Settings planned = SettingsTable.ofBlocks(plannedSettings());
     long deadline = System.nanoTime() + WAIT_MAX.toNanos();
     while (true) {
       Map<ClusterShard, Settings> behind = ClusterShard.askAll(cluster, this::settingsOf);
@@ -185,7 +185,7 @@ final class StateRestore {
   private Settings settingsOf(int shard) throws IOException, InterruptedException {
     Request request = cluster.request("GET", ClusterOptions.SETTINGS).with("shard", shard);
     JsonObject answer = JsonObject.parse(send(request).getBytes(UTF_8));
-    return SettingsText.ofBlocks(answer.object("settings").texts());
+    return SettingsTable.ofBlocks(answer.object("settings").texts());
   }
 
   void restoreMetadata() throws IOException, InterruptedException {

@@ -5,7 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.config.Setting;
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
@@ -101,7 +102,7 @@ final class RepairCommandTest {
       }
 
       assertThat(repair(cluster))
-          .contains(RuleSettings.NAMES)
+          .contains(SettingsTable.names(Setting.Topic.RULES))
           .contains("No alert is sent", "the retention by size is turned off");
 
       start(cluster);

@@ -183,6 +183,13 @@ final class SettingsCommandTest {
   }
 
   @Test
+  void aRefusedRequestChangesNothing() throws Exception {
+    assertThat(post(0, "rules_catch_up=7m&retention_filter=up%7B%7D:1s").statusCode())
+        .isEqualTo(400);
+    assertThat(post(0, "balance=on").body()).contains("\"rules_catch_up\" : \"1h\"");
+  }
+
+  @Test
   void anInvalidSettingIsRejectedWithTheExpectedForm() throws Exception {
     assertThat(post(0, "retention=1d").body())
         .contains("expected one or more of [out_of_order_window, retention_time")

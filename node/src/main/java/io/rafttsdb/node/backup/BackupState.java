@@ -1,8 +1,7 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.RuleNamespaces;
 import io.rafttsdb.node.text.JsonObject;
@@ -46,12 +45,11 @@ public record BackupState(
     Map<String, String> texts = new LinkedHashMap<>();
     Settings settings = firstShard.settings();
     if (settings != null) {
-      texts.putAll(SettingsText.of(settings));
+      texts.putAll(SettingsTable.texts(settings));
       texts.put(IngestSettings.RELABEL_CONFIGS, settings.ingest().relabelConfigs());
     }
-    RuleSettings ofRules =
-        SettingsEndpoint.ruleSettings(firstShard.keyValues(SettingsEndpoint.RULES));
-    texts.putAll(ofRules.texts());
+    RuleSettings ofRules = RuleSettings.of(firstShard.keyValues(RuleSettings.PREFIX));
+    texts.putAll(SettingsTable.texts(ofRules));
     texts.put(RuleSettings.ALERT_RELABEL_CONFIGS, ofRules.alertRelabeling().text());
     return new BackupState(
         texts, RuleNamespaces.storedFiles(firstShard::keyValues), firstShard.metadata());

@@ -1,8 +1,10 @@
 package io.rafttsdb.node.cluster;
 
+import java.util.function.Consumer;
+import io.rafttsdb.node.config.SettingsTable;
+import io.rafttsdb.node.config.SettingsRequest;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.config.SettingsText;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -21,10 +23,6 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.ClusterVersions;
-import io.rafttsdb.storage.api.HistorySettings;
-import io.rafttsdb.storage.api.KeyValue;
-import io.rafttsdb.storage.api.ProtocolSettings;
-import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
@@ -34,9 +32,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -57,11 +53,10 @@ public record SettingsEndpoint(
 
   private static final String PATH = "/api/v1/cluster/settings";
 
-  /** Key prefix of the rule evaluation settings; the name of the setting follows. */
-  public static final String RULES = "settings/";
+  
 
   /**
-   * Key prefix that marks one of the other settings as set by a user. Its value alone can't show
+   * Key prefix that marks one of the shards' settings as set by a user. Its value alone can't show
    * that, since the user may have chosen the default.
    */
   private static final String EXPLICIT = "explicit-settings/";
@@ -89,14 +84,12 @@ public record SettingsEndpoint(
     if (settings == null) {
       return HttpReply.unavailable("the cluster's settings are not initialized yet; try again");
     }
-    JsonObject values = new JsonObject();
-    SettingsText.of(settings).forEach(values::with);
-    ruleSettings(store.applied(RULES)).texts().forEach(values::with);
+    
     ShardMap shards = table.current();
     if (shards.isEmpty()) {
       return HttpReply.unavailable(table.refusal());
     }
-    PlacementSettings.texts(shards.placement()).forEach(values::with);
+    JsonObject values = new JsonObject(); texts(settings, ruleSettings(), shards.placement()).forEach(values::with);
     return HttpReply.json(
         new JsonObject()
             .with("appliedIndex", index)
@@ -104,9 +97,13 @@ public record SettingsEndpoint(
             .with("explicit", explicit()));
   }
 
-  private List<String> explicit() {
-    Set<String> names = new TreeSet<>(SettingsText.names(configured));
-    for (String prefix : List.of(RULES, EXPLICIT)) {
+  private RuleSettings ruleSettings() { return RuleSettings.of(store.applied(RuleSettings.PREFIX)); }
+
+private static Map<String, String> texts(Settings settings, RuleSettings rules, Placement placement) { Map<String, String> texts = SettingsTable.texts(settings); texts.putAll(SettingsTable.texts(rules)); texts.putAll(SettingsTable.texts(placement)); return texts; }
+
+private List<String> explicit() {
+    Set<String> names = new TreeSet<>(SettingsTable.names(configured));
+    for (String prefix : List.of(RuleSettings.PREFIX, EXPLICIT)) {
       store.applied(prefix).forEach(each -> names.add(each.key().substring(prefix.length())));
     }
     return List.copyOf(names);
@@ -115,7 +112,7 @@ public record SettingsEndpoint(
   /** The change itself has been made, so a failure here does not fail the request. */
   private void markExplicit(SettingsChange change) throws InterruptedException {
     List<Transaction.Change> marks =
-        SettingsText.names(change).stream()
+        SettingsTable.names(change).stream()
             .filter(name -> store.applied(EXPLICIT + name).isEmpty())
             .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
             .toList();
@@ -129,55 +126,34 @@ public record SettingsEndpoint(
       log.warn(
           "failed to record that {} were set explicitly, so a restore may replace those that have"
               + " their default value: {}",
-          SettingsText.names(change),
+          SettingsTable.names(change),
           e.getMessage());
     }
   }
 
-  private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
-    Map<String, List<String>> others = new LinkedHashMap<>(request.parameters());
-    Map<String, String> ofRules = take(RuleSettings.NAMES, others, request);
-    Map<String, String> ofPlacement = take(PlacementSettings.NAMES, others, request);
-    try {
-      SettingsChange change =
-          others.isEmpty() && !request.parameters().isEmpty()
-              ? SettingsChange.NONE
-              : SettingsText.parse(others);
-      Map<String, String> stored = RuleSettings.toStore(ofRules);
-      requireReadableByAll(stored);
-      requireReadableByAll(change.ingest());
-      requireReadableByAll(change.history());
-      if (!ofPlacement.isEmpty()) {
-        changePlacement(ofPlacement);
-      }
-      if (!ofRules.isEmpty()) {
-        changeRules(stored);
-      }
-      if (change.equals(SettingsChange.NONE)) {
-        return present(request);
-      }
-      HttpReply reply = change(request.withParameters(others), () -> change);
-      if (reply.status() == 200) {
-        markExplicit(change);
-      }
-      return reply;
-    } catch (IllegalArgumentException e) {
-      return HttpReply.text(400, String.valueOf(e.getMessage()));
-    } catch (StoreUnavailable e) {
-      return askAgain(String.valueOf(e.getMessage()));
-    }
-  }
+private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
+try { SettingsRequest wanted = SettingsRequest.parse(request.parameters());
+Settings settings = table.settings(); if (settings == null) { return askAgain("the cluster's settings are not initialized yet"); }
+ShardMap shards = wanted.ofPlacement().isEmpty() ? table.current() : table.confirmed(BARRIER_LIMIT);
+if (shards.isEmpty()) { return HttpReply.unavailable(table.refusal()); }
+RuleSettings rules = ruleSettings();
+// This also checks every value against the cluster, before any is stored.
+Map<String, String> after = texts(wanted.ofShards().over(settings), rules.with(wanted.ofRules()), PlacementSettings.changed(shards.placement(), shards.members(), wanted.ofPlacement()));
+wanted.requireKnownAt(store.clusterVersion());
+Map<String, String> before = texts(settings, rules, shards.placement());
+return carryOut(wanted, request, names -> SettingsTable.differences(names, before, after).forEach(line -> log.info("the setting {}", line)));
+} catch (IllegalArgumentException e) { return HttpReply.text(400, String.valueOf(e.getMessage())); } catch (StoreUnavailable e) { return askAgain(String.valueOf(e.getMessage())); } }
 
-  private static Map<String, String> take(
-      Collection<String> names, Map<String, List<String>> from, HttpRequest request) {
-    Map<String, String> taken = new TreeMap<>();
-    for (String name : names) {
-      if (from.remove(name) != null) {
-        taken.put(name, request.parameter(name));
-      }
-    }
-    return taken;
-  }
+/** Placement comes first, since only there can a concurrent change still make a value invalid. */
+private HttpReply carryOut(SettingsRequest wanted, HttpRequest request, Consumer<Collection<String>> stored) throws IOException, StoreUnavailable, InterruptedException {
+if (!wanted.ofPlacement().isEmpty()) { changePlacement(wanted.ofPlacement()); stored.accept(wanted.ofPlacement().keySet()); }
+if (!wanted.ofRules().isEmpty()) { changeRules(wanted.ofRules()); stored.accept(wanted.ofRules().keySet()); }
+Map<String, List<String>> rest = new LinkedHashMap<>(request.parameters()); rest.keySet().retainAll(SettingsTable.names(wanted.ofShards()));
+if (rest.isEmpty()) { return present(request); }
+HttpReply reply = change(request.withParameters(rest), wanted::ofShards);
+if (reply.status() == 200) { stored.accept(rest.keySet()); markExplicit(wanted.ofShards()); } return reply; }
+
+
 
   private void changePlacement(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
@@ -193,53 +169,20 @@ public record SettingsEndpoint(
     throw new StoreUnavailable("the placement table keeps changing");
   }
 
-  /** Parses the rule settings from the key-values under {@link #RULES}. */
-  public static RuleSettings ruleSettings(List<KeyValue> values) {
-    Map<String, String> texts = new TreeMap<>();
-    values.forEach(each -> texts.put(each.key().substring(RULES.length()), each.value()));
-    return RuleSettings.DEFAULT.with(texts);
-  }
 
-  private void requireReadableByAll(Map<String, String> texts) throws StoreUnavailable {
-    for (String name : ProtocolSettings.NAMES) {
-      if (texts.containsKey(name) && store.clusterVersion() < ClusterVersions.SENDERS) {
-        throw needsVersion(name, ClusterVersions.SENDERS);
-      }
-    }
-    for (String name : HistorySettings.NAMES) {
-      if (texts.containsKey(name) && store.clusterVersion() < ClusterVersions.HISTORY) {
-        throw needsVersion(name, ClusterVersions.HISTORY);
-      }
-    }
-    Optional<Refusal> unknown =
-        store.clusterVersion() < ClusterVersions.ALERTING
-            ? RuleSettings.unknownToEarlierReleases(texts)
-            : Optional.empty();
-    if (unknown.isPresent()) {
-      throw needsVersion(unknown.get().reason(), ClusterVersions.ALERTING);
-    }
-  }
 
-  private static StoreUnavailable needsVersion(String what, int version) {
-    return new StoreUnavailable(
-        what
-            + " needs cluster version "
-            + version
-            + ": upgrade the members that run an older release");
-  }
+
+
 
   private void changeRules(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
-    if (texts.containsKey(RuleSettings.LOOKBACK)
-        && store.clusterVersion() < ClusterVersions.RECOVERY) {
-      throw needsVersion(RuleSettings.LOOKBACK, ClusterVersions.RECOVERY);
-    }
+    
     List<Transaction.Change> changes =
         texts.entrySet().stream()
-            .map(each -> new Transaction.Change(RULES + each.getKey(), each.getValue()))
+            .map(each -> new Transaction.Change(RuleSettings.PREFIX + each.getKey(), each.getValue()))
             .toList();
     var _ = store.commit(new Transaction(List.of(), changes, null));
-    var _ = store.read(RULES); // waits until this node has applied them
+    var _ = store.read(RuleSettings.PREFIX); // waits until this node has applied them
   }
 
   /** Makes the change if this node leads, and otherwise forwards the request to the leader. */

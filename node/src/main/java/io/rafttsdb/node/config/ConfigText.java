@@ -89,7 +89,7 @@ public final class ConfigText {
     return value == null ? null : present.apply(value);
   }
 
-  static String text(@Nullable Object value) {
+  private static String text(@Nullable Object value) {
     return value instanceof Duration time ? PrometheusDuration.format(time) : String.valueOf(value);
   }
 
@@ -116,7 +116,7 @@ public final class ConfigText {
     }
     if (settings != null) {
       yaml.append("cluster-settings:\n");
-      SettingsText.of(settings)
+      SettingsTable.texts(settings)
           .forEach((name, value) ->
               yaml.append("  ").append(name).append(": ").append(scalar(value)).append('\n'));
     }

@@ -1,24 +1,21 @@
 package io.rafttsdb.node.config;
 
 import io.rafttsdb.node.relabel.RelabelRules;
-import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Refusal;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -43,31 +40,22 @@ public record RuleSettings(
     RelabelRules alertRelabeling,
     List<URI> alertmanagers) {
 
-  private static final String INTERVAL = "evaluation_interval";
-  private static final String QUERY_OFFSET = "rule_query_offset";
-  private static final String CATCH_UP = "rules_catch_up";
-  private static final String EXTERNAL_URL = "external_url";
-  private static final String EXTERNAL_LABELS = "external_labels";
+  static final String INTERVAL = "evaluation_interval";
+  static final String QUERY_OFFSET = "rule_query_offset";
+  static final String CATCH_UP = "rules_catch_up";
+  static final String EXTERNAL_URL = "external_url";
+  static final String EXTERNAL_LABELS = "external_labels";
   public static final String ALERT_RELABEL_CONFIGS = "alert_relabel_configs";
-  private static final String ALERTMANAGERS = "alertmanagers";
+  static final String ALERTMANAGERS = "alertmanagers";
 
-  /** Can be set from cluster version 7 on; older members would ignore it. */
   public static final String LOOKBACK = "rule_lookback_delta";
 
   /** The settings that hold relabeling rules, those of ingestion included. */
   public static final List<String> RELABELING =
       List.of(ALERT_RELABEL_CONFIGS, IngestSettings.RELABEL_CONFIGS);
 
-  public static final Set<String> NAMES =
-      Set.of(
-          INTERVAL,
-          QUERY_OFFSET,
-          CATCH_UP,
-          LOOKBACK,
-          EXTERNAL_URL,
-          EXTERNAL_LABELS,
-          ALERT_RELABEL_CONFIGS,
-          ALERTMANAGERS);
+  /** Of the keys in shard 0; the name of the setting follows. */
+  public static final String PREFIX = "settings/";
 
   public static final RuleSettings DEFAULT =
       new RuleSettings(
@@ -81,14 +69,8 @@ public record RuleSettings(
           List.of());
 
   public RuleSettings {
-    if (interval.toMillis() < 1 || queryOffset.isNegative() || catchUp.isNegative()) {
-      throw new IllegalArgumentException(
-          "expected an interval above 0 and no negative duration, got "
-              + interval
-              + ", "
-              + queryOffset
-              + " and "
-              + catchUp);
+    if (interval.toMillis() < 1) {
+      throw new IllegalArgumentException(INTERVAL + ": expected an interval above 0");
     }
     if (lookback.toMillis() < 1) {
       throw new IllegalArgumentException(LOOKBACK + ": expected a duration above 0");
@@ -97,15 +79,11 @@ public record RuleSettings(
     alertmanagers = List.copyOf(alertmanagers);
   }
 
-  /** What to store for these values; throws IllegalArgumentException unless a user may set them. */
-  public static Map<String, String> toStore(Map<String, String> texts) {
-    Map<String, String> stored = new TreeMap<>(texts);
-    String rules = SettingsText.value(texts, ALERT_RELABEL_CONFIGS, SettingsText::rules);
-    if (rules != null) {
-      stored.put(ALERT_RELABEL_CONFIGS, rules);
-    }
-    RuleSettings _ = DEFAULT.with(stored);
-    return stored;
+  /** Parses the key-values under {@link #PREFIX}. */
+  public static RuleSettings of(List<KeyValue> values) {
+    Map<String, String> texts = new TreeMap<>();
+    values.forEach(each -> texts.put(each.key().substring(PREFIX.length()), each.value()));
+    return DEFAULT.with(texts);
   }
 
   /**
@@ -190,23 +168,5 @@ public record RuleSettings(
     }
     throw new IllegalArgumentException(
         "expected an address such as http://alerts.example:9093, got " + text);
-  }
-
-  public Map<String, String> texts() {
-    Map<String, String> texts = new LinkedHashMap<>();
-    texts.put(INTERVAL, PrometheusDuration.format(interval));
-    texts.put(QUERY_OFFSET, PrometheusDuration.format(queryOffset));
-    texts.put(CATCH_UP, PrometheusDuration.format(catchUp));
-    texts.put(LOOKBACK, PrometheusDuration.format(lookback));
-    texts.put(EXTERNAL_URL, externalUrl);
-    texts.put(
-        EXTERNAL_LABELS,
-        externalLabels.entrySet().stream()
-            .map(each -> each.getKey() + "=" + each.getValue())
-            .collect(Collectors.joining(", ")));
-    texts.put(ALERT_RELABEL_CONFIGS, StoredRelabeling.typed(alertRelabeling.text()));
-    texts.put(
-        ALERTMANAGERS, alertmanagers.stream().map(URI::toString).collect(Collectors.joining(", ")));
-    return texts;
   }
 }

@@ -6,8 +6,6 @@ import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.raft.Membership;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -15,12 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The cluster settings that are kept in the placement table, under the names that users see. */
 public final class PlacementSettings {
-  private static final String REPLICAS = "replicas";
-  private static final String BALANCE = "balance";
-  private static final String REPLACE_AFTER = "replace_after";
-  private static final String MOVE_RATE = "move_rate";
-
-  public static final List<String> NAMES = List.of(REPLICAS, BALANCE, REPLACE_AFTER, MOVE_RATE);
+  public static final String REPLICAS = "replicas";
+  public static final String BALANCE = "balance";
+  public static final String REPLACE_AFTER = "replace_after";
+  public static final String MOVE_RATE = "move_rate";
 
   /** Anything shorter would take an election or a long garbage collection for a death. */
   private static final Duration REPLACE_AFTER_MIN = Duration.ofSeconds(10);
@@ -29,20 +25,6 @@ public final class PlacementSettings {
   private static final long MOVE_RATE_MAX = 16L << 30;
 
   private PlacementSettings() {}
-
-  public static Map<String, String> texts(Placement table) {
-    MovePolicy policy = table.policy();
-    Duration replaceAfter = policy.replaceAfter();
-    Map<String, String> texts = new LinkedHashMap<>();
-    texts.put(
-        REPLICAS,
-        table.replicas() == Placement.ALL_NODES ? "all" : Integer.toString(table.replicas()));
-    texts.put(BALANCE, policy.balance() ? "on" : "off");
-    texts.put(
-        REPLACE_AFTER, replaceAfter == null ? "never" : PrometheusDuration.format(replaceAfter));
-    texts.put(MOVE_RATE, PrometheusSize.format(policy.moveBytesPerSecond()));
-    return texts;
-  }
 
   /**
    * The table with these settings changed.

@@ -3,7 +3,6 @@ package io.rafttsdb.node.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.admission.ScopedBudget;
-import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
@@ -153,10 +152,10 @@ final class RuleStore implements MetricSource {
    * The settings as applied on this node. Cached: every slot reads them, and they rarely change.
    */
   RuleSettings settings() {
-    List<KeyValue> values = store.applied(SettingsEndpoint.RULES);
+    List<KeyValue> values = store.applied(RuleSettings.PREFIX);
     KnownSettings known = settings;
     if (!known.values.equals(values)) {
-      known = new KnownSettings(values, SettingsEndpoint.ruleSettings(values));
+      known = new KnownSettings(values, RuleSettings.of(values));
       earlierReading.check(known.read.alertRelabeling());
       settings = known;
     }

@@ -13,6 +13,7 @@ public final class Spelling {
   public static String closest(String word, Collection<String> known, int distanceMax) {
     return new TreeSet<>(known)
         .stream()
+            .filter(each -> Math.abs(each.length() - word.length()) <= distanceMax)
             .min(Comparator.comparingInt(each -> distance(each, word)))
             .filter(each -> distance(each, word) <= distanceMax)
             .orElse("");

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 class RetentionFilterTextTest {
 
   private static Settings set(String... values) {
-    return SettingsText.parse(Map.of("retention_filter", List.of(values)))
+    return SettingsRequest.parse(Map.of("retention_filter", List.of(values)))
+        .ofShards()
         .over(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
   }
 
@@ -21,9 +22,9 @@ class RetentionFilterTextTest {
     Settings settings = set("{__name__!~\".+:.+\"}:30d", "a:b{c='}:1d, ü',}:2h");
     assertThat(settings.history().retentionFilters().getFirst().matchers())
         .hasToString("[__name__!~\".+:.+\"]");
-    assertThat(SettingsText.of(settings))
+    assertThat(SettingsTable.texts(settings))
         .containsEntry("retention_filter", "{__name__!~\".+:.+\"}:30d, a:b{c='}:1d, ü',}:2h");
-    assertThat(SettingsText.ofBlocks(SettingsText.of(settings))).isEqualTo(settings);
+    assertThat(SettingsTable.ofBlocks(SettingsTable.texts(settings))).isEqualTo(settings);
     assertThat(settings.knownAt(ClusterVersions.SENDERS)).isEqualTo(set(""));
   }
 

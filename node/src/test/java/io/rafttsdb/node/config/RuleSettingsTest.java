@@ -3,6 +3,8 @@ package io.rafttsdb.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.ClusterVersions;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,15 +23,17 @@ final class RuleSettingsTest {
           receive_relabel_configs | - {regex: 1.10, action: keep} | - {regex: 1.1, action: keep}
           """)
   void settingsThatOlderReleasesCannotReadAreNamed(String name, String newer, String older) {
-    Map<String, String> stored = RuleSettings.toStore(Map.of(name, newer));
-    assertThat(RuleSettings.unknownToEarlierReleases(stored).orElseThrow().reason())
-        .startsWith(name);
+    SettingsRequest request = SettingsRequest.parse(Map.of(name, List.of(newer)));
+    assertThatThrownBy(() -> request.requireKnownAt(ClusterVersions.RECOVERY))
+        .hasMessageStartingWith(name);
     assertThat(RuleSettings.unknownToEarlierReleases(Map.of(name, older))).isEmpty();
   }
 
   @Test
   void anUnderscoreHidesNoCredentials() {
-    assertThatThrownBy(() -> RuleSettings.toStore(Map.of("alertmanagers", "http://u:p@a_b:9093")))
+    assertThatThrownBy(() ->
+            SettingsRequest.parse(Map.of("alertmanagers", List.of("http://u:p@a_b:9093")))
+                .ofRules())
         .hasMessageContaining("expected an address");
   }
 }

@@ -3,13 +3,20 @@ package io.rafttsdb.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,10 +35,10 @@ class SettingsTextTest {
             new Settings(7_200_000, 0).with(BlockEncoding.DENSE),
             new Settings(7_200_000, 0, 1, 10L << 30, 3))) {
       Map<String, List<String>> values = new TreeMap<>();
-      SettingsText.of(settings).forEach((name, text) -> values.put(name, List.of(text)));
+      SettingsTable.texts(settings).forEach((name, text) -> values.put(name, List.of(text)));
       values.remove("block_range");
       Settings other = new Settings(settings.blockRangeMs(), 5, 5, 5, 5);
-      assertThat(SettingsText.parse(values).over(other)).isEqualTo(settings);
+      assertThat(SettingsRequest.parse(values).ofShards().over(other)).isEqualTo(settings);
     }
   }
 
@@ -43,7 +50,7 @@ class SettingsTextTest {
     for (String pair : change.toString().split(" ", -1)) {
       values.put(pair.split("=", 2)[0], List.of(pair.split("=", 2)[1]));
     }
-    assertThat(SettingsText.parse(values)).isEqualTo(change);
+    assertThat(SettingsRequest.parse(values).ofShards()).isEqualTo(change);
   }
 
   @ParameterizedTest
@@ -61,20 +68,57 @@ class SettingsTextTest {
     "start_time_zeros, no, expected true or false",
     "block_encoding, zstd, expected prometheus or dense",
     "block_range, 2h, cannot be changed",
+    "evaluation_intervall, 1m, did you mean evaluation_interval?",
     "wal, 1, 'expected one or more of [out_of_order_window, retention_time, retention_size,'",
   })
   void invalidSettingsAreRejected(String name, String value, String problem) {
-    assertThatThrownBy(() -> SettingsText.parse(Map.of(name, List.of(value))))
+    assertThatThrownBy(() -> SettingsRequest.parse(Map.of(name, List.of(value))).ofShards())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(problem);
   }
 
   @Test
+  void theReferencePageHasEverySettingWithItsDefaultAndVersion() throws IOException {
+    String page = Files.readString(Path.of("../docs/settings.md"));
+    Map<String, String> defaults =
+        SettingsTable.texts(
+            new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.NEW_CLUSTER));
+    defaults.putAll(SettingsTable.texts(RuleSettings.DEFAULT));
+    Member node = new Member("n", "a", "127.0.0.1:1", "127.0.0.1:2");
+    defaults.putAll(
+        SettingsTable.texts(
+            Placement.initial(
+                new UUID(0, 0), 1, new Membership(1, true, List.of(node), List.of()))));
+    defaults.replaceAll(
+        (_, text) -> text.isEmpty() ? "empty" : text.contains(",") ? "see below" : text);
+    for (Setting<?> each : SettingsTable.CHANGEABLE) {
+      String section = page.split("## " + each.topic().title() + "\n", 2)[1].split("\n## ", 2)[0];
+      assertThat(section.replace("`", ""))
+          .containsPattern(
+              "\\| %s \\| %s \\| .* \\| %s \\|"
+                  .formatted(
+                      each.name(),
+                      defaults.get(each.name()),
+                      each.version() == 0 ? "any" : each.version()));
+    }
+    assertThat(page.lines().filter(line -> line.startsWith("| `"))).hasSize(defaults.size());
+  }
+
+  @Test
+  void aChangeIsDescribedOnOneLine() {
+    assertThat(
+            SettingsTable.differences(
+                List.of("a", "b"), Map.of("a", "1d", "b", ""), Map.of("a", "1d", "b", "x\ny")))
+        .containsExactly("a stays 1d", "b changed from \"\" to \"x\\ny\"");
+  }
+
+  @Test
   void emptyChangesAndRepeatedValuesAreRejected() {
-    assertThatThrownBy(() -> SettingsText.parse(Map.of()))
+    assertThatThrownBy(() -> SettingsRequest.parse(Map.of()).ofShards())
         .hasMessageContaining("expected one or more of")
         .hasMessageContaining("got none");
-    assertThatThrownBy(() -> SettingsText.parse(Map.of("retention_time", List.of("1d", "2d"))))
+    assertThatThrownBy(
+            () -> SettingsRequest.parse(Map.of("retention_time", List.of("1d", "2d"))).ofShards())
         .hasMessageContaining("expected one value");
   }
 

@@ -3,6 +3,7 @@ package io.rafttsdb.node.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.storage.api.KeyValue;
@@ -22,7 +23,7 @@ final class PlacementSettingsTest {
     Placement changed =
         PlacementSettings.changed(three.table(), three.members(), texts)
             .withZones(Map.of("n0-a", "east"));
-    assertThat(PlacementSettings.texts(changed)).isEqualTo(texts);
+    assertThat(SettingsTable.texts(changed)).isEqualTo(texts);
     assertThat(
             PlacementFormat.read(
                 new KeyValue(KeyValue.PLACEMENT_KEY, PlacementFormat.write(changed), 1)))
@@ -49,7 +50,7 @@ final class PlacementSettingsTest {
     Placement none = Placement.initial(three.table().clusterId(), 1, three.members());
     Map<String, String> defaults =
         Map.of("replicas", "all", "balance", "on", "replace_after", "30m", "move_rate", "64MB");
-    assertThat(PlacementSettings.texts(none)).isEqualTo(defaults);
+    assertThat(SettingsTable.texts(none)).isEqualTo(defaults);
     assertThat(PlacementSettings.changed(none, three.members(), defaults)).isEqualTo(none);
     for (Map<String, String> change : List.of(Map.of("replicas", "3"), Map.of("balance", "off"))) {
       assertThatThrownBy(() -> PlacementSettings.changed(none, three.members(), change))

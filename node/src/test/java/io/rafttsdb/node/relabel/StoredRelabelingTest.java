@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.config.SettingsRequest;
+import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
 import java.util.List;
@@ -45,17 +46,19 @@ final class StoredRelabelingTest {
   @Test
   void newRulesAreReadAsWrittenAndShownAsTyped() {
     Settings settings =
-        SettingsText.parse(Map.of(RELABEL_CONFIGS, List.of(RULES)))
+        SettingsRequest.parse(Map.of(RELABEL_CONFIGS, List.of(RULES)))
+            .ofShards()
             .over(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
     String stored = settings.ingest().relabelConfigs();
     assertThat(stored).isEqualTo("# raft-tsdb: values as written\n" + RULES);
     assertThat(StoredRelabeling.needsEarlierReader(stored)).isFalse();
     assertReadAsWritten(RelabelRules.parse(stored));
-    assertThat(SettingsText.of(settings)).containsEntry(RELABEL_CONFIGS, RULES);
+    assertThat(SettingsTable.texts(settings)).containsEntry(RELABEL_CONFIGS, RULES);
 
-    RuleSettings ofRules = RuleSettings.DEFAULT.with(RuleSettings.toStore(Map.of(ALERTS, RULES)));
+    RuleSettings ofRules =
+        RuleSettings.DEFAULT.with(SettingsRequest.parse(Map.of(ALERTS, List.of(RULES))).ofRules());
     assertReadAsWritten(ofRules.alertRelabeling());
-    assertThat(ofRules.texts()).containsEntry(ALERTS, RULES);
+    assertThat(SettingsTable.texts(ofRules)).containsEntry(ALERTS, RULES);
   }
 
   @Test

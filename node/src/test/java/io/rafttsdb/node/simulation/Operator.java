@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.ingest.WritePath.Decoded;
 import io.rafttsdb.node.simulation.Ledger.Place;
@@ -184,7 +183,7 @@ record Operator(
     int version = shard.equals(shards.getFirst()) ? shard.leader().clusterVersion() : 0;
     int second = Math.floorMod(scrapers.nowMs() / 1000, 60);
     if (version >= ClusterVersions.RECOVERY) {
-      changes.add(new Change(SettingsEndpoint.RULES + RuleSettings.LOOKBACK, (1 + second) + "m"));
+      changes.add(new Change(RuleSettings.PREFIX + RuleSettings.LOOKBACK, (1 + second) + "m"));
       changes.add(new Change("explicit-settings/retention", "yes"));
     }
     if (version >= ClusterVersions.ALERTING) {
