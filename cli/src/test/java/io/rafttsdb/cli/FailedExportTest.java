@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
@@ -26,7 +27,9 @@ final class FailedExportTest {
 
   private static int export(byte[] answer, Path out) throws IOException {
     Router router =
-        Router.builder().postData("/api/v1/read", _ -> HttpReply.of(200, CHUNKS, answer)).build();
+        Router.builder()
+            .postData("/api/v1/read", Access.ANYONE, _ -> HttpReply.of(200, CHUNKS, answer))
+            .build();
     try (var node = PlainServer.start(router)) {
       String url = "http://127.0.0.1:" + node.address().getPort();
       return Program.run("export", "--out", out.toString(), "--url", url).exitCode();

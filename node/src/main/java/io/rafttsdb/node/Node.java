@@ -283,7 +283,7 @@ public final class Node implements AutoCloseable {
                 security == null ? null : security.ofRaft()),
             this::monitorItself,
             this::end);
-    this.router = router();
+    this.router = routes();
     this.server = listen(); // last, because requests arrive from here on
   }
 
@@ -421,7 +421,7 @@ public final class Node implements AutoCloseable {
         defaults.idle());
   }
 
-  private Router router() {
+  private Router routes() {
     Router.Builder router = Router.builder();
     WebPage.register(router);
     metrics.register(router);
@@ -535,10 +535,7 @@ public final class Node implements AutoCloseable {
     return locator;
   }
 
-  /** All routes, for the test that checks who may access each. */
-  Set<String> routes() {
-    return router.routes();
-  }
+Router router() { return router; }
 
   public InetSocketAddress httpAddress() {
     return server.address();

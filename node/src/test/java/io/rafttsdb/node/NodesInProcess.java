@@ -10,6 +10,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardSet;
@@ -138,7 +139,11 @@ public final class NodesInProcess implements AutoCloseable {
 
   /** Methods and paths that a running node answers. */
   public Set<String> routes(int node) {
-    return Objects.requireNonNull(nodes[node], "not running").routes();
+    return router(node).routes();
+  }
+
+  Router router(int node) {
+    return Objects.requireNonNull(nodes[node], "not running").router();
   }
 
   /** Starts a node on a data directory and with what is said of members. */

@@ -17,6 +17,7 @@ import io.rafttsdb.node.cluster.HealthEndpoints;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
@@ -178,7 +179,9 @@ final class DeployFilesTest {
   void theImagesProbeAsksTheNode() throws Exception {
     Router waiting = health();
     Router ready =
-        Router.builder().get("/-/ready", request -> HttpReply.text(200, "ready")).build();
+        Router.builder()
+            .get("/-/ready", Access.ANYONE, request -> HttpReply.text(200, "ready"))
+            .build();
 
     assertThat(probe(waiting)).as("exit code while the node waits").isNotZero();
     assertThat(probe(ready)).as("exit code when it is ready").isZero();

@@ -11,6 +11,7 @@ import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.backup.Backups.Extent;
 import io.rafttsdb.node.backup.Uploads.Upload;
 import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -118,19 +119,19 @@ public final class BackupEndpoints {
   public void register(Router.Builder router) {
     for (String method : List.of("POST", "PUT")) {
       router
-          .add(method, SNAPSHOT, limited(permits, this::snapshot))
-          .add(method, IMPORT, limited(permits, this::importBlocks))
-          .add(method, RESTORE, handler(this::restore));
+          .add(method, SNAPSHOT, Access.ADMIN, limited(permits, this::snapshot))
+          .add(method, IMPORT, Access.ADMIN, limited(permits, this::importBlocks))
+          .add(method, RESTORE, Access.ADMIN, handler(this::restore));
     }
     router
-        .add("GET", SNAPSHOT, handler(this::list))
-        .add("DELETE", SNAPSHOT, handler(this::delete))
-        .add("GET", SNAPSHOT + "/file", limited(filePermits, this::piece))
-        .add("GET", RemoteShares.PATH, limited(sharePermits, this::pieceOfShare))
-        .add("DELETE", RemoteShares.PATH, handler(this::deleteShare))
-        .add("GET", RESTORE, limited(permits, this::catalog))
-        .add("GET", UPLOAD, handler(this::uploaded))
-        .add("POST", UPLOAD, handler(this::upload));
+        .add("GET", SNAPSHOT, Access.ADMIN, handler(this::list))
+        .add("DELETE", SNAPSHOT, Access.ADMIN, handler(this::delete))
+        .add("GET", SNAPSHOT + "/file", Access.ADMIN, limited(filePermits, this::piece))
+        .add("GET", RemoteShares.PATH, Access.NODES, limited(sharePermits, this::pieceOfShare))
+        .add("DELETE", RemoteShares.PATH, Access.NODES, handler(this::deleteShare))
+        .add("GET", RESTORE, Access.ADMIN, limited(permits, this::catalog))
+        .add("GET", UPLOAD, Access.ADMIN, handler(this::uploaded))
+        .add("POST", UPLOAD, Access.ADMIN, handler(this::upload));
   }
 
   private ShardMap shardsForBackup() throws ApiError {

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -58,11 +59,14 @@ public final class CommandEndpoints {
 
   public void register(Router.Builder router) {
     router
-        .post(FREEZE, handler(CommandEndpoints::freeze))
-        .post(RESTORE, opened(CommandEndpoints::restore))
-        .post(ENTER, opened((replica, request) -> reply(replica.importBlock(block(request)))))
-        .post(DROP, opened(CommandEndpoints::drop))
-        .post(STAGE, opened(this::stage));
+        .post(FREEZE, Access.ADMIN, handler(CommandEndpoints::freeze))
+        .post(RESTORE, Access.NODES, opened(CommandEndpoints::restore))
+        .post(
+            ENTER,
+            Access.NODES,
+            opened((replica, request) -> reply(replica.importBlock(block(request)))))
+        .post(DROP, Access.NODES, opened(CommandEndpoints::drop))
+        .post(STAGE, Access.NODES, opened(this::stage));
   }
 
   private Router.Handler opened(ShardHandler handler) {

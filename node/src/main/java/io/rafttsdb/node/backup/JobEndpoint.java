@@ -2,6 +2,7 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -83,7 +84,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
   }
 
   public void register(Router.Builder router) {
-    router.post(PATH, this::answer);
+    router.post(PATH, Access.NODES, this::answer);
   }
 
   /** Arguments and result pass through JSON, to be read as those of other nodes are. */

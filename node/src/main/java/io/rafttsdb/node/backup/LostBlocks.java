@@ -7,6 +7,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -82,9 +83,15 @@ public final class LostBlocks {
     jobs.endpoint().offer(LIST_JOB, (shards, _) -> listIn(shards));
     jobs.endpoint().offer(DROP_JOB, this::dropIn);
     router
-        .get(LIST, PrometheusApi.handler(_ -> permits.call(Permits.WAIT_MAX, this::list)))
-        .post(DROP, PrometheusApi.handler(r -> permits.call(Permits.WAIT_MAX, () -> drop(r))))
-        .post(MISSING, table.handler(LostBlocks::answerMissing));
+        .get(
+            LIST,
+            Access.ADMIN,
+            PrometheusApi.handler(_ -> permits.call(Permits.WAIT_MAX, this::list)))
+        .post(
+            DROP,
+            Access.ADMIN,
+            PrometheusApi.handler(r -> permits.call(Permits.WAIT_MAX, () -> drop(r))))
+        .post(MISSING, Access.NODES, table.handler(LostBlocks::answerMissing));
   }
 
   private HttpReply list() throws ApiError, InterruptedException {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
@@ -21,9 +22,9 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
 
   public void register(Router.Builder router) {
     router
-        .get(IDENTITY_PATH, this::identity)
-        .post(PREPARE_PATH, this::prepare)
-        .post(INVITATION_PATH, this::invitation);
+        .get(IDENTITY_PATH, Access.ADMIN, this::identity)
+        .post(PREPARE_PATH, Access.ADMIN, this::prepare)
+        .post(INVITATION_PATH, Access.ADMIN, this::invitation);
   }
 
   private HttpReply identity(HttpRequest request) {

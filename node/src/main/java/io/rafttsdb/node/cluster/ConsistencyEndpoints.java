@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.Access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.Stamp;
@@ -43,14 +44,14 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
   public void register(Router.Builder router) {
     router
         .get(
-            BLOCKS_PATH,
+            BLOCKS_PATH, Access.READ,
             new HolderRelay(table, peers)
                 .around(BLOCKS_PATH, table.handler(ConsistencyEndpoints::blocks)))
-        .get(BUILT_PATH, table.handler(ConsistencyEndpoints::built))
-        .get(CHECK_PATH, table.handler(ConsistencyEndpoints::check))
-        .get(DIGEST_PATH, table.handler(ConsistencyEndpoints::digest))
-        .get(SCRUB_PATH, table.handler((replica, _) -> json(replica.scrubReport())))
-        .post(SCRUB_PATH, table.handler((replica, _) -> scrub(replica)));
+        .get(BUILT_PATH, Access.ADMIN, table.handler(ConsistencyEndpoints::built))
+        .get(CHECK_PATH, Access.ADMIN, table.handler(ConsistencyEndpoints::check))
+        .get(DIGEST_PATH, Access.ADMIN, table.handler(ConsistencyEndpoints::digest))
+        .get(SCRUB_PATH, Access.ADMIN, table.handler((replica, _) -> json(replica.scrubReport())))
+        .post(SCRUB_PATH, Access.ADMIN, table.handler((replica, _) -> scrub(replica)));
   }
 
   private static HttpReply built(ShardReplica replica, HttpRequest request) {

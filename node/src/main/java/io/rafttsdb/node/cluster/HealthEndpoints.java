@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.shard.Placement;
@@ -21,7 +22,9 @@ public record HealthEndpoints(ShardTable table) {
   private static final String STOPPING_HEADER = "X-Prometheus-Stopping";
 
   public void register(Router.Builder router) {
-    router.get("/-/healthy", request -> healthy()).get("/-/ready", request -> ready());
+    router
+        .get("/-/healthy", Access.ANYONE, request -> healthy())
+        .get("/-/ready", Access.ANYONE, request -> ready());
   }
 
   private HttpReply healthy() {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.config.Address;
@@ -68,15 +69,15 @@ public final class MembersEndpoints implements AutoCloseable {
 
   public void register(Router.Builder router) {
     router
-        .get(MEMBERS_PATH, this::members)
-        .post(MEMBERS_PATH, request -> answer(request, Repeat.SAFE, this::add))
-        .get(STATUS_PATH, this::status)
+        .get(MEMBERS_PATH, Access.READ, this::members)
+        .post(MEMBERS_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::add))
+        .get(STATUS_PATH, Access.READ, this::status)
         // A second removal could hit a namesake, and a second move could undo the first.
-        .add("DELETE", MEMBER_PATH, request -> answer(request, Repeat.NEVER, this::remove))
-        .post(REPLACE_PATH, request -> answer(request, Repeat.SAFE, this::replace))
-        .post(DRAIN_PATH, request -> answer(request, Repeat.SAFE, this::drain))
-        .add("DELETE", DRAIN_PATH, request -> answer(request, Repeat.SAFE, this::drain))
-        .post(LEADER_PATH, request -> answer(request, Repeat.NEVER, this::moveLeader));
+        .add("DELETE", MEMBER_PATH, Access.ADMIN, request -> answer(request, Repeat.NEVER, this::remove))
+        .post(REPLACE_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::replace))
+        .post(DRAIN_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::drain))
+        .add("DELETE", DRAIN_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::drain))
+        .post(LEADER_PATH, Access.ADMIN, request -> answer(request, Repeat.NEVER, this::moveLeader));
   }
 
   /** The identity and the replicas of this node, once it has joined a cluster. */

@@ -1,10 +1,10 @@
 package io.rafttsdb.node.cluster;
 
-import java.util.function.Consumer;
-import io.rafttsdb.node.config.SettingsTable;
-import io.rafttsdb.node.config.SettingsRequest;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.config.SettingsRequest;
+import io.rafttsdb.node.config.SettingsTable;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,8 +54,6 @@ public record SettingsEndpoint(
 
   private static final String PATH = "/api/v1/cluster/settings";
 
-  
-
   /**
    * Key prefix that marks one of the shards' settings as set by a user. Its value alone can't show
    * that, since the user may have chosen the default.
@@ -69,8 +68,8 @@ public record SettingsEndpoint(
 
   public void register(Router.Builder router) {
     router
-        .get(PATH, new HolderRelay(table, leaders.peers()).around(PATH, this::present))
-        .post(PATH, this::change);
+        .get(PATH, Access.READ, new HolderRelay(table, leaders.peers()).around(PATH, this::present))
+        .post(PATH, Access.ADMIN, this::change);
   }
 
   private HttpReply present(HttpRequest request) throws IOException {
@@ -84,12 +83,13 @@ public record SettingsEndpoint(
     if (settings == null) {
       return HttpReply.unavailable("the cluster's settings are not initialized yet; try again");
     }
-    
+
     ShardMap shards = table.current();
     if (shards.isEmpty()) {
       return HttpReply.unavailable(table.refusal());
     }
-    JsonObject values = new JsonObject(); texts(settings, ruleSettings(), shards.placement()).forEach(values::with);
+    JsonObject values = new JsonObject();
+    texts(settings, ruleSettings(), shards.placement()).forEach(values::with);
     return HttpReply.json(
         new JsonObject()
             .with("appliedIndex", index)
@@ -97,11 +97,19 @@ public record SettingsEndpoint(
             .with("explicit", explicit()));
   }
 
-  private RuleSettings ruleSettings() { return RuleSettings.of(store.applied(RuleSettings.PREFIX)); }
+  private RuleSettings ruleSettings() {
+    return RuleSettings.of(store.applied(RuleSettings.PREFIX));
+  }
 
-private static Map<String, String> texts(Settings settings, RuleSettings rules, Placement placement) { Map<String, String> texts = SettingsTable.texts(settings); texts.putAll(SettingsTable.texts(rules)); texts.putAll(SettingsTable.texts(placement)); return texts; }
+  private static Map<String, String> texts(
+      Settings settings, RuleSettings rules, Placement placement) {
+    Map<String, String> texts = SettingsTable.texts(settings);
+    texts.putAll(SettingsTable.texts(rules));
+    texts.putAll(SettingsTable.texts(placement));
+    return texts;
+  }
 
-private List<String> explicit() {
+  private List<String> explicit() {
     Set<String> names = new TreeSet<>(SettingsTable.names(configured));
     for (String prefix : List.of(RuleSettings.PREFIX, EXPLICIT)) {
       store.applied(prefix).forEach(each -> names.add(each.key().substring(prefix.length())));
@@ -131,29 +139,65 @@ private List<String> explicit() {
     }
   }
 
-private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
-try { SettingsRequest wanted = SettingsRequest.parse(request.parameters());
-Settings settings = table.settings(); if (settings == null) { return askAgain("the cluster's settings are not initialized yet"); }
-ShardMap shards = wanted.ofPlacement().isEmpty() ? table.current() : table.confirmed(BARRIER_LIMIT);
-if (shards.isEmpty()) { return HttpReply.unavailable(table.refusal()); }
-RuleSettings rules = ruleSettings();
-// This also checks every value against the cluster, before any is stored.
-Map<String, String> after = texts(wanted.ofShards().over(settings), rules.with(wanted.ofRules()), PlacementSettings.changed(shards.placement(), shards.members(), wanted.ofPlacement()));
-wanted.requireKnownAt(store.clusterVersion());
-Map<String, String> before = texts(settings, rules, shards.placement());
-return carryOut(wanted, request, names -> SettingsTable.differences(names, before, after).forEach(line -> log.info("the setting {}", line)));
-} catch (IllegalArgumentException e) { return HttpReply.text(400, String.valueOf(e.getMessage())); } catch (StoreUnavailable e) { return askAgain(String.valueOf(e.getMessage())); } }
+  private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
+    try {
+      SettingsRequest wanted = SettingsRequest.parse(request.parameters());
+      Settings settings = table.settings();
+      if (settings == null) {
+        return askAgain("the cluster's settings are not initialized yet");
+      }
+      ShardMap shards =
+          wanted.ofPlacement().isEmpty() ? table.current() : table.confirmed(BARRIER_LIMIT);
+      if (shards.isEmpty()) {
+        return HttpReply.unavailable(table.refusal());
+      }
+      RuleSettings rules = ruleSettings();
+      // This also checks every value against the cluster, before any is stored.
+      Map<String, String> after =
+          texts(
+              wanted.ofShards().over(settings),
+              rules.with(wanted.ofRules()),
+              PlacementSettings.changed(
+                  shards.placement(), shards.members(), wanted.ofPlacement()));
+      wanted.requireKnownAt(store.clusterVersion());
+      Map<String, String> before = texts(settings, rules, shards.placement());
+      return carryOut(
+          wanted,
+          request,
+          names ->
+              SettingsTable.differences(names, before, after)
+                  .forEach(line -> log.info("the setting {}", line)));
+    } catch (IllegalArgumentException e) {
+      return HttpReply.text(400, String.valueOf(e.getMessage()));
+    } catch (StoreUnavailable e) {
+      return askAgain(String.valueOf(e.getMessage()));
+    }
+  }
 
-/** Placement comes first, since only there can a concurrent change still make a value invalid. */
-private HttpReply carryOut(SettingsRequest wanted, HttpRequest request, Consumer<Collection<String>> stored) throws IOException, StoreUnavailable, InterruptedException {
-if (!wanted.ofPlacement().isEmpty()) { changePlacement(wanted.ofPlacement()); stored.accept(wanted.ofPlacement().keySet()); }
-if (!wanted.ofRules().isEmpty()) { changeRules(wanted.ofRules()); stored.accept(wanted.ofRules().keySet()); }
-Map<String, List<String>> rest = new LinkedHashMap<>(request.parameters()); rest.keySet().retainAll(SettingsTable.names(wanted.ofShards()));
-if (rest.isEmpty()) { return present(request); }
-HttpReply reply = change(request.withParameters(rest), wanted::ofShards);
-if (reply.status() == 200) { stored.accept(rest.keySet()); markExplicit(wanted.ofShards()); } return reply; }
-
-
+  /** Placement comes first, since only there can a concurrent change still make a value invalid. */
+  private HttpReply carryOut(
+      SettingsRequest wanted, HttpRequest request, Consumer<Collection<String>> stored)
+      throws IOException, StoreUnavailable, InterruptedException {
+    if (!wanted.ofPlacement().isEmpty()) {
+      changePlacement(wanted.ofPlacement());
+      stored.accept(wanted.ofPlacement().keySet());
+    }
+    if (!wanted.ofRules().isEmpty()) {
+      changeRules(wanted.ofRules());
+      stored.accept(wanted.ofRules().keySet());
+    }
+    Map<String, List<String>> rest = new LinkedHashMap<>(request.parameters());
+    rest.keySet().retainAll(SettingsTable.names(wanted.ofShards()));
+    if (rest.isEmpty()) {
+      return present(request);
+    }
+    HttpReply reply = change(request.withParameters(rest), wanted::ofShards);
+    if (reply.status() == 200) {
+      stored.accept(rest.keySet());
+      markExplicit(wanted.ofShards());
+    }
+    return reply;
+  }
 
   private void changePlacement(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
@@ -169,17 +213,13 @@ if (reply.status() == 200) { stored.accept(rest.keySet()); markExplicit(wanted.o
     throw new StoreUnavailable("the placement table keeps changing");
   }
 
-
-
-
-
-
   private void changeRules(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
-    
+
     List<Transaction.Change> changes =
         texts.entrySet().stream()
-            .map(each -> new Transaction.Change(RuleSettings.PREFIX + each.getKey(), each.getValue()))
+            .map(each ->
+                new Transaction.Change(RuleSettings.PREFIX + each.getKey(), each.getValue()))
             .toList();
     var _ = store.commit(new Transaction(List.of(), changes, null));
     var _ = store.read(RuleSettings.PREFIX); // waits until this node has applied them

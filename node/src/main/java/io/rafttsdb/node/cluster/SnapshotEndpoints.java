@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -38,10 +39,10 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
 
   public void register(Router.Builder router) {
     router
-        .get(SNAPSHOT_PATH, this::manifest)
-        .get(SNAPSHOT_FILE_PATH, this::snapshotFile)
-        .get(BLOCK_PATH, this::blockFiles)
-        .get(BLOCK_FILE_PATH, this::blockFile);
+        .get(SNAPSHOT_PATH, Access.ADMIN, this::manifest)
+        .get(SNAPSHOT_FILE_PATH, Access.ADMIN, this::snapshotFile)
+        .get(BLOCK_PATH, Access.ADMIN, this::blockFiles)
+        .get(BLOCK_FILE_PATH, Access.ADMIN, this::blockFile);
   }
 
   private HttpReply manifest(HttpRequest request) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.StartHistory.StartMessage;
@@ -84,7 +85,7 @@ public final class StartExchange implements AutoCloseable {
   }
 
   public void register(Router.Builder router) {
-    router.post(PATH, this::answer);
+    router.post(PATH, Access.ADMIN, this::answer);
   }
 
   private HttpReply answer(HttpRequest request) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.admission.CpuGauge;
@@ -52,7 +53,7 @@ public record StatusEndpoint(
 
   public void register(Router.Builder router) {
     router.get(
-        "/api/v1/cluster/status",
+        "/api/v1/cluster/status", Access.READ,
         request ->
             "true".equals(request.parameter(BRIEF_PARAMETER)) ? brief(request) : status(request));
   }

@@ -4,6 +4,7 @@ import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.ha.HaActivity.Known;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -65,7 +66,7 @@ public final class HaEndpoint implements MetricSource {
   }
 
   public void register(Router.Builder router) {
-    router.get(PATH, this::answer).post(PATH, this::prefer);
+    router.get(PATH, Access.READ, this::answer).post(PATH, Access.ADMIN, this::prefer);
   }
 
   /** This node's view only. */

@@ -12,11 +12,10 @@ public interface AccessCheck {
   /**
    * Whether a request may pass, and to which series.
    *
-   * @param path as it was sent, without parameters
    * @param authorization the header's value, or the URL's credentials in that form; null if none
    * @param isNode whether the client has shown the certificate of a node
    */
-  Decision check(String method, String path, @Nullable String authorization, boolean isNode);
+  Decision check(Access access, @Nullable String authorization, boolean isNode);
 
   sealed interface Decision {}
 

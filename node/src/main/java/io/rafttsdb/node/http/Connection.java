@@ -248,7 +248,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** The checks of a request's head; null if it passes them all. */
   private @Nullable Refusal admit(HttpRequest request, RequestTask task) {
-    Decision decision = check(request);
+    // A reader may open /query in a browser, although InfluxDB's route there is for writers.
+    Access needed =
+        server.router.access(request.method().name(), opensSignpost(request) ? "/" : path(request));
+    Decision decision = check(request, needed);
     if (decision instanceof Refusal refusal) {
       // A forwarding node relays this status, and its client did nothing wrong.
       return request.headers().contains(PeerFilter.TO)
@@ -256,14 +259,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
           : refusal;
     }
     if (server.access != null && !isNode) {
-      if (PeerFilter.isOnlyForNodes(path(request))) {
+      if (needed == Access.NODES) {
         return new Refusal(403, "this path is only for nodes: it needs a node's certificate");
       }
       PeerFilter.removeNodeHeaders(request.headers());
     }
     PeerFilter filter = server.node.filter();
     if (filter != null) {
-      var misdirected = filter.refusal(path(request), request.headers());
+      var misdirected = filter.refusal(needed, request.headers());
       if (misdirected.isPresent()) {
         return new Refusal(503, misdirected.get().reason());
       }
@@ -314,16 +317,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /**
    * On a secured server, plain HTTP reaches only the public endpoints, such as container probes.
    */
-  private Decision check(HttpRequest request) {
+  private Decision check(HttpRequest request, Access needed) {
     AccessCheck access = server.access;
     if (access == null) {
       return Pass.TO_ALL;
     }
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     String authorization = tls == null ? null : authorization(request);
-    // A reader may open /query in a browser, although InfluxDB's route there is for writers.
-    String path = opensSignpost(request) ? "/" : path(request);
-    Decision decision = access.check(request.method().name(), path, authorization, isNode);
+    Decision decision = access.check(needed, authorization, isNode);
     return tls == null && decision instanceof Refusal
         ? new Refusal(400, "expected HTTPS, got HTTP: use https://... instead")
         : decision;

@@ -9,7 +9,6 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.rafttsdb.storage.api.Refusal;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -42,22 +41,6 @@ public final class PeerFilter {
   /** The shard that a forwarded write is for. */
   private static final String SHARD = "X-Raft-Tsdb-Shard";
 
-  /**
-   * These paths identify them too. They are used only by nodes. Not among them: {@code freeze},
-   * which {@code raft-tsdb verify} asks for too, and {@code transaction}, which is newer than
-   * {@link #TO}.
-   */
-  private static final Set<String> COMMANDS =
-      Set.of(
-          "/api/v1/cluster/read",
-          "/api/v1/cluster/restore",
-          "/api/v1/cluster/backup-share",
-          "/api/v1/cluster/shard-job",
-          "/api/v1/cluster/blocks/drop",
-          "/api/v1/cluster/blocks/enter",
-          "/api/v1/cluster/blocks/missing",
-          "/api/v1/cluster/blocks/stage");
-
   private final Supplier<PeerName> self;
   private final BooleanSupplier areAllNamed;
   private final Consumer<PeerName> missed;
@@ -77,10 +60,10 @@ public final class PeerFilter {
   }
 
   /** Why a peer request is rejected; empty if the request may pass. */
-  Optional<Refusal> refusal(String path, HttpHeaders headers) {
+  Optional<Refusal> refusal(Access access, HttpHeaders headers) {
     String to = headers.get(TO);
     if (to == null) {
-      return isOfNode(path, headers) && areAllNamed.getAsBoolean()
+      return (access == Access.NODES || isOfNode(headers)) && areAllNamed.getAsBoolean()
           ? Refusal.because(
               "expected the header " + TO + " in a peer request to " + self.get().shown())
           : Optional.empty();
@@ -101,14 +84,6 @@ public final class PeerFilter {
             + present.shown()
             + ", and the request is for "
             + meant.shown());
-  }
-
-  private static boolean isOfNode(String path, HttpHeaders headers) {
-    return isOnlyForNodes(path) || isOfNode(headers);
-  }
-
-  static boolean isOnlyForNodes(String path) {
-    return COMMANDS.contains(path);
   }
 
   /** Makes a request that claims to come from a node an ordinary request of a user. */

@@ -2,6 +2,7 @@ package io.rafttsdb.node.http;
 
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,7 +39,11 @@ public final class Router {
     }
   }
 
-  record Route(String pattern, List<String> segments, Map<String, Handler> byMethod) {
+  record Route(
+      String pattern,
+      List<String> segments,
+      Map<String, Handler> byMethod,
+      Map<String, Access> accesses) {
 
     /** Null if the route does not take the method. */
     @Nullable Handler handler(String method) {
@@ -127,6 +132,19 @@ public final class Router {
     return patterns.stream().filter(route -> route.fits(parts)).findFirst().orElse(null);
   }
 
+  /** Who may make a request, or else be told that no handler takes it. */
+  public Access access(String method, String path) {
+    if (method.equals("OPTIONS")) {
+      return Access.ANYONE; // a CORS preflight carries no credentials
+    }
+    Route route = find(path);
+    if (route == null) {
+      return path.startsWith("/-/") ? Access.ANYONE : Access.READ;
+    }
+    Access declared = route.accesses.get(method.equals("HEAD") ? "GET" : method);
+    return declared == null ? Collections.max(route.accesses.values()) : declared;
+  }
+
   /** Null if the path has no {@link Builder#signpost}. */
   @Nullable Route signpost(String path) {
     return signposts.get(path);
@@ -161,8 +179,8 @@ public final class Router {
     private Builder() {}
 
     /** A route for GET, which answers HEAD too. */
-    public Builder get(String pattern, Handler handler) {
-      return add("GET", pattern, handler);
+    public Builder get(String pattern, Access access, Handler handler) {
+      return add("GET", pattern, access, handler);
     }
 
     /**
@@ -170,44 +188,47 @@ public final class Router {
      * exist. Whoever may open {@code /} may open it, so it must not serve any data.
      */
     public Builder signpost(String path, Handler handler) {
-      signposts.put(path, new Route(path, List.of(path.split("/", -1)), Map.of("GET", handler)));
+      signposts.put(
+          path, new Route(path, List.of(path.split("/", -1)), Map.of("GET", handler), Map.of()));
       return this;
     }
 
-    public Builder post(String pattern, Handler handler) {
-      return add("POST", pattern, handler);
+    public Builder post(String pattern, Access access, Handler handler) {
+      return add("POST", pattern, access, handler);
     }
 
     /**
      * A POST route whose body is never parsed as a form, although curl labels every body as one by
      * default.
      */
-    public Builder postData(String pattern, Handler handler) {
-      return add("POST", pattern, new DataHandler(handler, null));
+    public Builder postData(String pattern, Access access, Handler handler) {
+      return add("POST", pattern, access, new DataHandler(handler, null));
     }
 
     /** The same, but the relay is asked first. */
-    public Builder postData(String pattern, Relay relay, Handler handler) {
-      return add("POST", pattern, new DataHandler(handler, relay));
+    public Builder postData(String pattern, Access access, Relay relay, Handler handler) {
+      return add("POST", pattern, access, new DataHandler(handler, relay));
     }
 
     /** Like {@link #postData}, for PUT. */
-    public Builder putData(String pattern, Handler handler) {
-      return add("PUT", pattern, new DataHandler(handler, null));
+    public Builder putData(String pattern, Access access, Handler handler) {
+      return add("PUT", pattern, access, new DataHandler(handler, null));
     }
 
     /** A route for GET and POST; the fields of a form body are added to the URL's parameters. */
-    public Builder getOrPost(String pattern, Handler handler) {
-      return get(pattern, handler).post(pattern, handler);
+    public Builder getOrPost(String pattern, Access access, Handler handler) {
+      return get(pattern, access, handler).post(pattern, access, handler);
     }
 
-    public Builder add(String method, String pattern, Handler handler) {
+    public Builder add(String method, String pattern, Access access, Handler handler) {
       List<String> segments = List.of(pattern.split("/", -1));
       Route route =
-          routes.computeIfAbsent(pattern, _ -> new Route(pattern, segments, new HashMap<>()));
+          routes.computeIfAbsent(
+              pattern, _ -> new Route(pattern, segments, new HashMap<>(), new HashMap<>()));
       if (route.byMethod.putIfAbsent(method, handler) != null) {
         throw new IllegalArgumentException(method + " " + pattern + " has a handler already");
       }
+      route.accesses.put(method, access);
       return this;
     }
 

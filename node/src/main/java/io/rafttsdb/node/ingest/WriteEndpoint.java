@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest;
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.ha.HaActivity;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.JoinedReplies;
@@ -103,7 +104,7 @@ public final class WriteEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::relay, this::answer);
+    router.postData(PATH, Access.SEND, this::relay, this::answer);
   }
 
   public ShardWriter writer() {

@@ -11,6 +11,7 @@ import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeadGauge.HeadRoom.Level;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.ConnectionLimiter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
@@ -37,7 +38,7 @@ public final class NodeMetrics {
   }
 
   public void register(Router.Builder router) {
-    router.get("/metrics", request -> text());
+    router.get("/metrics", Access.READ, request -> text());
   }
 
   private HttpReply text() {

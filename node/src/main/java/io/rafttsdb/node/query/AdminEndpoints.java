@@ -5,6 +5,7 @@ import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
@@ -59,8 +60,9 @@ public final class AdminEndpoints {
   public void register(Router.Builder router) {
     for (String method : List.of("POST", "PUT")) {
       router
-          .add(method, DELETE_SERIES, PrometheusApi.handler(this::deleteSeries))
-          .add(method, CLEAN_TOMBSTONES, PrometheusApi.handler(this::cleanTombstones));
+          .add(method, DELETE_SERIES, Access.ADMIN_OWN, PrometheusApi.handler(this::deleteSeries))
+          .add(
+              method, CLEAN_TOMBSTONES, Access.ADMIN, PrometheusApi.handler(this::cleanTombstones));
     }
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -50,7 +51,7 @@ record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
   private static final String ANY_NAME = "allow-utf-8";
 
   void register(Router.Builder router) {
-    router.get("/federate", PrometheusApi.plainTextHandler(this::answer));
+    router.get("/federate", Access.READ_OWN, PrometheusApi.plainTextHandler(this::answer));
   }
 
   private record Newest(Labels labels, double value, long timestampMs) {}

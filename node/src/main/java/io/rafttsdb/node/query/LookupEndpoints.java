@@ -4,6 +4,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.FloatText;
 import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -44,11 +45,12 @@ record LookupEndpoints(PromQl engine, Reads reads) {
 
   void register(Router.Builder router) {
     router
-        .getOrPost("/api/v1/series", PrometheusApi.handler(this::series))
-        .getOrPost("/api/v1/labels", PrometheusApi.handler(this::labels))
-        .get("/api/v1/label/{name}/values", PrometheusApi.handler(this::values))
-        .get("/api/v1/metadata", PrometheusApi.handler(this::metadata))
-        .getOrPost("/api/v1/query_exemplars", PrometheusApi.handler(this::exemplars));
+        .getOrPost("/api/v1/series", Access.READ_OWN, PrometheusApi.handler(this::series))
+        .getOrPost("/api/v1/labels", Access.READ_OWN, PrometheusApi.handler(this::labels))
+        .get("/api/v1/label/{name}/values", Access.READ_OWN, PrometheusApi.handler(this::values))
+        .get("/api/v1/metadata", Access.READ_OWN, PrometheusApi.handler(this::metadata))
+        .getOrPost(
+            "/api/v1/query_exemplars", Access.READ_OWN, PrometheusApi.handler(this::exemplars));
   }
 
   @FunctionalInterface

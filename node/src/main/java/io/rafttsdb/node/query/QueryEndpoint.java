@@ -7,6 +7,7 @@ import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -48,10 +49,10 @@ record QueryEndpoint(
 
   void register(Router.Builder router) {
     router
-        .getOrPost("/api/v1/query", PrometheusApi.handler(this::instant))
-        .getOrPost("/api/v1/query_range", PrometheusApi.handler(this::range))
-        .getOrPost("/api/v1/format_query", PrometheusApi.handler(this::format))
-        .getOrPost("/api/v1/parse_query", PrometheusApi.handler(this::parse));
+        .getOrPost("/api/v1/query", Access.READ_OWN, PrometheusApi.handler(this::instant))
+        .getOrPost("/api/v1/query_range", Access.READ_OWN, PrometheusApi.handler(this::range))
+        .getOrPost("/api/v1/format_query", Access.READ_OWN, PrometheusApi.handler(this::format))
+        .getOrPost("/api/v1/parse_query", Access.READ_OWN, PrometheusApi.handler(this::parse));
   }
 
   /**

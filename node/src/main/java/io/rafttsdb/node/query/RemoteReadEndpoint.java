@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
@@ -33,7 +34,7 @@ record RemoteReadEndpoint(Reads reads) {
   private static final Duration STREAM_TIME_MAX = Duration.ofMinutes(30);
 
   void register(Router.Builder router) {
-    router.post("/api/v1/read", PrometheusApi.plainTextHandler(this::answer));
+    router.post("/api/v1/read", Access.READ_OWN, PrometheusApi.plainTextHandler(this::answer));
   }
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {

@@ -4,6 +4,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.FloatText;
 import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -47,9 +48,16 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
 
   void register(Router.Builder router) {
     router
-        .getOrPost("/api/v1/search/metric_names", PrometheusApi.handler(this::metricNames))
-        .getOrPost("/api/v1/search/label_names", PrometheusApi.handler(this::labelNames))
-        .getOrPost("/api/v1/search/label_values", PrometheusApi.handler(this::labelValues));
+        .getOrPost(
+            "/api/v1/search/metric_names",
+            Access.READ_OWN,
+            PrometheusApi.handler(this::metricNames))
+        .getOrPost(
+            "/api/v1/search/label_names", Access.READ_OWN, PrometheusApi.handler(this::labelNames))
+        .getOrPost(
+            "/api/v1/search/label_values",
+            Access.READ_OWN,
+            PrometheusApi.handler(this::labelValues));
   }
 
   private record Found(String name, double score) {}

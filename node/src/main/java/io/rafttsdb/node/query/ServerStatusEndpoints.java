@@ -4,6 +4,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.config.ConfigText;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -53,9 +54,11 @@ public record ServerStatusEndpoints(
   public void register(Router.Builder router) {
     new FeaturesEndpoint(config.features(), config.adminApi()).register(router);
     router
-        .get("/api/v1/status/config", PrometheusApi.handler(request -> configuration()))
-        .get("/api/v1/status/flags", PrometheusApi.handler(request -> flags()))
-        .get("/api/v1/status/runtimeinfo", PrometheusApi.handler(request -> runtime()));
+        .get(
+            "/api/v1/status/config", Access.READ, PrometheusApi.handler(request -> configuration()))
+        .get("/api/v1/status/flags", Access.READ, PrometheusApi.handler(request -> flags()))
+        .get(
+            "/api/v1/status/runtimeinfo", Access.READ, PrometheusApi.handler(request -> runtime()));
   }
 
   private HttpReply configuration() {
@@ -111,15 +114,27 @@ public record ServerStatusEndpoints(
    */
   static void registerConstant(Router.Builder router, PromQl engine, Reads reads) {
     router
-        .get("/api/v1/status/buildinfo", PrometheusApi.handler(request -> buildInfo()))
-        .get("/api/v1/notifications", PrometheusApi.handler(request -> fixed("[]")))
-        .get("/api/v1/status/walreplay", PrometheusApi.handler(request -> fixed(LOG_IS_READ)))
-        .get("/api/v1/targets", PrometheusApi.handler(ServerStatusEndpoints::targets))
+        .get(
+            "/api/v1/status/buildinfo",
+            Access.READ_OWN,
+            PrometheusApi.handler(request -> buildInfo()))
+        .get(
+            "/api/v1/notifications", Access.READ_OWN, PrometheusApi.handler(request -> fixed("[]")))
+        .get(
+            "/api/v1/status/walreplay",
+            Access.READ_OWN,
+            PrometheusApi.handler(request -> fixed(LOG_IS_READ)))
+        .get(
+            "/api/v1/targets",
+            Access.READ_OWN,
+            PrometheusApi.handler(ServerStatusEndpoints::targets))
         .get(
             "/api/v1/targets/metadata",
+            Access.READ_OWN,
             PrometheusApi.handler(request -> targetMetadata(request, engine, reads)))
         .get(
             "/api/v1/scrape_pools",
+            Access.READ_OWN,
             PrometheusApi.handler(request -> fixed("{\"scrapePools\":[]}")));
   }
 
@@ -201,7 +216,7 @@ public record ServerStatusEndpoints(
         List.of("exemplar_storage", "isolation", "native_histograms");
 
     void register(Router.Builder router) {
-      router.get("/api/v1/features", PrometheusApi.handler(request -> answer()));
+      router.get("/api/v1/features", Access.READ_OWN, PrometheusApi.handler(request -> answer()));
     }
 
     private HttpReply answer() {

@@ -3,6 +3,7 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -35,8 +36,8 @@ record TsdbStatusEndpoint(Reads reads) {
 
   void register(Router.Builder router) {
     router
-        .get("/api/v1/status/tsdb", PrometheusApi.handler(this::answer))
-        .get("/api/v1/status/tsdb/blocks", PrometheusApi.handler(this::blocks));
+        .get("/api/v1/status/tsdb", Access.READ, PrometheusApi.handler(this::answer))
+        .get("/api/v1/status/tsdb/blocks", Access.READ, PrometheusApi.handler(this::blocks));
   }
 
   private HttpReply blocks(HttpRequest request) throws ApiError, InterruptedException {

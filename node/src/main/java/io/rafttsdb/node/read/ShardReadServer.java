@@ -5,6 +5,7 @@ import io.rafttsdb.node.admission.MemoryPool;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -105,7 +106,7 @@ public final class ShardReadServer {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::handle);
+    router.postData(PATH, Access.NODES, this::handle);
   }
 
   static String absent(int shard) {

@@ -2,6 +2,7 @@ package io.rafttsdb.node.replica;
 
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
@@ -71,9 +72,11 @@ public final class ReplicaReports implements MetricSource {
   }
 
   public void register(Router.Builder router, PeerTransport transport) {
-    router.get(NodeReport.PATH, _ -> report());
+    router.get(NodeReport.PATH, Access.ADMIN, _ -> report());
     router.post(
-        CopyEndpoint.PATH, new ShardLeaders(table, transport).handler(CopyEndpoint::answer));
+        CopyEndpoint.PATH,
+        Access.ADMIN,
+        new ShardLeaders(table, transport).handler(CopyEndpoint::answer));
   }
 
   void update(long revision, List<Entry> entries) {

@@ -9,6 +9,7 @@ import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -46,17 +47,20 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
 
   void register(Router.Builder router) {
     router
-        .get("/api/v1/rules", PrometheusApi.handler(listing::rules))
-        .get("/api/v1/alerts", PrometheusApi.handler(listing::alerts))
-        .get("/api/v1/alertmanagers", PrometheusApi.handler(listing::alertmanagers));
+        .get("/api/v1/rules", Access.READ_OWN, PrometheusApi.handler(listing::rules))
+        .get("/api/v1/alerts", Access.READ_OWN, PrometheusApi.handler(listing::alerts))
+        .get(
+            "/api/v1/alertmanagers",
+            Access.READ_OWN,
+            PrometheusApi.handler(listing::alertmanagers));
     for (String path : PATHS) {
       String below = path + "/{names...}";
       router
-          .get(path, handler(request -> namespaces(store.read())))
-          .get(below, handler(this::read))
-          .postData(below, changing(this::put))
-          .putData(below, changing(this::replace))
-          .add("DELETE", below, changing(this::delete));
+          .get(path, Access.READ, handler(request -> namespaces(store.read())))
+          .get(below, Access.READ, handler(this::read))
+          .postData(below, Access.WRITE, changing(this::put))
+          .putData(below, Access.WRITE, changing(this::replace))
+          .add("DELETE", below, Access.WRITE, changing(this::delete));
     }
   }
 

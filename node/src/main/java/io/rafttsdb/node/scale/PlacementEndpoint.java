@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
@@ -37,7 +38,7 @@ public final class PlacementEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.get(PATH, this::placement);
+    router.get(PATH, Access.READ, this::placement);
   }
 
   private HttpReply placement(HttpRequest request) throws InterruptedException {

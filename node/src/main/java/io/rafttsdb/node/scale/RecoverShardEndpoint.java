@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
@@ -29,8 +30,8 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
 
   public void register(Router.Builder router) {
     router
-        .get(PATH, request -> answer(request, false))
-        .post(PATH, request -> answer(request, true));
+        .get(PATH, Access.ADMIN, request -> answer(request, false))
+        .post(PATH, Access.ADMIN, request -> answer(request, true));
   }
 
   private HttpReply answer(HttpRequest request, boolean starts) throws InterruptedException {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
@@ -50,9 +51,9 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
 
   public void register(Router.Builder router) {
     router
-        .get(PATH, confirmed((_, shards) -> progress(shards)))
-        .post(PATH, confirmed(this::start))
-        .add("DELETE", PATH, confirmed((_, shards) -> cancel(shards.placement())));
+        .get(PATH, Access.READ, confirmed((_, shards) -> progress(shards)))
+        .post(PATH, Access.ADMIN, confirmed(this::start))
+        .add("DELETE", PATH, Access.ADMIN, confirmed((_, shards) -> cancel(shards.placement())));
   }
 
   private Router.Handler confirmed(Action action) {

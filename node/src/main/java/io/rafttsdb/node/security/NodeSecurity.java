@@ -38,8 +38,7 @@ public final class NodeSecurity implements MetricSource {
         new ServerSecurity(
             keys.key(),
             keys.trust(),
-            (method, path, authorization, isNode) ->
-                users.get().check(method, path, authorization, isNode));
+            (access, authorization, isNode) -> users.get().check(access, authorization, isNode));
   }
 
   /**

@@ -3,6 +3,7 @@ package io.rafttsdb.node.security;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.AccessCheck;
 import io.rafttsdb.node.http.AccessCheck.Decision;
 import io.rafttsdb.node.http.AccessCheck.Pass;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,85 +35,6 @@ public final class Users {
   public static final String WRONG_SECRET = "no user has this name and secret";
 
   private static final int FILE_BYTES_MAX = 1 << 20;
-
-  private static final String HEALTH = "/-/";
-  private static final String ADMIN_API = "/api/v1/admin/";
-  private static final String CLUSTER = "/api/v1/cluster/";
-
-  /** The cluster endpoints that the read role may GET. */
-  private static final Set<String> CLUSTER_STATE =
-      Set.of(
-          "/api/v1/cluster/status",
-          "/api/v1/cluster/members",
-          "/api/v1/cluster/settings",
-          "/api/v1/cluster/ha",
-          "/api/v1/cluster/placement",
-          "/api/v1/cluster/scale-out",
-          "/api/v1/cluster/blocks");
-
-  /** The prefix of single members and their status. */
-  private static final String MEMBER = CLUSTER + "members/";
-
-  private static final Set<String> WRITES =
-      Set.of(
-          "/api/v1/write",
-          "/api/v1/otlp/v1/metrics",
-          "/api/v1/import/prometheus",
-          "/write",
-          "/api/v2/write",
-          "/query");
-
-  /** The prefixes of the rule configuration API. */
-  private static final List<String> RULES = List.of("/config/v1/rules", "/rules");
-
-  /** InfluxDB clients call these without credentials. */
-  private static final Set<String> PROBES = Set.of("/ping", "/health");
-
-  /**
-   * Open to a user with a label: these read through the request's restricted view of the storage,
-   * or add the label to the selector.
-   */
-  private static final Set<String> LABEL_SCOPED =
-      Set.of(
-          "/api/v1/query",
-          "/api/v1/query_range",
-          "/api/v1/query_exemplars",
-          "/api/v1/series",
-          "/api/v1/labels",
-          "/api/v1/metadata",
-          "/api/v1/read",
-          "/api/v1/search/metric_names",
-          "/api/v1/search/label_names",
-          "/api/v1/search/label_values",
-          "/federate",
-          "/api/v1/admin/tsdb/delete_series");
-
-  private static final Pattern LABEL_VALUES = Pattern.compile("/api/v1/label/[^/]+/values");
-
-  /** Also open to such a user: the response is the same, whatever is stored. */
-  private static final Set<String> WITHOUT_DATA =
-      Set.of(
-          "/",
-          "/graph",
-          "/index.html",
-          "/page.css",
-          "/page.js",
-          "/editor.js",
-          "/worker.js",
-          "/icon.svg",
-          "/licenses.txt",
-          "/api/v1/format_query",
-          "/api/v1/parse_query",
-          "/api/v1/features",
-          "/api/v1/rules",
-          "/api/v1/alerts",
-          "/api/v1/alertmanagers",
-          "/api/v1/notifications",
-          "/api/v1/scrape_pools",
-          "/api/v1/targets",
-          "/api/v1/targets/metadata",
-          "/api/v1/status/buildinfo",
-          "/api/v1/status/walreplay");
 
   private final Map<String, User> byHash;
 
@@ -197,8 +118,8 @@ public final class Users {
    * Implements {@link AccessCheck}: nodes may do anything, users what their roles allow, and anyone
    * may probe a node's health.
    */
-  Decision check(String method, String path, @Nullable String authorization, boolean isNode) {
-    Role needed = needed(method, path);
+  Decision check(Access access, @Nullable String authorization, boolean isNode) {
+    Role needed = roleOf(access);
     if (needed == null || isNode) {
       return Pass.TO_ALL;
     }
@@ -210,7 +131,7 @@ public final class Users {
       String role = needed == Role.SEND ? "write or send" : needed.word();
       return new Refusal(403, "user " + user.name() + " lacks the role " + role);
     }
-    if (user.label() != null && !WRITES.contains(path) && !isOpenToLabeledUsers(path)) {
+    if (user.label() != null && !enforcesLabel(access)) {
       return new Refusal(
           403,
           "user "
@@ -222,35 +143,17 @@ public final class Users {
     return new Pass(user.label());
   }
 
-  /** An allow list, so that a new endpoint is closed to users with a label until it is added. */
-  private static boolean isOpenToLabeledUsers(String path) {
-    return LABEL_SCOPED.contains(path)
-        || WITHOUT_DATA.contains(path)
-        || LABEL_VALUES.matcher(path).matches();
+  private static boolean enforcesLabel(Access access) {
+    return access == Access.SEND || access == Access.READ_OWN || access == Access.ADMIN_OWN;
   }
 
-  private static boolean isState(String path) {
-    return CLUSTER_STATE.contains(path) || path.startsWith(MEMBER);
-  }
-
-  /**
-   * The role that a request needs; null if none. The path is compared as sent, as the router does,
-   * so another spelling of it reaches no handler.
-   */
-  static @Nullable Role needed(String method, String path) {
-    if (path.startsWith(HEALTH) || PROBES.contains(path) || method.equals("OPTIONS")) {
-      return null; // a CORS preflight carries no credentials
-    }
-    if (WRITES.contains(path)) {
-      return Role.SEND;
-    }
-    boolean isAsking = method.equals("GET") || method.equals("HEAD");
-    if (!isAsking && RULES.stream().anyMatch(path::startsWith)) {
-      return Role.WRITE;
-    }
-    if (path.startsWith(ADMIN_API) || (path.startsWith(CLUSTER) && !(isAsking && isState(path)))) {
-      return Role.ADMIN;
-    }
-    return Role.READ;
+  private static @Nullable Role roleOf(Access access) {
+    return switch (access) {
+      case ANYONE -> null;
+      case SEND -> Role.SEND;
+      case READ, READ_OWN -> Role.READ;
+      case WRITE -> Role.WRITE;
+      case ADMIN, ADMIN_OWN, NODES -> Role.ADMIN;
+    };
   }
 }

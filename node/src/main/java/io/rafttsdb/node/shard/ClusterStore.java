@@ -3,6 +3,7 @@ package io.rafttsdb.node.shard;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
@@ -63,7 +64,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   public record Proposal(Future<Outcome> outcome, int refusedSamples) {}
 
   public void register(Router.Builder router) {
-    router.post(PATH, this::answer);
+    router.post(PATH, Access.ADMIN, this::answer);
   }
 
   /** A linearizable read: includes everything acknowledged before the call. */

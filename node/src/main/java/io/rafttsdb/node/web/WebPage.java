@@ -2,6 +2,7 @@ package io.rafttsdb.node.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -45,8 +46,12 @@ public final class WebPage {
 
   /** Registers the page and its files. Links to Prometheus's {@code /graph} open it too. */
   public static void register(Router.Builder router) {
-    router.get("/", request -> file(PAGE, request)).get("/graph", request -> file(PAGE, request));
-    FILES.keySet().forEach(name -> router.get("/" + name, request -> file(name, request)));
+    router
+        .get("/", Access.READ_OWN, request -> file(PAGE, request))
+        .get("/graph", Access.READ_OWN, request -> file(PAGE, request));
+    FILES
+        .keySet()
+        .forEach(name -> router.get("/" + name, Access.READ_OWN, request -> file(name, request)));
     PrometheusPages.register(router);
   }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.activity.ActivityTracker.Unfinished;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.ConnectionLimiter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
@@ -109,6 +110,7 @@ final class ActivityTrackerTest {
         Router.builder()
             .post(
                 "/api/v1/query",
+                Access.ANYONE,
                 _ ->
                     HttpReply.streamed(
                         200,

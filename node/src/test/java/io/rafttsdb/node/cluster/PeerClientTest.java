@@ -18,6 +18,7 @@ import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
@@ -120,7 +121,9 @@ final class PeerClientTest {
   void anotherProgramAtTheAddressIsNamed() throws Exception {
     Bootstrap coordinator = start(0, null);
     start(1, null);
-    listen(members.get(2).http(), Router.builder().get("/", r -> HttpReply.text(200, "hello")));
+    listen(
+        members.get(2).http(),
+        Router.builder().get("/", Access.ANYONE, r -> HttpReply.text(200, "hello")));
 
     assertThat(reason(coordinator)).contains("the server at that address is not a raft-tsdb node");
   }
@@ -292,12 +295,14 @@ final class PeerClientTest {
     listen(
         node.http(),
         Router.builder()
-            .get("/api/v1/cluster/bootstrap/identity", r -> text(joined))
+            .get("/api/v1/cluster/bootstrap/identity", Access.ANYONE, r -> text(joined))
             .post(
                 "/api/v1/cluster/bootstrap/prepare",
+                Access.ANYONE,
                 r -> isText(r, "prepare") ? text(prepared) : HttpReply.text(400, "no text"))
             .post(
                 "/api/v1/cluster/bootstrap/invitation",
+                Access.ANYONE,
                 r -> isText(r, "invitation") ? text(joined) : HttpReply.text(400, "no text")));
 
     assertThat(peers.identityOf(node)).isEqualTo(joined);

@@ -26,6 +26,7 @@ class BackToBackTest {
         Router.builder()
             .get(
                 "/",
+                Access.ANYONE,
                 request -> {
                   seen.add(request.client().sendsBackToBack());
                   return HttpReply.noContent();

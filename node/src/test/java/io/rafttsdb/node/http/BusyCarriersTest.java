@@ -46,7 +46,11 @@ final class BusyCarriersTest {
   private static HttpServer start() throws Exception {
     Router.Handler ok = _ -> HttpReply.text(200, "ok");
     return PlainServer.start(
-        Router.builder().get("/-/healthy", ok).get("/-/ready", ok).get("/other", ok).build());
+        Router.builder()
+            .get("/-/healthy", Access.ANYONE, ok)
+            .get("/-/ready", Access.ANYONE, ok)
+            .get("/other", Access.ANYONE, ok)
+            .build());
   }
 
   private void compute(int threads, Supplier<Runnable> steps) throws InterruptedException {

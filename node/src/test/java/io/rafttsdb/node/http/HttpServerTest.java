@@ -60,18 +60,19 @@ class HttpServerTest {
   RawClient start(HttpLimits limits) throws IOException {
     Router router =
         Router.builder()
-            .get("/hello", request -> HttpReply.text(200, "hello"))
-            .get("/-/healthy", request -> HttpReply.text(200, "healthy"))
-            .getOrPost("/echo", HttpServerTest::echo)
-            .postData("/data", HttpServerTest::echo)
-            .get("/api/v1/label/{name}/values", HttpServerTest::segment)
-            .get("/wait", this::waitForPermit)
-            .get("/gone", this::waitUntilGone)
-            .get("/busy", request -> HttpReply.text(503, "not now"))
-            .get("/fail", HttpServerTest::fail)
-            .get("/overflow", HttpServerTest::overflow)
-            .get("/big", request -> HttpReply.text(200, "x".repeat(100_000)))
-            .get("/stream", this::stream)
+            .get("/nodes", Access.ADMIN, _ -> HttpReply.noContent())
+            .get("/hello", Access.ANYONE, request -> HttpReply.text(200, "hello"))
+            .get("/-/healthy", Access.ANYONE, request -> HttpReply.text(200, "healthy"))
+            .getOrPost("/echo", Access.ANYONE, HttpServerTest::echo)
+            .postData("/data", Access.ANYONE, HttpServerTest::echo)
+            .get("/api/v1/label/{name}/values", Access.ANYONE, HttpServerTest::segment)
+            .get("/wait", Access.ANYONE, this::waitForPermit)
+            .get("/gone", Access.ANYONE, this::waitUntilGone)
+            .get("/busy", Access.ANYONE, request -> HttpReply.text(503, "not now"))
+            .get("/fail", Access.ANYONE, HttpServerTest::fail)
+            .get("/overflow", Access.ANYONE, HttpServerTest::overflow)
+            .get("/big", Access.ANYONE, request -> HttpReply.text(200, "x".repeat(100_000)))
+            .get("/stream", Access.ANYONE, this::stream)
             .build();
     started =
         new HttpServer(

@@ -69,7 +69,8 @@ final class PeerConnectionsTest {
   void concurrentCallsOfAnySizeGetTheirOwnReplies() throws Exception {
     Router echo =
         Router.builder()
-            .postData("/", request -> HttpReply.of(200, HttpReply.BINARY, request.body()))
+            .postData(
+                "/", Access.ANYONE, request -> HttpReply.of(200, HttpReply.BINARY, request.body()))
             .build();
     try (HttpServer server = PlainServer.start(echo, null, null)) {
       PeerAddress named = new PeerAddress("localhost:" + server.address().getPort(), NODE);

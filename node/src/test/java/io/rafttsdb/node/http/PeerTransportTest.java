@@ -59,8 +59,10 @@ final class PeerTransportTest {
   private HttpServer start(@Nullable PeerFilter gate) throws IOException {
     Router router =
         Router.builder()
+            .getOrPost("/api/v1/cluster/restore", Access.NODES, _ -> HttpReply.noContent())
             .getOrPost(
                 "/asked",
+                Access.ANYONE,
                 request -> {
                   handled.add(request.method());
                   return HttpReply.text(400, "refused for ever");

@@ -53,10 +53,10 @@ final class SecuredHttpServerTest extends HttpServerTest {
 
   /** Only nodes may say who they are; a stand-in for what a real guard looks up. */
   private static AccessCheck.Decision check(
-      String method, String path, @Nullable String authorization, boolean isNode) {
-    boolean isRefused = authorization == null ? path.equals("/nodes") : !isNode;
-    return isRefused && !path.startsWith("/-/")
-        ? new AccessCheck.Refusal(authorization == null ? 401 : 403, method + " " + path)
+      Access access, @Nullable String authorization, boolean isNode) {
+    boolean isRefused = authorization == null ? access == Access.ADMIN : !isNode;
+    return isRefused
+        ? new AccessCheck.Refusal(authorization == null ? 401 : 403, "refused")
         : AccessCheck.Pass.TO_ALL;
   }
 
@@ -83,7 +83,7 @@ final class SecuredHttpServerTest extends HttpServerTest {
           "POST /echo?a=1 HTTP/1.1\r\nHost: a\r\n" + SECRET + "Content-Length: 100000\r\n\r\n");
       RawClient.Reply reply = client.reply();
       assertThat(reply.status()).isEqualTo(403);
-      assertThat(reply.text()).isEqualTo("POST /echo\n");
+      assertThat(reply.text()).isEqualTo("refused\n");
     }
     try (RawClient client = client()) {
       RawClient.Reply reply = client.send("GET /nodes HTTP/1.1\r\nHost: a\r\n\r\n").reply();

@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest;
 import static io.rafttsdb.node.ReleasedMessages.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.JoinedReplies;
@@ -54,7 +55,9 @@ final class ReleasedWriteMessagesTest {
 
   private static PeerReply received(byte[] body) throws Exception {
     Router router =
-        Router.builder().get("/", _ -> HttpReply.of(200, HttpReply.BINARY, body)).build();
+        Router.builder()
+            .get("/", Access.ANYONE, _ -> HttpReply.of(200, HttpReply.BINARY, body))
+            .build();
     try (HttpServer server = PlainServer.start(router);
         PeerTransport transport = new PeerTransport(null, () -> false)) {
       PeerAddress leader =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
@@ -58,6 +59,7 @@ final class LongReadsTest {
         Router.builder()
             .get(
                 "/long",
+                Access.ANYONE,
                 PrometheusApi.handler(request ->
                     reads.answer(
                         Reads.Kind.QUERY,
@@ -65,8 +67,8 @@ final class LongReadsTest {
                         demand,
                         LIMIT,
                         _ -> read -> read.call(this::spin))))
-            .get("/-/healthy", _ -> HttpReply.text(200, "healthy"))
-            .post("/write", _ -> HttpReply.noContent())
+            .get("/-/healthy", Access.ANYONE, _ -> HttpReply.text(200, "healthy"))
+            .post("/write", Access.ANYONE, _ -> HttpReply.noContent())
             .build();
     try (HttpServer server = PlainServer.start(router);
         HttpClient client = HttpClient.newHttpClient()) {

@@ -9,6 +9,7 @@ import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PeerAddress;
@@ -112,6 +113,7 @@ final class ShardReadProtocolTest {
         serve(router ->
             router.postData(
                 ShardReadServer.PATH,
+                Access.ANYONE,
                 _ -> HttpReply.of(200, HttpReply.BINARY, Arrays.copyOf(frames, sent.get()))));
     try (PooledBudget budget = ServedShard.budget(8 << 20)) {
       int cuts = 0;
@@ -244,6 +246,7 @@ final class ShardReadProtocolTest {
         serve(router ->
             router.postData(
                 ShardReadServer.PATH,
+                Access.ANYONE,
                 request -> {
                   request.client().whenGone(() -> gone.complete(true));
                   return HttpReply.streamed(

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.AccessCheck.Pass;
 import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.http.UserLabel;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Random;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,63 +100,15 @@ final class UsersTest {
     assertThat(both.may(Role.ADMIN)).isFalse();
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "GET,     /-/ready,                              ",
-    "GET,     /-/healthy,                            ",
-    "OPTIONS, /api/v1/query,                         ",
-    "GET,     /api/v1/query,                         READ",
-    "POST,    /api/v1/query_range,                   READ",
-    "POST,    /api/v1/read,                          READ",
-    "GET,     /metrics,                              READ",
-    "GET,     /federate,                             READ",
-    "GET,     /nowhere,                              READ",
-    "POST,    /api/v1/write,                         SEND",
-    "POST,    /api/v1/otlp/v1/metrics,               SEND",
-    "POST,    /api/v1/import/prometheus,             SEND",
-    "POST,    /write,                                SEND",
-    "POST,    /api/v2/write,                         SEND",
-    "POST,    /query,                                SEND",
-    "HEAD,    /ping,                                 ",
-    "GET,     /health,                               ",
-    "GET,     /api/v1/cluster/status,                READ",
-    "HEAD,    /api/v1/cluster/members,               READ",
-    "GET,     /api/v1/cluster/settings,              READ",
-    "GET,     /api/v1/cluster/blocks,                READ",
-    "GET,     /api/v1/cluster/blocks/built,          ADMIN",
-    "GET,     /,                                     READ",
-    "POST,    /api/v1/cluster/settings,              ADMIN",
-    "DELETE,  /api/v1/cluster/members/node1,         ADMIN",
-    "GET,     /api/v1/cluster/members/node1/status,  READ",
-    "POST,    /api/v1/cluster/members,               ADMIN",
-    "GET,     /api/v1/cluster/snapshot,              ADMIN",
-    "GET,     /api/v1/cluster/bootstrap/identity,    ADMIN",
-    "POST,    /api/v1/cluster/bootstrap/prepare,     ADMIN",
-    "POST,    /api/v1/admin/tsdb/delete_series,      ADMIN",
-    "GET,     /api/v1/admin/tsdb/upload,             ADMIN",
-    "GET,     /api/v1/rules,                         READ",
-    "GET,     /config/v1/rules,                      READ",
-    "GET,     /rules/a/b,                            READ",
-    "POST,    /config/v1/rules/a,                    WRITE",
-    "PUT,     /rules/a,                              WRITE",
-    "DELETE,  /config/v1/rules/a/b,                  WRITE",
-  })
-  void eachPathNeedsItsRole(String method, String path, @Nullable Role role) {
-    assertThat(Users.needed(method, path)).isEqualTo(role);
-  }
-
   @Test
   void aSenderWritesSamplesButOnlyAWriterChangesRules() throws Exception {
     Users users = users("sender send " + User.hash("s"), "writer write " + User.hash("w"));
 
-    assertThat(users.check("POST", "/api/v1/write", "Bearer s", false)).isEqualTo(Pass.TO_ALL);
-    for (String path : new String[] {"/rules/a", "/config/v1/rules/a"}) {
-      for (String method : new String[] {"POST", "PUT", "DELETE"}) {
-        assertThat(users.check(method, path, "Bearer w", false)).isEqualTo(Pass.TO_ALL);
-        assertThat(users.check(method, path, "Bearer s", false))
-            .isEqualTo(new Refusal(403, "user sender lacks the role write"));
-      }
-    }
+    assertThat(users.check(Access.SEND, "Bearer s", false)).isEqualTo(Pass.TO_ALL);
+
+    assertThat(users.check(Access.WRITE, "Bearer w", false)).isEqualTo(Pass.TO_ALL);
+    assertThat(users.check(Access.WRITE, "Bearer s", false))
+        .isEqualTo(new Refusal(403, "user sender lacks the role write"));
   }
 
   @Test
@@ -164,13 +116,13 @@ final class UsersTest {
     User user = new User("prometheus", Set.of(Role.WRITE), User.hash("s"), null);
     Users users = users(user.line());
 
-    assertThat(users.check("POST", "/api/v1/write", "Bearer s", false)).isEqualTo(Pass.TO_ALL);
-    assertThat(users.check("GET", "/api/v1/query", null, true)).isEqualTo(Pass.TO_ALL);
-    assertThat(users.check("GET", "/api/v1/query", "Bearer s", false))
+    assertThat(users.check(Access.SEND, "Bearer s", false)).isEqualTo(Pass.TO_ALL);
+    assertThat(users.check(Access.READ_OWN, null, true)).isEqualTo(Pass.TO_ALL);
+    assertThat(users.check(Access.READ_OWN, "Bearer s", false))
         .isEqualTo(new Refusal(403, "user prometheus lacks the role read"));
-    assertThat(users.check("GET", "/api/v1/query", "Bearer t", false))
+    assertThat(users.check(Access.READ_OWN, "Bearer t", false))
         .isEqualTo(new Refusal(401, "no user has this name and secret"));
-    assertThat(users.check("GET", "/api/v1/query", null, false))
+    assertThat(users.check(Access.READ_OWN, null, false))
         .isInstanceOfSatisfying(
             Refusal.class, refusal -> assertThat(refusal.status()).isEqualTo(401));
   }
@@ -183,9 +135,8 @@ final class UsersTest {
 
     assertThat(user.line()).endsWith(" tenant=x=y");
     assertThat(User.parse(user.line())).isEqualTo(user);
-    assertThat(users.check("GET", "/api/v1/query", "Bearer s", false)).isEqualTo(new Pass(label));
-    assertThat(users.check("GET", "/api/v1/query", "Bearer " + SECRET, false))
-        .isEqualTo(Pass.TO_ALL);
-    assertThat(users.check("GET", "/api/v1/query", "Bearer s", true)).isEqualTo(Pass.TO_ALL);
+    assertThat(users.check(Access.READ_OWN, "Bearer s", false)).isEqualTo(new Pass(label));
+    assertThat(users.check(Access.READ_OWN, "Bearer " + SECRET, false)).isEqualTo(Pass.TO_ALL);
+    assertThat(users.check(Access.READ_OWN, "Bearer s", true)).isEqualTo(Pass.TO_ALL);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.cluster.ShardPeers;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.HttpServer;
@@ -82,6 +83,7 @@ final class ShardLeadersTest {
     return Router.builder()
         .get(
             "/-/healthy",
+            Access.ANYONE,
             _ -> {
               thawed.await();
               probes.incrementAndGet();
@@ -89,6 +91,7 @@ final class ShardLeadersTest {
             })
         .post(
             "/work",
+            Access.ANYONE,
             request -> {
               asked.add(node);
               return node == 0 ? firstLeader.handle(request) : HttpReply.text(200, "successor");

@@ -2,6 +2,7 @@ package io.rafttsdb.node.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
@@ -55,7 +56,8 @@ final class WebPageTest {
 
   @Test
   void prometheusAddressesLeadBrowsersToViewsAndLeaveProgramsAlone() throws Exception {
-    Router.Builder router = Router.builder().getOrPost("/rules", _ -> HttpReply.text(200, "yaml"));
+    Router.Builder router =
+        Router.builder().getOrPost("/rules", Access.ANYONE, _ -> HttpReply.text(200, "yaml"));
     WebPage.register(router);
     try (HttpServer server = PlainServer.start(router.build());
         HttpClient client = HttpClient.newHttpClient()) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest.exposition;
 
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -56,7 +57,7 @@ public final class ImportEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::handleWrite);
+    router.postData(PATH, Access.SEND, this::handleWrite);
   }
 
   private HttpReply handleWrite(HttpRequest request) throws InterruptedException {

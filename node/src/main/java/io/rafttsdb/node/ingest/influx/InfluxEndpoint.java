@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -63,11 +64,12 @@ public final class InfluxEndpoint {
 
   public void register(Router.Builder router) {
     router
-        .postData("/write", request -> withVersion(handleWrite(request)))
-        .postData("/api/v2/write", request -> withVersion(handleWrite(request)))
-        .getOrPost("/query", PrometheusApi.handler(request -> withVersion(query(request))))
-        .get("/ping", request -> withVersion(HttpReply.noContent()))
-        .get("/health", request -> withVersion(health()));
+        .postData("/write", Access.SEND, request -> withVersion(handleWrite(request)))
+        .postData("/api/v2/write", Access.SEND, request -> withVersion(handleWrite(request)))
+        .getOrPost(
+            "/query", Access.SEND, PrometheusApi.handler(request -> withVersion(query(request))))
+        .get("/ping", Access.ANYONE, request -> withVersion(HttpReply.noContent()))
+        .get("/health", Access.ANYONE, request -> withVersion(health()));
   }
 
   private static HttpReply withVersion(HttpReply reply) {

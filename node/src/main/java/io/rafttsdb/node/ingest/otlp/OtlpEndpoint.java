@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest.otlp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -50,7 +51,7 @@ public final class OtlpEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::handleWrite);
+    router.postData(PATH, Access.SEND, this::handleWrite);
   }
 
   private HttpReply handleWrite(HttpRequest request) throws InterruptedException {

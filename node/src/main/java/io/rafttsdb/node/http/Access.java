@@ -1,0 +1,32 @@
+package io.rafttsdb.node.http;
+
+/**
+ * Who may call a route on a server with TLS, from the widest circle to the narrowest. Nodes may
+ * call all.
+ */
+public enum Access {
+  ANYONE,
+
+  /** Users who may write samples. The handler must add the {@link HttpRequest#userLabel}. */
+  SEND,
+
+  /**
+   * Readers, also those with a label: the handler must enforce it, or show nothing that is stored.
+   */
+  READ_OWN,
+
+  /** Readers without a label. */
+  READ,
+
+  /** Users without a label who may change rules. */
+  WRITE,
+
+  /** Admins, also those with a label, which the handler must enforce. */
+  ADMIN_OWN,
+
+  /** Admins without a label. */
+  ADMIN,
+
+  /** No user. Without TLS, the request must name the node that it is for. */
+  NODES
+}
