@@ -52,6 +52,7 @@ import io.rafttsdb.node.monitor.HostMetrics.HostDevices;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.Instruments.HttpMetrics;
 import io.rafttsdb.node.monitor.JvmMetrics;
+import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.monitor.NodeMetrics.DiskSize;
 import io.rafttsdb.node.monitor.NodeMetrics.ResourceMetrics;
@@ -71,6 +72,7 @@ import io.rafttsdb.node.scale.PlacementMetrics;
 import io.rafttsdb.node.scale.RecoverShardEndpoint;
 import io.rafttsdb.node.scale.ScaleOutEndpoint;
 import io.rafttsdb.node.scale.SplitCoordinator;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.shard.ClusterStore;
@@ -96,7 +98,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.random.RandomGenerator;
@@ -126,6 +127,7 @@ public final class Node implements AutoCloseable {
   private final ShardTable table = new ShardTable();
   private final DiskGauge disk = new DiskGauge();
   private final ClockGauge clockGauge;
+  private final LoopFailures loopFailures = new LoopFailures();
   private final CpuGauge cpu = new CpuGauge();
   private final ConnectionLimiter connections =
       new ConnectionLimiter(HttpLimits.DEFAULT.connections(), OpenFiles::left);
@@ -305,6 +307,16 @@ public final class Node implements AutoCloseable {
         System::nanoTime);
   }
 
+  private void collectLoopFailures(MetricSink sink) {
+    loopFailures.forEach((loop, count) ->
+        sink.counter(
+            "raft_tsdb_loop_failures_total",
+            "Rounds of a background loop that ended with an internal error.",
+            count,
+            "loop",
+            loop));
+  }
+
   private NodeMetrics metrics() {
     return new NodeMetrics(
         List.of(
@@ -314,6 +326,7 @@ public final class Node implements AutoCloseable {
             new ResourceMetrics(disk, clockGauge, cpu, connections, head),
             monitor,
             shares,
+            this::collectLoopFailures,
             write.messageMemory(),
             instruments,
             replicas,
@@ -342,7 +355,7 @@ public final class Node implements AutoCloseable {
         new HttpMetrics(instruments),
         security == null ? null : security.ofServer(),
         new HttpServer.NodeHooks(filter, connections, table::isElsewhereBetter, tracker),
-        transport);
+        transport.loops());
   }
 
   /** Starts a node and returns without waiting for it to join. See {@link FatalHandler}. */
@@ -372,17 +385,17 @@ public final class Node implements AutoCloseable {
       if (config.leaderLease()) {
         log.warn("leader-lease no longer has any effect; remove it from the configuration");
       }
-      node.cpu.start();
-      node.monitor.start();
-      node.starts.start();
-      node.shardMembers.start();
-      node.planner.start();
-      node.retention.start();
+      node.cpu.start(node.loopFailures);
+      node.monitor.start(node.loopFailures);
+      node.starts.start(node.loopFailures);
+      node.shardMembers.start(node.loopFailures);
+      node.planner.start(node.loopFailures);
+      node.retention.start(node.loopFailures);
       node.raft.start();
-      node.backupSchedule.start();
-      node.rules.start();
-      node.splits.start();
-      node.readyWatch.start();
+      node.backupSchedule.start(node.loopFailures);
+      node.rules.start(node.loopFailures);
+      node.splits.start(node.loopFailures);
+      node.readyWatch.start(node.loopFailures);
       return node;
     } catch (IOException | StartRefused | ConfigError | RuntimeException e) {
       tracker.close();
@@ -495,7 +508,7 @@ public final class Node implements AutoCloseable {
               () -> table.isReady(),
               request -> write.writeOwn(request.body()),
               instruments);
-      selfMonitor.start(interval);
+      selfMonitor.start(interval, loopFailures);
     }
   }
 
@@ -535,7 +548,9 @@ public final class Node implements AutoCloseable {
     return locator;
   }
 
-Router router() { return router; }
+  Router router() {
+    return router;
+  }
 
   public InetSocketAddress httpAddress() {
     return server.address();

@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -72,6 +73,16 @@ public final class NodeBoundaries {
   @ArchTest
   static final ArchRule apiIsBelowTheEndpoints =
       usesOnly("api", "schedule", "admission", "http", "monitor", "shard");
+
+  @ArchTest
+  static final ArchRule loopsAreRounds =
+      noClasses()
+          .that()
+          .resideInAPackage(NODE + "..")
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(ScheduledExecutorService.class)
+          .because("Rounds logs and counts its failures");
 
   private NodeBoundaries() {}
 

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.admission;
 
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -18,9 +19,9 @@ public final class CpuGauge implements AutoCloseable {
   private Sampling sampling = Sampling.FIRST; // of the thread
   private volatile CpuWait measured = CpuWait.NONE;
 
-  public void start() {
+  public void start(LoopFailures failures) {
     beforeNanos = System.nanoTime();
-    thread.start();
+    thread.start(failures);
   }
 
   public CpuWait measured() {

@@ -2,7 +2,9 @@ package io.rafttsdb.node.admission;
 
 import java.time.Duration;
 
-/** The time by which a request must be done. Interrupting a request's thread cancels it. */
+/**
+ * The time by which a request or a wait must be done. Interrupting a request's thread cancels it.
+ */
 public final class Deadline {
 
   private final long beginNanos = System.nanoTime();
@@ -24,6 +26,10 @@ public final class Deadline {
     return System.nanoTime() - beginNanos;
   }
 
+  public boolean isOver() {
+    return elapsedNanos() >= timeoutNanos;
+  }
+
   /** Zero once the deadline has passed. */
   public Duration left() {
     return Duration.ofNanos(Math.max(0, timeoutNanos - elapsedNanos()));
@@ -40,7 +46,7 @@ public final class Deadline {
     if (Thread.currentThread().isInterrupted()) {
       throw new RequestCanceled();
     }
-    if (elapsedNanos() >= timeoutNanos) {
+    if (isOver()) {
       throw new RequestTimedOut(timeout());
     }
   }

@@ -1,6 +1,8 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.config.BackupEncoding;
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn;
@@ -26,9 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -188,25 +187,24 @@ public final class BackupCopies {
 
     private final String cluster;
     private final BackupTurn turn;
-    private final ScheduledExecutorService beating =
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("backup-turn").daemon().factory());
+    private final Rounds beating = new Rounds("backup-turn", this::beat);
     private boolean isDone;
 
     private Turn(String cluster, BackupTurn turn) {
       this.cluster = cluster;
       this.turn = turn;
-      long periodMs = silenceMax.dividedBy(BEATS).toMillis();
-      var _ = beating.scheduleAtFixedRate(this::beat, periodMs, periodMs, TimeUnit.MILLISECONDS);
+      beating.startAfter(
+          silenceMax.dividedBy(BEATS),
+          new LoopFailures()); // commands run it too, and have no metrics
     }
 
-    /** Catches exceptions, since an uncaught one would cancel the schedule. */
-    private void beat() {
+    private Duration beat() {
       try {
         turn.beat(clock.instant());
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException e) {
         log.debug("updating the backup heartbeat in {} failed: {}", directory, e.toString());
       }
+      return silenceMax.dividedBy(BEATS);
     }
 
     /** Copies a backup, reusing the blocks that the newest one in the directory already has. */
@@ -260,7 +258,7 @@ public final class BackupCopies {
     /** Releases the claim. An unfinished copy is left for the next writer to reuse. */
     @Override
     public void close() throws IOException {
-      beating.shutdownNow();
+      beating.close();
       if (!isDone) {
         turn.breakOff();
       }

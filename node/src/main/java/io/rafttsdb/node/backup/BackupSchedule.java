@@ -8,6 +8,8 @@ import io.rafttsdb.node.cluster.Identity;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupDirectory;
@@ -19,9 +21,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,9 +66,9 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   private final AtomicLong made = new AtomicLong();
   private final AtomicLong failures = new AtomicLong();
 
-  /** Two, since a copy may take hours and must not delay the expiry. */
-  private final ScheduledExecutorService threads =
-      Executors.newScheduledThreadPool(2, Thread.ofPlatform().name("backup").daemon().factory());
+  // Two, since a copy may take hours and must not delay the expiry.
+  private final Rounds copying = new Rounds("backup", this::check);
+  private final Rounds expiring = new Rounds("backup-expiry", this::expire);
 
   /**
    * Since when no backup at all has been found. This and the next two fields are owned by {@link
@@ -123,40 +122,37 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     return atLeast.compareTo(max) > 0 ? max : atLeast;
   }
 
-  public void start() {
-    long periodMs = EXPIRY_PERIOD.toMillis();
-    var _ =
-        threads.scheduleWithFixedDelay(backups::expire, periodMs, periodMs, TimeUnit.MILLISECONDS);
+  public void start(LoopFailures failures) {
+    expiring.startAfter(EXPIRY_PERIOD, failures);
     if (copies != null) {
-      BackupCopies present = copies;
-      Duration pause =
-          clamp(
-              Duration.ofMillis(100),
-              policy.interval().dividedBy(CHECKS_PER_INTERVAL),
-              CHECK_PERIOD_MAX);
-      var _ =
-          threads.scheduleWithFixedDelay(
-              () -> check(present), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+      copying.startAfter(checkPeriod(), failures);
     }
   }
 
-  /** Catches exceptions, since an uncaught one would cancel the schedule. */
-  private void check(BackupCopies present) {
-    if (!(bootstrap.identity() instanceof Identity.Joined joined)) {
-      return;
-    }
-    try {
-      String cluster = joined.clusterId().toString();
-      if (isDue(present, cluster) && isFit()) {
-        make(present, cluster);
+  private Duration checkPeriod() {
+    return clamp(
+        Duration.ofMillis(100), policy.interval().dividedBy(CHECKS_PER_INTERVAL), CHECK_PERIOD_MAX);
+  }
+
+  private Duration expire() {
+    backups.expire();
+    return EXPIRY_PERIOD;
+  }
+
+  private Duration check() throws InterruptedException {
+    if (copies != null && bootstrap.identity() instanceof Identity.Joined joined) {
+      try {
+        String cluster = joined.clusterId().toString();
+        if (isDue(copies, cluster) && isFit()) {
+          make(copies, cluster);
+        }
+      } catch (BackupFailure | IOException | RuntimeException e) {
+        if (!copying.isClosed()) {
+          failed(e);
+        }
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (BackupFailure | IOException | RuntimeException e) {
-      if (!threads.isShutdown()) {
-        failed(e);
-      }
     }
+    return checkPeriod();
   }
 
   private void failed(Exception failure) {
@@ -262,15 +258,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   /** Aborts a copy in progress; the next backup resumes it. */
   @Override
   public void close() {
-    threads.shutdownNow();
-    try {
-      if (!threads.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        log.warn(
-            "timed out waiting for the backup to {} to stop; shutting down anyway",
-            policy.directory());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    expiring.closeWithin(CLOSE_LIMIT);
+    copying.closeWithin(CLOSE_LIMIT);
   }
 }

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
@@ -73,9 +74,9 @@ record ShardCommands(ShardTable table, PeerClient peers) {
       Map<String, String> parameters)
       throws BackupFailure, InterruptedException {
     ShardLeaders leaders = new ShardLeaders(table, peers.transport());
-    long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
+    Deadline deadline = Deadline.after(COMMAND_LIMIT);
     while (true) {
-      Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
+      Duration left = Duration.ofNanos(Math.max(1, deadline.left().toNanos()));
       String failure;
       try {
         HttpReply reply =
@@ -96,7 +97,7 @@ record ShardCommands(ShardTable table, PeerClient peers) {
         throw BackupFailure.beingSplit(replica.shard());
       }
       boolean isStopped = !table.localReplicas().contains(replica);
-      if (isStopped || deadline - System.nanoTime() < PAUSE.toNanos()) {
+      if (isStopped || deadline.left().compareTo(PAUSE) < 0) {
         throw new BackupFailure(Kind.NOT_NOW, "the command failed on the leader: " + failure);
       }
       Pause.of(PAUSE);

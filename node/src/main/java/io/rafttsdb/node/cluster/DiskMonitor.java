@@ -6,6 +6,7 @@ import io.rafttsdb.node.admission.DiskGauge.DiskPlan;
 import io.rafttsdb.node.admission.DiskGauge.DiskPlan.DiskReports;
 import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
@@ -76,9 +77,9 @@ public final class DiskMonitor implements AutoCloseable {
   }
 
   /** To be called once. The bytes of the Heads are negative while there is no cluster. */
-  void start(LongSupplier headBytes) {
+  void start(LongSupplier headBytes, LoopFailures failures) {
     bytesOfHeads = headBytes;
-    measuring.start();
+    measuring.start(failures);
   }
 
   private Duration round() {

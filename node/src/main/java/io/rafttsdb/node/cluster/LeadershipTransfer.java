@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
@@ -49,15 +50,15 @@ record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
   Optional<Member> handOver(List<Member> candidates, Duration limit)
       throws NotLeader, Unavailable, InterruptedException {
     long committed = replica.status().commitIndex();
-    long deadline = System.nanoTime() + limit.toNanos();
-    while (System.nanoTime() - deadline < 0) {
+    Deadline deadline = Deadline.after(limit);
+    while (!deadline.isOver()) {
       Optional<Member> best = best(candidates, committed);
       if (best.isPresent()) {
         try {
           replica.membership().transfer(best.get(), TRANSFER_LIMIT);
           return best;
         } catch (Unavailable e) { // e.g. while a membership change completes
-          if (deadline - System.nanoTime() < TRANSFER_LIMIT.toNanos() || !replica.isLeader()) {
+          if (deadline.left().compareTo(TRANSFER_LIMIT) < 0 || !replica.isLeader()) {
             throw e;
           }
         }

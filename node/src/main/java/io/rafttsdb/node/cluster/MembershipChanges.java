@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupStep;
@@ -93,7 +94,7 @@ final class MembershipChanges implements AutoCloseable {
   ChangeResult join(
       JoinGoal goal, boolean forced, Identity.Joined cluster, ShardMap shards, Duration wait)
       throws InterruptedException {
-    long deadline = System.nanoTime() + wait.toNanos();
+    Deadline deadline = Deadline.after(wait);
     Running mine;
     synchronized (this) {
       Running present = running;
@@ -185,7 +186,7 @@ final class MembershipChanges implements AutoCloseable {
     if (named.size() > 1) {
       return dropNamesake(leaving, forced, shards, name + REPLACED_NO_MORE);
     }
-    long deadline = deadline();
+    Deadline deadline = deadline();
     if (isPlaced) {
       ChangeResult vacated = vacate(leaving, forced, shards, deadline);
       if (!(vacated instanceof ChangeResult.Done)) {
@@ -240,14 +241,14 @@ final class MembershipChanges implements AutoCloseable {
     if (named.isEmpty()) {
       return new ChangeResult.NoMember("the cluster has no member " + name);
     }
-    long deadline = System.nanoTime() + wait.toNanos();
+    Deadline deadline = Deadline.after(wait);
     return isCancelled
         ? moves.cancelDrain(named.getFirst(), deadline)
         : moves.empty(named.getFirst(), shards, deadline);
   }
 
   /** Done when the member has only shard 0 left, and a listener has taken over its vote there. */
-  private ChangeResult vacate(Member leaving, boolean forced, ShardMap shards, long deadline)
+  private ChangeResult vacate(Member leaving, boolean forced, ShardMap shards, Deadline deadline)
       throws InterruptedException {
     ShardReplica replica = shards.home();
     VoterChange preview = new VoterChange(replica, peers);
@@ -309,7 +310,7 @@ final class MembershipChanges implements AutoCloseable {
           ? new ChangeResult.Done(done)
           : dropNamesake(newcomer, forced, shards, done);
     }
-    long deadline = deadline();
+    Deadline deadline = deadline();
     if (newcomer != null) {
       Optional<Refusal> promoted = promotedRefusal(now, newcomer);
       if (promoted.isPresent()) {
@@ -335,13 +336,13 @@ final class MembershipChanges implements AutoCloseable {
     return awaitShards(name, forced, shards, deadline, done);
   }
 
-  private static long deadline() {
-    return System.nanoTime() + CHANGE_LIMIT.toNanos();
+  private static Deadline deadline() {
+    return Deadline.after(CHANGE_LIMIT);
   }
 
   /** Waits until the other shards have followed the removal of this name. */
   private ChangeResult awaitShards(
-      String name, boolean forced, ShardMap shards, long deadline, String done)
+      String name, boolean forced, ShardMap shards, Deadline deadline, String done)
       throws InterruptedException {
     if (table.current().hasStoredPlacement()) {
       return moves.awaitDropped(name, forced, done, deadline);
@@ -351,7 +352,7 @@ final class MembershipChanges implements AutoCloseable {
       if (lagging.isEmpty()) {
         return new ChangeResult.Done(done);
       }
-      if (System.nanoTime() - deadline > 0) {
+      if (deadline.isOver()) {
         return new ChangeResult.Underway(
             done + "; shard " + lagging.get() + " is still applying the membership change");
       }
@@ -370,7 +371,7 @@ final class MembershipChanges implements AutoCloseable {
       ShardMap shards,
       Function<Membership, Optional<Refusal>> check)
       throws NotLeader, Unavailable, InterruptedException {
-    long deadline = deadline();
+    Deadline deadline = deadline();
     String losses =
         forced
             ? GroupPoll.by(shards.home(), shards, peers)
@@ -393,7 +394,7 @@ final class MembershipChanges implements AutoCloseable {
           throw e;
         }
         // Ratis says "not the leader" even of a change that is in the log.
-        if (!shards.home().isLeader() || System.nanoTime() - deadline > 0) {
+        if (!shards.home().isLeader() || deadline.isOver()) {
           return new ChangeResult.NotNow(
               "the removal of "
                   + leaving.name()
@@ -414,7 +415,7 @@ final class MembershipChanges implements AutoCloseable {
       if (!shards.home().isLeader()) {
         return new ChangeResult.LeaderElsewhere();
       }
-      if (System.nanoTime() - deadline > 0) {
+      if (deadline.isOver()) {
         return step instanceof GroupStep.Wait wait
             ? new ChangeResult.Underway("removing " + leaving.name() + ": " + wait.reason())
             : new ChangeResult.NotNow(

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.admission.DiskGauge.DiskState;
@@ -26,9 +28,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -63,9 +62,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   private final PeerHealth health = new PeerHealth(System::nanoTime);
   private final LeaderLog leaderLog = new LeaderLog();
   private final int priority;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("peers").daemon().factory());
+  private final Rounds thread = new Rounds("peers", this::round);
 
   private volatile Map<Member, PeerState> peerStates = Map.of();
 
@@ -97,9 +94,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     this.priority = priority;
   }
 
-  public void start() {
-    disk.start(this::headBytes);
-    var _ = thread.scheduleWithFixedDelay(this::round, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+  public void start(LoopFailures failures) { disk.start(this::headBytes, failures); thread.start(failures);
   }
 
   /** A sealed Head needs no reserve beside its children, which are about to replace it. */
@@ -113,9 +108,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
             .sum();
   }
 
-  /** Catches exceptions, since an uncaught one would cancel the schedule. */
-  private void round() {
-    try {
+  private Duration round() throws InterruptedException {
       boolean _ = table.checkLeader();
       ShardMap shards = table.current();
       if (!shards.isEmpty()) {
@@ -126,11 +119,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         heardUp = Set.of();
         peerStates = Map.of();
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("internal error while checking disk space and clocks; retrying", e);
-    }
+return PERIOD;
   }
 
   private void evaluate(ShardMap shards, String self) throws InterruptedException {
@@ -389,7 +378,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    thread.close();
     disk.close();
   }
 

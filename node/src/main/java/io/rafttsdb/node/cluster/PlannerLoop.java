@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.HealthHistory;
 import io.rafttsdb.node.placement.HomeVoters;
@@ -67,12 +68,11 @@ public final class PlannerLoop implements AutoCloseable {
     this.observer = observer;
   }
 
-  public void start() {
-    thread.start();
+  public void start(LoopFailures failures) {
+    thread.start(failures);
   }
 
-  /** Catches exceptions, since an uncaught one would end the thread. */
-  private Duration round() {
+  private Duration round() throws InterruptedException {
     try {
       ShardMap shards = store.table().current();
       if (!shards.hasStoredPlacement() || !shards.home().isReadyLeader()) {
@@ -89,10 +89,6 @@ public final class PlannerLoop implements AutoCloseable {
       }
     } catch (StoreUnavailable e) {
       log.info("planning the placement of shards failed; retrying: {}", e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("internal error while planning the placement of shards; retrying", e);
     }
     return PERIOD;
   }

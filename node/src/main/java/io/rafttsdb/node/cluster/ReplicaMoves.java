@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.admission.Deadline;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
@@ -83,7 +84,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   /**
    * Waits until a member votes in all shards that it is to get. Cancels its drain, if there is one.
    */
-  ChangeResult fill(Member node, String done, String losses, long deadline)
+  ChangeResult fill(Member node, String done, String losses, Deadline deadline)
       throws InterruptedException {
     ChangeResult unmarked = setDraining(node, false, deadline);
     if (!(unmarked instanceof ChangeResult.Done)) {
@@ -203,7 +204,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   /** Empties a member that stays one. The first answer comes at once, to tell how long it takes. */
-  ChangeResult empty(Member node, ShardMap shards, long deadline) throws InterruptedException {
+  ChangeResult empty(Member node, ShardMap shards, Deadline deadline) throws InterruptedException {
     if (shards.placement().isOnAllNodes()) {
       return new ChangeResult.Refused(
           "the replicas of "
@@ -216,14 +217,14 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     }
     boolean isRepeated = shards.placement().draining().contains(node.id());
     ChangeResult result =
-        drain("draining ", node, false, isRepeated ? deadline : System.nanoTime());
+        drain("draining ", node, false, isRepeated ? deadline : Deadline.after(Duration.ZERO));
     return result instanceof ChangeResult.Done
         ? new ChangeResult.Done(
             node.name() + " is drained, and gets no replicas until drain-node --cancel")
         : result;
   }
 
-  ChangeResult cancelDrain(Member node, long deadline) throws InterruptedException {
+  ChangeResult cancelDrain(Member node, Deadline deadline) throws InterruptedException {
     ChangeResult result = setDraining(node, false, deadline);
     return result instanceof ChangeResult.Done
         ? new ChangeResult.Done(node.name() + " is not draining, and may be given replicas")
@@ -231,7 +232,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   /** The mark also keeps new splits away from the member's shards. */
-  private ChangeResult setDraining(Member node, boolean drains, long deadline)
+  private ChangeResult setDraining(Member node, boolean drains, Deadline deadline)
       throws InterruptedException {
     return waitFor(
         node.name(),
@@ -250,7 +251,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
    * Done when the member may leave shard 0. If forced, it does not wait for a member that is down
    * or whose replicas have nowhere to go; the shards drop it afterwards.
    */
-  ChangeResult drain(String verb, Member leaving, boolean forced, long deadline)
+  ChangeResult drain(String verb, Member leaving, boolean forced, Deadline deadline)
       throws InterruptedException {
     ChangeResult marked = setDraining(leaving, true, deadline);
     if (!(marked instanceof ChangeResult.Done)) {
@@ -281,7 +282,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
                   "moving its replicas of shards "
                       + held
                       + " away"
-                      + (System.nanoTime() - deadline > 0
+                      + (deadline.isOver()
                           ? "; " + outlook(survey(shards), leaving)
                           : ""));
         });
@@ -316,7 +317,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   /**
    * Waits until no shard counts on a removed member. If forced, not for shards that have no leader.
    */
-  ChangeResult awaitDropped(String name, boolean forced, String done, long deadline)
+  ChangeResult awaitDropped(String name, boolean forced, String done, Deadline deadline)
       throws InterruptedException {
     ChangeResult result = waitFor(done, done, deadline, shards -> heldByFormer(name, shards));
     ShardMap shards = store.table().current();
@@ -364,7 +365,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     return Survey.of(shards.placement(), shards.members(), monitor.reports(shards, _ -> true));
   }
 
-  private ChangeResult waitFor(String doing, String done, long deadline, Obstacle obstacle)
+  private ChangeResult waitFor(String doing, String done, Deadline deadline, Obstacle obstacle)
       throws InterruptedException {
     while (true) {
       ChangeResult unfinished;
@@ -379,7 +380,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
       } catch (StoreUnavailable e) { // as while this node gives up its vote
         unfinished = new ChangeResult.NotNow(doing + ": " + e.getMessage());
       }
-      if (System.nanoTime() - deadline > 0) {
+      if (deadline.isOver()) {
         return unfinished;
       }
       Pause.of(PAUSE);

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
@@ -16,7 +17,7 @@ public record Resignation(ShardTable table, PeerClient peers) {
 
   /** Returns within {@link #LIMIT}. */
   public void run() {
-    long deadlineNanos = System.nanoTime() + LIMIT.toNanos();
+    Deadline deadline = Deadline.after(LIMIT);
     List<Thread> transfers =
         table.localReplicas().stream()
             .filter(ShardReplica::isLeader)
@@ -24,7 +25,7 @@ public record Resignation(ShardTable table, PeerClient peers) {
             .toList();
     try {
       for (Thread transfer : transfers) {
-        boolean _ = transfer.join(Duration.ofNanos(deadlineNanos - System.nanoTime()));
+        boolean _ = transfer.join(deadline.left());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

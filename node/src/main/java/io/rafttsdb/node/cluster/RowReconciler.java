@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupStep;
 import io.rafttsdb.node.placement.GroupView;
@@ -73,9 +74,9 @@ final class RowReconciler {
               id ->
                   due.stream()
                       .anyMatch(each -> shards.placement().isHolder(id, each.replica().shard())));
-      long deadline = System.nanoTime() + REPORTS_MAX_AGE.toNanos();
+      Deadline deadline = Deadline.after(REPORTS_MAX_AGE);
       for (VoterChange each : due) {
-        if (System.nanoTime() - deadline < 0 && each.isCommittedAndUnchanged()) {
+        if (!deadline.isOver() && each.isCommittedAndUnchanged()) {
           advance(shards, each, reports);
         }
       }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupView;
 import io.rafttsdb.node.placement.Ids;
@@ -57,8 +58,8 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     this.peers = peers;
   }
 
-  public void start() {
-    thread.start();
+  public void start(LoopFailures failures) {
+    thread.start(failures);
   }
 
   /** Whether all shards have the first one's members, as this node knows them. */
@@ -81,9 +82,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
         .findFirst();
   }
 
-  /** Catches exceptions, since an uncaught one would cancel the schedule. */
-  private Duration round() {
-    try {
+  private Duration round() throws InterruptedException {
       ShardMap shards = table.current();
       List<ShardReplica> led =
           shards.localReplicas().stream()
@@ -93,11 +92,6 @@ public final class ShardMembershipReconciler implements AutoCloseable {
       if (!led.isEmpty()) {
         reconcile(shards, led);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("reconciling the membership of the shards failed; retrying", e);
-    }
     return table.shardCount() == 1 && !table.current().hasStoredPlacement()
         ? ONE_SHARD_PERIOD
         : PERIOD;

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.StartHistory.StartMark;
@@ -21,8 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -56,9 +56,7 @@ public final class StartExchange implements AutoCloseable {
   private final ShardTable table;
   private final RandomGenerator random;
   private final PeerClient peers;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("starts").daemon().factory());
+  private final Rounds thread = new Rounds("starts", this::round);
 
   /** Released for each incoming message, whose sender is evidently up and can be asked at once. */
   private final Semaphore messages = new Semaphore(0);
@@ -180,24 +178,15 @@ public final class StartExchange implements AutoCloseable {
         self.clusterId().toString(), member.id().substring(0, end), member.id().substring(end + 1));
   }
 
-  public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::round, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+  public void start(LoopFailures failures) { thread.startAfter(PERIOD, failures);
   }
 
-  /** Catches exceptions, since an uncaught one would cancel the schedule. */
-  private void round() {
-    try {
+  private Duration round() throws InterruptedException {
       Membership members = table.members().orElse(null);
       if (members != null && bootstrap.identity() instanceof Identity.Joined self) {
         round(self, members);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("sending this node's start history to the other members failed", e);
-    }
+return PERIOD;
   }
 
   private void round(Identity.Joined self, Membership present) throws InterruptedException {
@@ -222,6 +211,6 @@ public final class StartExchange implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    thread.close();
   }
 }

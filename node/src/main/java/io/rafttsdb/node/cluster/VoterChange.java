@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.admission.Deadline;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.config.Address;
@@ -137,9 +138,9 @@ final class VoterChange {
 
   private RaftGroupAdmin.WaitPolicy patience(List<Member> listeners, Predicate<Member> isWanted) {
     List<Member> newcomers = listeners.stream().filter(each -> !group.contains(each.id())).toList();
-    long deadline = System.nanoTime() + CHANGE_LIMIT.toNanos();
+    Deadline deadline = Deadline.after(CHANGE_LIMIT);
     return newcomers.isEmpty()
-        ? () -> System.nanoTime() - deadline < 0
+        ? () -> !deadline.isOver()
         : new CatchUpTimeout(newcomers, isWanted, this::answers, System::nanoTime);
   }
 

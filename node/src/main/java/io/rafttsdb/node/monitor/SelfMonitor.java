@@ -4,15 +4,14 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,9 +46,9 @@ public final class SelfMonitor implements AutoCloseable {
   private final BooleanSupplier begun;
   private final Target target;
   private final Instruments instruments;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("self-monitor").daemon().factory());
+  private final Rounds thread = new Rounds("self-monitor", this::round);
+  private Duration interval = Duration.ZERO; // set before the thread starts
+
   private final DepartedShards departed = new DepartedShards();
   private long lastLogNanos = System.nanoTime() - LOG_EVERY_NANOS;
 
@@ -94,22 +93,24 @@ public final class SelfMonitor implements AutoCloseable {
   }
 
   /** Starts with an immediate first round. Call only once. */
-  public void start(Duration interval) {
-    var _ =
-        thread.scheduleWithFixedDelay(this::round, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+  public void start(Duration interval, LoopFailures failures) {
+    this.interval = interval;
+    thread.start(failures);
   }
 
-  /** Catches exceptions, since an uncaught one would cancel the schedule. */
-  private void round() {
-    if (!begun.getAsBoolean()) {
-      return;
+  private Duration round() throws InterruptedException {
+    if (begun.getAsBoolean()) {
+      write();
     }
+    return interval;
+  }
+
+  private void write() throws InterruptedException {
     String failure;
     try {
       failure = target.write(request());
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return;
+      throw e;
     } catch (Exception e) {
       failure = e.toString();
     }
@@ -186,13 +187,6 @@ public final class SelfMonitor implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
-    try {
-      if (!thread.awaitTermination(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        log.warn("timed out after {} waiting for self-monitoring to stop", STOP_LIMIT);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    thread.closeWithin(STOP_LIMIT);
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.http.HttpReply;
@@ -98,7 +99,7 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
 
   /** A shard that {@code isNew} may still be electing its first leader. */
   HttpReply complete(int shard, Piece piece, boolean isNew) throws ApiError, InterruptedException {
-    long deadlineNanos = System.nanoTime() + SPLIT_WAIT.toNanos();
+    Deadline deadline = Deadline.after(SPLIT_WAIT);
     while (true) {
       String failure;
       try {
@@ -125,7 +126,7 @@ record AdminFanOut(ShardLeaders leaders, HttpRequest request, Work work, Duratio
       if (shards.routes().pieceOf(shard).isEmpty()) {
         return cover(shards, piece, true);
       }
-      if (System.nanoTime() - deadlineNanos >= 0) {
+      if (deadline.isOver()) {
         throw ApiError.unavailable(
             "timed out waiting for shard " + shard + ", which is part of a split; " + failure);
       }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.read;
 
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
@@ -18,13 +19,13 @@ record Question<T>(
     RequestBudget budget) {
 
   ShardAnswer<T> answerFrom(ShardReader shard) {
-    Charges charges = new Charges(budget);
+    ScopedBudget charges = new ScopedBudget(budget);
     Mark mark = shard.mark();
     T result;
     try {
       result = operation.run(new ShardView(shard, label), charges);
     } catch (RuntimeException e) {
-      charges.releaseAll();
+      charges.close();
       throw e;
     }
     long index = operation.index(result);

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.read;
 
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
@@ -35,13 +36,13 @@ record ReadFrom<T>(long fromMs, ShardOperation<T> operation)
     while (true) {
       Beginning beginning = shard.beginning();
       HiddenPast past = new HiddenPast(fromMs);
-      Charges charges = new Charges(budget);
+      ScopedBudget charges = new ScopedBudget(budget);
       T value = operation.run(shard.without(past), charges);
       if (shard.beginning().steps().equals(beginning.steps())) {
         return new Result<>(beginning, past.oldestAskedMs(), value);
       }
       operation.close(value);
-      charges.releaseAll();
+      charges.close();
     }
   }
 

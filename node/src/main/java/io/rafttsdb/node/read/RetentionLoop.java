@@ -4,6 +4,7 @@ import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -53,12 +54,11 @@ public final class RetentionLoop implements AutoCloseable {
     this.trustedNowMs = trustedNowMs;
   }
 
-  public void start() {
-    thread.start();
+  public void start(LoopFailures failures) {
+    thread.start(failures);
   }
 
-  /** Catches exceptions, since an uncaught one would end the thread. */
-  private Duration round() {
+  private Duration round() throws InterruptedException {
     try {
       ShardMap map = locator.table.current();
       if (map.shardCount() == 1) {
@@ -67,10 +67,6 @@ public final class RetentionLoop implements AutoCloseable {
       retain(map);
     } catch (ApiError e) {
       log.info("planning the retention failed; retrying: {}", e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("internal error while planning the retention; retrying", e);
     }
     return PERIOD;
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.read;
 
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.storage.model.BudgetScope;
 import java.util.function.Function;
 
@@ -8,11 +9,11 @@ public final class ShardAnswer<T> implements AutoCloseable {
 
   private final T result;
   private final ShardMoment moment;
-  private final Charges charges;
+  private final ScopedBudget charges;
   private final Runnable release;
   private boolean isClosed;
 
-  ShardAnswer(T result, ShardMoment moment, Charges charges, Runnable release) {
+  ShardAnswer(T result, ShardMoment moment, ScopedBudget charges, Runnable release) {
     this.result = result;
     this.moment = moment;
     this.charges = charges;
@@ -34,7 +35,7 @@ public final class ShardAnswer<T> implements AutoCloseable {
 
   /** Closes an answer whose result holds only memory, and charges that to a scope instead. */
   public T moveTo(BudgetScope scope) {
-    long bytes = charges.bytes();
+    long bytes = charges.chargedBytes();
     close();
     scope.charge(bytes);
     return result;
@@ -46,7 +47,7 @@ public final class ShardAnswer<T> implements AutoCloseable {
     if (!isClosed) {
       isClosed = true;
       release.run();
-      charges.releaseAll();
+      charges.close();
     }
   }
 }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.read;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerStream;
 import io.rafttsdb.node.http.PeerTransport;
@@ -42,7 +43,7 @@ final class ShardReadClient implements MetricSource {
   /** After a failure nothing stays charged and the connection is closed, which stops the server. */
   <T> ShardAnswer<T> ask(PeerAddress node, ReadTarget target, Question<T> question)
       throws ReplicaMiss, InterruptedException {
-    Charges charges = new Charges(question.budget());
+    ScopedBudget charges = new ScopedBudget(question.budget());
     PeerStream body = null;
     ShardAnswer<T> answer = null;
     try {
@@ -67,7 +68,7 @@ final class ShardReadClient implements MetricSource {
       throw missOf(e);
     } finally {
       if (answer == null) {
-        charges.releaseAll();
+        charges.close();
         if (body != null) {
           body.close();
         }
@@ -118,7 +119,7 @@ final class ShardReadClient implements MetricSource {
   }
 
   static <T> ShardAnswer<T> read(
-      FrameInput frames, ShardOperation<T> operation, Charges charges, Runnable disconnect)
+      FrameInput frames, ShardOperation<T> operation, ScopedBudget charges, Runnable disconnect)
       throws IOException {
     WireReader in = new WireReader(frames, LENGTH_MAX, charges);
     ShardMoment moment =

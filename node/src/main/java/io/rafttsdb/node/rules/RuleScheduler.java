@@ -8,6 +8,7 @@ import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardMap;
@@ -127,32 +128,24 @@ final class RuleScheduler implements AutoCloseable {
     this.reachable = reachable;
   }
 
-  public void start() {
-    thread.start();
+  public void start(LoopFailures failures) {
+    thread.start(failures);
   }
 
-  /**
-   * Returns the next pause. Catches exceptions, since one that escaped would cancel the schedule.
-   */
   private Duration poll() {
-    try {
-      ShardMap shards = table.current();
-      if (shards.clusterVersion() < ClusterVersions.KEY_VALUES || !table.isReady()) {
-        return POLL_PERIOD;
-      }
-      watchWrites(shards);
-      // Where all nodes have all shards, a listener is a node that is still joining.
-      boolean haveListenersJoined =
-          shards.hasStoredPlacement() && !shards.placement().isOnAllNodes();
-      Membership all = shards.members();
-      List<String> members =
-          (haveListenersJoined ? all.all() : all.voters()).stream().map(Member::name).toList();
-      Member self = shards.self();
-      if (members.contains(self.name())) {
-        return poll(members, self.name(), all.isVoter(self), shards.home().isLeader());
-      }
-    } catch (RuntimeException e) {
-      log.error("scheduling rule evaluations failed; retrying", e);
+    ShardMap shards = table.current();
+    if (shards.clusterVersion() < ClusterVersions.KEY_VALUES || !table.isReady()) {
+      return POLL_PERIOD;
+    }
+    watchWrites(shards);
+    // Where all nodes have all shards, a listener is a node that is still joining.
+    boolean haveListenersJoined = shards.hasStoredPlacement() && !shards.placement().isOnAllNodes();
+    Membership all = shards.members();
+    List<String> members =
+        (haveListenersJoined ? all.all() : all.voters()).stream().map(Member::name).toList();
+    Member self = shards.self();
+    if (members.contains(self.name())) {
+      return poll(members, self.name(), all.isVoter(self), shards.home().isLeader());
     }
     return POLL_PERIOD;
   }

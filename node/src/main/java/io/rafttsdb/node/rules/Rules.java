@@ -7,6 +7,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.RuleQueries;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.promql.PromQl;
@@ -78,8 +79,8 @@ public final class Rules implements MetricSource, AutoCloseable {
     endpoints.register(router);
   }
 
-  public void start() {
-    scheduler.start();
+  public void start(LoopFailures failures) {
+    scheduler.start(failures);
     files.start();
   }
 

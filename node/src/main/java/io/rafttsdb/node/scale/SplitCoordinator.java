@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
@@ -57,11 +58,11 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
     this.seals = new SealDuty(table);
   }
 
-  public void start() {
-    thread.start();
+  public void start(LoopFailures failures) {
+    thread.start(failures);
   }
 
-  private Duration round() {
+  private Duration round() throws InterruptedException {
     try {
       ShardMap shards = table.current();
       if (shards.isEmpty()) {
@@ -98,10 +99,6 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
       return placement.split() == null ? REST_PAUSE : ACTIVE_PAUSE;
     } catch (StoreUnavailable e) {
       note("updating the placement table failed; retrying: " + e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("internal error while splitting shards; retrying", e);
     }
     return REST_PAUSE;
   }

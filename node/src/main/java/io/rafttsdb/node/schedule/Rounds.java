@@ -3,33 +3,73 @@ package io.rafttsdb.node.schedule;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** A thread for repeated work that knows when it is due next, and so need not poll. */
+/**
+ * A thread for repeated work that knows when it is due next. A round that fails is logged, counted
+ * and tried again.
+ */
 public final class Rounds implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(Rounds.class);
+
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+  @FunctionalInterface
+  public interface Round {
+    /** Returns the pause before the next one. */
+    Duration run() throws InterruptedException;
+  }
 
   private final Thread thread;
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** {@code round} returns the pause before the next round. An exception ends the thread. */
-  public Rounds(String name, Supplier<Duration> round) {
+  // Set before the thread starts.
+  private LongAdder failures = new LongAdder();
+  private Duration firstPause = Duration.ZERO;
+
+  public Rounds(String name, Round round) {
     this.thread = Thread.ofPlatform().name(name).daemon().unstarted(() -> run(round));
   }
 
   /** Starts with an immediate first round. Call only once. */
-  public void start() {
+  public void start(LoopFailures counts) {
+    startAfter(Duration.ZERO, counts);
+  }
+
+  public void startAfter(Duration pause, LoopFailures counts) {
+    failures = counts.of(thread.getName());
+    firstPause = pause;
     thread.start();
   }
 
-  private void run(Supplier<Duration> round) {
+  private void run(Round round) {
     try {
-      Duration pause = Duration.ZERO;
+      Duration pause = firstPause;
       while (!closed.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-        pause = round.get();
+        pause = attempt(round);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private Duration attempt(Round round) throws InterruptedException {
+    try {
+      return round.run();
+    } catch (RuntimeException e) {
+      if (!isClosed()) {
+        failures.increment();
+        log.error("internal error in the background loop {}; retrying", thread.getName(), e);
+      }
+      return RETRY_PAUSE;
+    }
+  }
+
+  public boolean isClosed() {
+    return closed.getCount() == 0;
   }
 
   /** Interrupts a running round, without waiting for its end. */
@@ -37,5 +77,20 @@ public final class Rounds implements AutoCloseable {
   public void close() {
     closed.countDown();
     thread.interrupt();
+  }
+
+  /** The same, but waits for it, and warns if it takes longer. */
+  public void closeWithin(Duration limit) {
+    close();
+    try {
+      if (thread.isAlive() && !thread.join(limit)) {
+        log.warn(
+            "the background loop {} has not stopped within {} s; shutting down anyway",
+            thread.getName(),
+            limit.toSeconds());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -9,6 +9,7 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +45,7 @@ final class SelfMonitorTest {
                 },
                 new Instruments())) {
       nodes.startAll();
-      monitor.start(Duration.ofMillis(50));
+      monitor.start(Duration.ofMillis(50), new LoopFailures());
 
       voters.set(Map.of("b", PeerState.SILENT, "c", PeerState.READY));
       awaitOthers(client, "b raft_tsdb_ready 0.0", "b up 0.0");

@@ -2,6 +2,7 @@ package io.rafttsdb.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Settings;
@@ -119,7 +120,7 @@ final class CommonBeginningTest {
     try {
       FrameInput frames = ServedShard.input(shard.frames(ServedShard.request(operation)));
       return ShardReadClient.read(
-          frames, operation, new Charges(RequestBudget.UNLIMITED), () -> {});
+          frames, operation, new ScopedBudget(RequestBudget.UNLIMITED), () -> {});
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
@@ -51,7 +52,7 @@ final class LongHistoryMessagesTest {
         return ShardReadClient.read(
             ServedShard.input(served.frames(request)),
             question.operation(),
-            new Charges(question.budget()),
+            new ScopedBudget(question.budget()),
             () -> {});
       } catch (IOException e) {
         throw new UncheckedIOException(e);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.api.Piece;
@@ -167,6 +168,6 @@ final class ReleasedReadMessagesTest {
   private static <T> ShardAnswer<T> read(byte[] frames, ShardOperation<T> operation)
       throws IOException {
     return ShardReadClient.read(
-        ServedShard.input(frames), operation, new Charges(RequestBudget.UNLIMITED), () -> {});
+        ServedShard.input(frames), operation, new ScopedBudget(RequestBudget.UNLIMITED), () -> {});
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -74,7 +75,7 @@ public final class ShardReadTarget implements FuzzTarget {
   private static boolean isAnswer(byte[] frames, ShardOperation<?> operation)
       throws InterruptedException {
     try (PooledBudget budget = ServedShard.budget(4 << 20)) {
-      ShardReadClient.read(ServedShard.input(frames), operation, new Charges(budget), () -> {})
+      ShardReadClient.read(ServedShard.input(frames), operation, new ScopedBudget(budget), () -> {})
           .close();
       assertThat(budget.memory().usedBytes()).isZero();
       return true;
