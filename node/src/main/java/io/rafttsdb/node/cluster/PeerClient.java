@@ -1,5 +1,10 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.placement.Survey;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.raft.Membership;
+import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
@@ -370,7 +375,11 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     }
   }
 
-  byte[] status(PeerAddress node) throws IOException, InterruptedException {
+  /** Asks those of the members that pass the test for their reports. */
+public Survey survey(ShardMap shards, Predicate<Member> isAsked) throws InterruptedException { Placement table = shards.placement(); Membership members = shards.members();
+return Survey.of(table, members, reports(shards.clusterId(), members.all().stream().filter(isAsked).toList())); }
+
+byte[] status(PeerAddress node) throws IOException, InterruptedException {
     return get(node, STATUS_PATH);
   }
 

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.admission.ClockGauge;
@@ -9,7 +10,6 @@ import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
-import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -264,14 +264,10 @@ return PERIOD;
    * Asks the members with these ids, except those known to be down, which would time out. Any
    * thread.
    */
-  Map<String, NodeReport> reports(ShardMap shards, Predicate<String> ids)
+  Survey survey(ShardMap shards, Predicate<String> ids)
       throws InterruptedException {
     Map<Member, PeerState> states = peerStates;
-    return peers.reports(
-        shards.clusterId(),
-        shards.members().all().stream()
-            .filter(member -> ids.test(member.id()) && states.get(member) != PeerState.SILENT)
-            .toList());
+    return peers.survey(shards, member -> ids.test(member.id()) && states.get(member) != PeerState.SILENT);
   }
 
   /** For this node's brief status; empty without a placement table. Any thread. */

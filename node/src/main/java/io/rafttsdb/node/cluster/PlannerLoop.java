@@ -1,11 +1,11 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.HealthHistory;
 import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.Planner;
 import io.rafttsdb.node.placement.Survey;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.NodeReport;
@@ -79,8 +79,7 @@ public final class PlannerLoop implements AutoCloseable {
         seen = null;
         health.clear();
         if (shards.clusterVersion() >= ClusterVersions.SCALE_OUT && shards.home().isReadyLeader()) {
-          observer.accept(
-              Survey.of(shards.placement(), shards.members(), monitor.reports(shards, _ -> true)));
+          observer.accept(monitor.survey(shards, _ -> true));
         }
         return shards.isEmpty() || shards.hasStoredPlacement() ? PERIOD : REST_PERIOD;
       }
@@ -112,7 +111,7 @@ public final class PlannerLoop implements AutoCloseable {
       return;
     }
     Placement table = shards.placement();
-    Map<String, NodeReport> reports = monitor.reports(shards, _ -> true);
+    Map<String, NodeReport> reports = monitor.survey(shards, _ -> true).reports();
     surveyedNanos = System.nanoTime();
     Survey survey = health.survey(table, members, reports, surveyedNanos);
     observer.accept(survey);

@@ -362,7 +362,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   }
 
   private Survey survey(ShardMap shards) throws InterruptedException {
-    return Survey.of(shards.placement(), shards.members(), monitor.reports(shards, _ -> true));
+    return monitor.survey(shards, _ -> true);
   }
 
   private ChangeResult waitFor(String doing, String done, Deadline deadline, Obstacle obstacle)

@@ -69,11 +69,11 @@ final class RowReconciler {
     try {
       ShardMap shards = store.table().confirmed(BARRIER_LIMIT);
       Map<String, NodeReport> reports =
-          monitor.reports(
+          monitor.survey(
               shards,
               id ->
                   due.stream()
-                      .anyMatch(each -> shards.placement().isHolder(id, each.replica().shard())));
+                      .anyMatch(each -> shards.placement().isHolder(id, each.replica().shard()))).reports();
       Deadline deadline = Deadline.after(REPORTS_MAX_AGE);
       for (VoterChange each : due) {
         if (!deadline.isOver() && each.isCommittedAndUnchanged()) {

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * What shard 0's leader knows about the cluster at one moment. Nodes are named by their member ids.
+ * What a node knows about the cluster at one moment. Nodes are named by their member ids.
  *
  * @param members of shard 0
  * @param reports of the members that answered, requested after the table was read
@@ -131,6 +132,36 @@ public record Survey(
         .flatMap(node -> replica(node, row.shard()).stream())
         .filter(replica -> replica.group().isLeader())
         .max(Comparator.comparingLong(replica -> replica.group().appliedIndex()));
+  }
+
+  public Survey with(Placement other) {
+    return new Survey(other, members, reports, faults);
+  }
+
+  public Stream<ReplicaReport> replicas(int shard) {
+    return reports.values().stream().flatMap(report -> report.replica(shard).stream());
+  }
+
+  /** The member that leads a shard; the furthest one if a deposed leader still claims to. */
+  public Optional<String> leaderId(int shard) {
+    return reports.keySet().stream()
+        .filter(id -> replica(id, shard).filter(each -> each.group().isLeader()).isPresent())
+        .max(
+            Comparator.comparingLong(
+                id -> replica(id, shard).orElseThrow().group().appliedIndex()));
+  }
+
+  /** The series in a shard's Head; 0 if no replica answered. */
+  public long series(int shard) {
+    return replicas(shard).mapToLong(replica -> replica.size().series()).max().orElse(0);
+  }
+
+  public String nameOf(String memberId) {
+    return members.all().stream()
+        .filter(member -> member.id().equals(memberId))
+        .map(Member::name)
+        .findFirst()
+        .orElse(memberId);
   }
 
   public boolean hasLeader(ShardRow row) {

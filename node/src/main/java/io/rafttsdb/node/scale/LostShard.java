@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
@@ -19,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Judges from the nodes' reports whether a shard may be recovered, and from which replica. */
-record LostShard(ClusterView view, ShardRow row) {
+record LostShard(Survey survey, ShardRow row) {
 
   /** Enough for several elections, and for replacing silent connections. */
   private static final Duration ELECTION_WAIT = Duration.ofSeconds(30);
@@ -33,8 +34,8 @@ record LostShard(ClusterView view, ShardRow row) {
   Optional<Refusal> refusal(int clusterVersion) {
     boolean mayStopMajority = clusterVersion >= ClusterVersions.HELD_REPLICAS && isUpgraded();
     int shard = row.shard();
-    ShardSplit split = view.placement().split();
-    if (view.replicas(shard).anyMatch(replica -> replica.group().isLeader())) {
+    ShardSplit split = survey.table().split();
+    if (survey.replicas(shard).anyMatch(replica -> replica.group().isLeader())) {
       return Refusal.because("shard " + shard + " has a leader, and needs no recovery");
     }
     if (split != null && split.parent().shard() == shard) {
@@ -42,7 +43,7 @@ record LostShard(ClusterView view, ShardRow row) {
           "shard " + shard + " is being split: run raft-tsdb scale-out --cancel first");
     }
     List<String> silent =
-        holders().stream().filter(node -> !view.reports().containsKey(node)).toList();
+        holders().stream().filter(node -> !survey.reports().containsKey(node)).toList();
     if (!silent.isEmpty()) {
       return Refusal.because(
           "no answer from "
@@ -69,7 +70,8 @@ record LostShard(ClusterView view, ShardRow row) {
                   : "To recover it anyway, upgrade all nodes first"));
     }
     if (survivors().isEmpty()
-        && view.replicas(shard)
+        && survey
+            .replicas(shard)
             .anyMatch(
                 replica -> replica.state() == State.FORKING || replica.state() == State.FORKED)) {
       return Refusal.because(
@@ -83,12 +85,14 @@ record LostShard(ClusterView view, ShardRow row) {
 
   private boolean electsNobody() {
     int shard = row.shard();
-    return view.replicas(shard)
+    return survey
+            .replicas(shard)
             .anyMatch(each -> logOf(each).leaderSilenceMs() >= ELECTION_WAIT.toMillis())
         || holders().stream()
             .filter(this::mayVote)
             .allMatch(node ->
-                view.replica(node, shard)
+                survey
+                    .replica(node, shard)
                     .filter(each -> each.state() != State.RUNNING && !each.problem().isEmpty())
                     .isPresent());
   }
@@ -98,13 +102,14 @@ record LostShard(ClusterView view, ShardRow row) {
    * the holders to stop.
    */
   private boolean isUpgraded() {
-    return view.reports().values().stream()
+    return survey.reports().values().stream()
         .allMatch(report -> report.replicas().stream().anyMatch(each -> each.log() != null));
   }
 
   /** As the most advanced replica knows them. A move may have changed the row but not the group. */
   private List<String> voters() {
-    return view.replicas(row.shard())
+    return survey
+        .replicas(row.shard())
         .map(ReplicaReport::group)
         .filter(group -> !group.voters().isEmpty())
         .max(Comparator.comparingLong(ReplicaReport.Group::appliedIndex))
@@ -113,8 +118,9 @@ record LostShard(ClusterView view, ShardRow row) {
   }
 
   private boolean mayVote(String node) {
-    return view.members().contains(node)
-        && view.replica(node, row.shard())
+    return survey.members().contains(node)
+        && survey
+            .replica(node, row.shard())
             .filter(replica -> replica.state() == State.LOST || replica.state() == State.COPYING)
             .isEmpty();
   }
@@ -123,7 +129,7 @@ record LostShard(ClusterView view, ShardRow row) {
     ShardRebuild earlier = row.rebuild();
     return Stream.concat(
             row.holders().stream(), earlier == null ? Stream.empty() : earlier.keepers().stream())
-        .filter(view.members()::contains)
+        .filter(survey.members()::contains)
         .distinct()
         .sorted()
         .toList();
@@ -166,7 +172,7 @@ record LostShard(ClusterView view, ShardRow row) {
 
   private Log logOn(String node) {
     return isUpgraded()
-        ? view.replica(node, source()).map(LostShard::logOf).orElse(NO_LOG)
+        ? survey.replica(node, source()).map(LostShard::logOf).orElse(NO_LOG)
         : NO_LOG;
   }
 
@@ -176,7 +182,8 @@ record LostShard(ClusterView view, ShardRow row) {
     return holders().stream()
         .filter(node ->
             !hasActed(node)
-                || view.replica(node, order.from())
+                || survey
+                    .replica(node, order.from())
                     .filter(each ->
                         each.state() == State.RUNNING
                             || (needsLogs && each.state() == State.STARTING && each.log() == null))
@@ -185,13 +192,13 @@ record LostShard(ClusterView view, ShardRow row) {
   }
 
   private boolean hasActed(String node) {
-    NodeReport report = view.reports().get(node);
-    return report != null && report.revision() >= view.placement().revision();
+    NodeReport report = survey.reports().get(node);
+    return report != null && report.revision() >= survey.table().revision();
   }
 
   /** Who should replace the survivor. If that one is gone, the operator has to decide anew. */
   Optional<String> newerSurvivor(ShardRebuild order) {
-    return order.seeksNewest() && view.reports().containsKey(order.survivor())
+    return order.seeksNewest() && survey.reports().containsKey(order.survivor())
         ? survivors().stream()
             .findFirst()
             .filter(best -> NEWEST_FIRST.compare(logOn(best), logOn(order.survivor())) < 0)
@@ -201,16 +208,20 @@ record LostShard(ClusterView view, ShardRow row) {
   /** What keeps an order from going on, apart from the survivor's own work. */
   Optional<String> obstacle(ShardRebuild order) {
     for (String node : awaited(order)) {
-      if (!view.reports().containsKey(node)) {
+      if (!survey.reports().containsKey(node)) {
         return Optional.of(
-            view.nameOf(node)
+            survey.nameOf(node)
                 + " does not answer, and may still run the old shard."
                 + " Start it, or if it is lost for good, run raft-tsdb remove-node NAME --force");
       }
-      String problem = view.replica(node, order.from()).map(ReplicaReport::problem).orElse("");
+      String problem = survey.replica(node, order.from()).map(ReplicaReport::problem).orElse("");
       if (hasActed(node) && !problem.isEmpty()) {
         return Optional.of(
-            "waiting for " + view.nameOf(node) + ": " + problem + ". --from does without its log");
+            "waiting for "
+                + survey.nameOf(node)
+                + ": "
+                + problem
+                + ". --from does without its log");
       }
     }
     return hasNumberLeft() || !awaited(order).isEmpty()
@@ -219,17 +230,18 @@ record LostShard(ClusterView view, ShardRow row) {
   }
 
   boolean hasNumberLeft() {
-    return view.placement().nextShard() < ReplicaConfig.SHARD_NUMBERS;
+    return survey.table().nextShard() < ReplicaConfig.SHARD_NUMBERS;
   }
 
   ReplicaReport replicaOn(String survivor) {
-    return view.replica(survivor, source()).orElseThrow();
+    return survey.replica(survivor, source()).orElseThrow();
   }
 
   private List<String> withFilesOf(int shard) {
     return holders().stream()
         .filter(node ->
-            view.replica(node, shard)
+            survey
+                .replica(node, shard)
                 .filter(replica ->
                     replica.state() == State.RUNNING || replica.state() == State.STARTING)
                 .isPresent())
@@ -238,7 +250,7 @@ record LostShard(ClusterView view, ShardRow row) {
 
   /** The table that orders the recovery. A new attempt gets a new number, and so a clean start. */
   Placement ordered(String survivor, boolean acceptsLoss, boolean seeksNewest) {
-    Placement table = view.placement();
+    Placement table = survey.table();
     return table
         .withRow(
             row.withRebuild(
@@ -248,6 +260,6 @@ record LostShard(ClusterView view, ShardRow row) {
   }
 
   private String names(List<String> nodes) {
-    return nodes.stream().map(view::nameOf).collect(Collectors.joining(", "));
+    return nodes.stream().map(survey::nameOf).collect(Collectors.joining(", "));
   }
 }

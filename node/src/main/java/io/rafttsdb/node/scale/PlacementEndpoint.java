@@ -1,10 +1,11 @@
 package io.rafttsdb.node.scale;
 
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -48,7 +49,7 @@ public final class PlacementEndpoint {
     }
     if (!"true".equals(request.parameter("details"))) {
       return HttpReply.json(
-          PlacementReport.table(new ClusterView(shards.placement(), shards.members(), Map.of())));
+          PlacementReport.table(Survey.of(shards.placement(), shards.members(), Map.of())));
     }
     // Older nodes have no reports, and would be shown as down.
     if (shards.clusterVersion() < ClusterVersions.SCALE_OUT) {
@@ -67,7 +68,7 @@ public final class PlacementEndpoint {
     asking.lockInterruptibly();
     try {
       if (last == null || ageMax.isZero() || last.nanos() - wantedNanos < 0) {
-        last = PlacementReport.of(ClusterView.collect(shards, peers), last, System.nanoTime());
+        last = PlacementReport.of(peers.survey(shards, _ -> true), last, System.nanoTime());
       }
       return last;
     } finally {

@@ -28,9 +28,9 @@ public final class PlacementMetrics implements MetricSource {
 
   /** For the planner's thread. */
   public void observe(Survey survey) {
-    ClusterView view = new ClusterView(survey.table(), survey.members(), survey.reports());
+
     PlacementReport previous = last;
-    last = PlacementReport.of(view, previous, System.nanoTime());
+    last = PlacementReport.of(survey, previous, System.nanoTime());
   }
 
   @Override

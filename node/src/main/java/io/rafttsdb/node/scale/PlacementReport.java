@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
@@ -17,20 +18,20 @@ import org.jspecify.annotations.Nullable;
 
 /** The table beside what the nodes reported at one moment, as docs/http-api.md describes it. */
 record PlacementReport(
-    ClusterView view,
+    Survey survey,
     Optional<ShardHealth> home,
     List<ShardHealth> shards,
     List<Move> moves,
     MoveProgress progress,
     long nanos) {
 
-  static PlacementReport of(ClusterView view, @Nullable PlacementReport previous, long nanos) {
-    List<ShardHealth> shards = ShardHealth.ofAll(view);
+  static PlacementReport of(Survey survey, @Nullable PlacementReport previous, long nanos) {
+    List<ShardHealth> shards = ShardHealth.ofAll(survey);
     List<Move> moves = shards.stream().flatMap(shard -> shard.moves().stream()).toList();
     MoveProgress before = previous == null ? MoveProgress.NONE : previous.progress;
-    List<Move> watched = moves.isEmpty() ? unplannedDrains(view.placement()) : moves;
+    List<Move> watched = moves.isEmpty() ? unplannedDrains(survey.table()) : moves;
     return new PlacementReport(
-        view, ShardHealth.ofHome(view), shards, moves, before.after(watched, nanos), nanos);
+        survey, ShardHealth.ofHome(survey), shards, moves, before.after(watched, nanos), nanos);
   }
 
   /** While no other move explains the wait, these have no receiver, and count as stalled. */
@@ -47,27 +48,27 @@ record PlacementReport(
   }
 
   /** What needs no reports. */
-  static JsonObject table(ClusterView view) {
-    Placement table = view.placement();
+  static JsonObject table(Survey survey) {
+    Placement table = survey.table();
     return new JsonObject()
         .with("revision", table.revision())
-        .with("shards", table.rows(), row -> row(view, row));
+        .with("shards", table.rows(), row -> row(survey, row));
   }
 
-  private static JsonObject row(ClusterView view, ShardRow row) {
+  private static JsonObject row(Survey survey, ShardRow row) {
     return new JsonObject()
         .with("shard", row.shard())
         .with("piece", row.piece().index())
         .with("of", row.piece().count())
-        .with("wanted", row.wanted().stream().map(view::nameOf).toList())
-        .with("holders", row.holders().stream().map(view::nameOf).toList());
+        .with("wanted", row.wanted().stream().map(survey::nameOf).toList())
+        .with("holders", row.holders().stream().map(survey::nameOf).toList());
   }
 
   JsonObject toJson() {
-    Placement table = view.placement();
+    Placement table = survey.table();
     // Shorter names first, so that node10 follows node9.
     List<Member> members =
-        view.members().all().stream()
+        survey.members().all().stream()
             .sorted(
                 Comparator.comparingInt((Member member) -> member.name().length())
                     .thenComparing(Member::name))
@@ -75,7 +76,7 @@ record PlacementReport(
     return new JsonObject()
         .with("revision", table.revision())
         .with("replicas", table.isOnAllNodes() ? "all" : Integer.toString(table.replicas()))
-        .with("leader", view.leader(Placement.HOME_SHARD).map(view::nameOf).orElse(null))
+        .with("leader", survey.leaderId(Placement.HOME_SHARD).map(survey::nameOf).orElse(null))
         .with("nodes", members, this::node)
         .with("home", home.map(this::shard).orElse(null))
         .with("shards", shards, this::shard)
@@ -84,9 +85,9 @@ record PlacementReport(
   }
 
   private JsonObject node(Member member) {
-    Placement table = view.placement();
+    Placement table = survey.table();
     String id = member.id();
-    NodeReport report = view.reports().get(id);
+    NodeReport report = survey.reports().get(id);
     List<Integer> held =
         table.rows().stream()
             .filter(row -> row.holders().contains(id))
@@ -98,7 +99,7 @@ record PlacementReport(
         new JsonObject()
             .with("name", member.name())
             .with("http", member.httpAddress())
-            .with("role", view.members().isVoter(member) ? "voter" : "listener")
+            .with("role", survey.members().isVoter(member) ? "voter" : "listener")
             .with("zone", report == null ? table.zoneOf(id) : report.zone())
             .with("draining", table.draining().contains(id))
             .with("up", report != null)
@@ -119,7 +120,8 @@ record PlacementReport(
   private long lag(ReplicaReport replica) {
     return replica.state() != ReplicaReport.State.RUNNING
         ? 0
-        : view.replicas(replica.shard())
+        : survey
+            .replicas(replica.shard())
             .mapToLong(each -> each.group().appliedIndex() - replica.group().appliedIndex())
             .max()
             .orElse(0);
@@ -132,9 +134,9 @@ record PlacementReport(
   }
 
   private JsonObject shard(ShardHealth shard) {
-    return withSizes(row(view, shard.row()), List.of(shard.size()))
+    return withSizes(row(survey, shard.row()), List.of(shard.size()))
         .with("inheritedBlocks", shard.size().inheritedBlocks())
-        .with("leader", shard.leader().map(view::nameOf).orElse(null))
+        .with("leader", shard.leader().map(survey::nameOf).orElse(null))
         .with("paused", isPaused(shard))
         .with("copies", shard.copies())
         .with("wantedCopies", shard.wantedCopies())
@@ -144,7 +146,7 @@ record PlacementReport(
             shard.row().holders(),
             node ->
                 new JsonObject()
-                    .with("node", view.nameOf(node))
+                    .with("node", survey.nameOf(node))
                     .with("state", name(shard.state(node)))
                     .with("leaving", shard.isLeaving(node))
                     .with("problem", shard.problem(node)));
@@ -155,36 +157,35 @@ record PlacementReport(
     ShardRow row = shard.row();
     Optional<String> leader = shard.leader();
     if (leader.isPresent()) {
-      return view.replica(leader.get(), row.shard()).orElseThrow().group().isSealed();
+      return survey.replica(leader.get(), row.shard()).orElseThrow().group().isSealed();
     }
-    ShardSplit split = view.placement().split();
+    ShardSplit split = survey.table().split();
     return split != null
         && split.children().contains(row.shard())
-        && row.wanted().stream().filter(view.reports()::containsKey).count()
+        && row.wanted().stream().filter(survey.reports()::containsKey).count()
             > row.wanted().size() / 2;
   }
 
   private JsonObject scaleOut() {
-    ShardSplit split = view.placement().split();
+    ShardSplit split = survey.table().split();
     return new JsonObject()
-        .with("shards", view.placement().goal().shards())
+        .with("shards", survey.table().goal().shards())
         .with("parent", split == null ? null : split.parent().shard())
         .with("children", split == null ? List.of() : split.children())
-        .with("step", SplitPlanner.next(view, Duration.ZERO).text());
+        .with("step", SplitPlanner.next(survey, Duration.ZERO).text());
   }
 
   private JsonObject move(Move move) {
     String to = move.to();
     return new JsonObject()
         .with("shard", move.shard())
-        .with("from", move.from().stream().map(view::nameOf).toList())
-        .with("to", to == null ? null : view.nameOf(to))
+        .with("from", move.from().stream().map(survey::nameOf).toList())
+        .with("to", to == null ? null : survey.nameOf(to))
         .with("step", name(move.step()))
         .with("copiedBytes", move.copiedBytes())
         .with("totalBytes", move.totalBytes())
         .with(
-            "secondsLeft",
-            progress.secondsLeft(move, view.placement().policy().moveBytesPerSecond()))
+            "secondsLeft", progress.secondsLeft(move, survey.table().policy().moveBytesPerSecond()))
         .with("problem", move.problem());
   }
 

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRebuild;
@@ -13,13 +14,13 @@ final class RebuildPlanner {
   private RebuildPlanner() {}
 
   /** Equal to the present table if there is nothing to do now. */
-  static Placement next(ClusterView view) {
-    Placement table = view.placement();
-    for (ShardRow row : view.placement().rows()) {
+  static Placement next(Survey survey) {
+    Placement table = survey.table();
+    for (ShardRow row : survey.table().rows()) {
       ShardRebuild rebuild = row.rebuild();
       if (rebuild != null && row.awaitsSuccessor()) {
-        table = takeOver(new LostShard(view.with(table), row), rebuild);
-      } else if (rebuild != null && isSafe(view, row.shard())) {
+        table = takeOver(new LostShard(survey.with(table), row), rebuild);
+      } else if (rebuild != null && isSafe(survey, row.shard())) {
         table = table.withRow(row.withRebuild(null));
       }
     }
@@ -28,7 +29,7 @@ final class RebuildPlanner {
 
   /** The old group may elect a leader and take writes until its holders have stopped. */
   private static Placement takeOver(LostShard lost, ShardRebuild rebuild) {
-    Placement table = lost.view().placement();
+    Placement table = lost.survey().table();
     if (!lost.awaited(rebuild).isEmpty()) {
       return table;
     }
@@ -40,7 +41,7 @@ final class RebuildPlanner {
     List<String> first = List.of(rebuild.survivor());
     ShardRow successor =
         new ShardRow(rebuild.into(), lost.row().piece(), first, first, rebuild.forkHash(), rebuild);
-    return lost.view()
+    return lost.survey()
         .replica(rebuild.survivor(), rebuild.into())
         .filter(built -> built.state() == ReplicaReport.State.FORKED)
         .map(_ ->
@@ -52,9 +53,10 @@ final class RebuildPlanner {
   }
 
   /** Whether the lost shard's files may go. A node becomes a voter only once it has every block. */
-  private static boolean isSafe(ClusterView view, int successor) {
-    int copies = Math.min(2, view.members().all().size());
-    return view.replicas(successor)
+  private static boolean isSafe(Survey survey, int successor) {
+    int copies = Math.min(2, survey.members().all().size());
+    return survey
+        .replicas(successor)
         .map(ReplicaReport::group)
         .anyMatch(group -> group.isLeader() && group.isReady() && group.voters().size() >= copies);
   }

@@ -1,10 +1,11 @@
 package io.rafttsdb.node.scale;
 
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
@@ -56,14 +57,14 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
             409,
             "the cluster has no shard " + shard + "; its shards are " + shards.routes().shards());
       }
-      ClusterView view = ClusterView.collect(shards, peers);
-      ShardRow row = view.placement().row(shard).orElse(null);
+      Survey survey = peers.survey(shards, _ -> true);
+      ShardRow row = survey.table().row(shard).orElse(null);
       if (row == null) {
-        return retired(view, shard);
+        return retired(survey, shard);
       }
       return row.awaitsSuccessor() && !starts
-          ? progress(view, Objects.requireNonNull(row.rebuild()))
-          : recover(new LostShard(view, row), request, shards.self().id(), starts);
+          ? progress(survey, Objects.requireNonNull(row.rebuild()))
+          : recover(new LostShard(survey, row), request, shards.self().id(), starts);
     } catch (StoreUnavailable e) {
       return HttpReply.unavailable(
           e.getMessage() + ". If shard 0 has lost its majority too, use raft-tsdb recover");
@@ -76,11 +77,11 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
     if (refusal.isPresent()) {
       return HttpReply.text(409, refusal.get().reason());
     }
-    ClusterView view = lost.view();
+    Survey survey = lost.survey();
     String from = request.parameter("from");
     Optional<String> survivor =
         lost.survivors().stream()
-            .filter(node -> from == null || view.nameOf(node).equals(from))
+            .filter(node -> from == null || survey.nameOf(node).equals(from))
             .findFirst();
     if (from != null && survivor.isEmpty()) {
       return HttpReply.text(
@@ -89,7 +90,7 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
               + " has no replica of shard "
               + lost.source()
               + "; the survivors are "
-              + lost.survivors().stream().map(view::nameOf).toList());
+              + lost.survivors().stream().map(survey::nameOf).toList());
     }
     boolean acceptsLoss = "true".equals(request.parameter("accept_loss"));
     if (survivor.isEmpty() && !acceptsLoss) {
@@ -109,16 +110,16 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
     ShardRebuild present = lost.row().rebuild();
     if (present != null
         && lost.row().awaitsSuccessor()
-        && problem(view, present).isEmpty()
+        && problem(survey, present).isEmpty()
         && seeksNewest == present.seeksNewest()
         && (seeksNewest || survivor.orElse(self).equals(present.survivor()))
         && (present.acceptsLoss() || !acceptsLoss)) {
-      return progress(view, present);
+      return progress(survey, present);
     }
     Placement ordered = lost.ordered(survivor.orElse(self), acceptsLoss, seeksNewest);
     return store.update(ordered)
         ? recovering(
-            view, Objects.requireNonNull(ordered.row(lost.row().shard()).orElseThrow().rebuild()))
+            survey, Objects.requireNonNull(ordered.row(lost.row().shard()).orElseThrow().rebuild()))
         : HttpReply.unavailable("the placement table has just changed; try again");
   }
 
@@ -131,11 +132,11 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
                     + ", with 1/"
                     + lost.row().piece().count()
                     + " of the series, has lost its majority")
-            .with("from", survivor.map(lost.view()::nameOf).orElse(""))
+            .with("from", survivor.map(lost.survey()::nameOf).orElse(""))
             .with(
                 "survivors",
                 lost.survivors(),
-                node -> describe(lost.view().nameOf(node), lost.replicaOn(node))));
+                node -> describe(lost.survey().nameOf(node), lost.replicaOn(node))));
   }
 
   private static JsonObject describe(String node, ReplicaReport replica) {
@@ -149,46 +150,48 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
         .with("missingBlocks", replica.size().missingBlocks());
   }
 
-  private static HttpReply retired(ClusterView view, int shard) {
-    return view.placement().rebuilds().stream()
+  private static HttpReply retired(Survey survey, int shard) {
+    return survey.table().rebuilds().stream()
         .filter(rebuild -> rebuild.from() == shard)
         .findFirst()
-        .map(rebuild -> progress(view, rebuild))
+        .map(rebuild -> progress(survey, rebuild))
         .orElseGet(
             () -> HttpReply.json(state("done", "shard " + shard + " no longer holds series")));
   }
 
-  private static HttpReply progress(ClusterView view, ShardRebuild rebuild) {
+  private static HttpReply progress(Survey survey, ShardRebuild rebuild) {
     String successor = "shard " + rebuild.into();
-    if (view.replicas(rebuild.into())
+    if (survey
+        .replicas(rebuild.into())
         .anyMatch(each -> each.group().isLeader() && each.group().isReady())) {
       return HttpReply.json(
           state("done", successor + " has taken over from shard " + rebuild.from()));
     }
-    String problem = problem(view, rebuild);
+    String problem = problem(survey, rebuild);
     return problem.isEmpty()
-        ? recovering(view, rebuild)
+        ? recovering(survey, rebuild)
         : HttpReply.json(
-            state("failed", successor + " on " + view.nameOf(rebuild.survivor()) + ": " + problem));
+            state(
+                "failed", successor + " on " + survey.nameOf(rebuild.survivor()) + ": " + problem));
   }
 
-  private static HttpReply recovering(ClusterView view, ShardRebuild rebuild) {
-    String node = view.nameOf(rebuild.survivor());
+  private static HttpReply recovering(Survey survey, ShardRebuild rebuild) {
+    String node = survey.nameOf(rebuild.survivor());
     return HttpReply.json(
         state(
             "recovering",
             node + " is building shard " + rebuild.into() + " from shard " + rebuild.from()));
   }
 
-  private static String problem(ClusterView view, ShardRebuild rebuild) {
-    if (!view.reports().containsKey(rebuild.survivor())) {
+  private static String problem(Survey survey, ShardRebuild rebuild) {
+    if (!survey.reports().containsKey(rebuild.survivor())) {
       return "the node does not answer; it carries on when it is back";
     }
-    return view.placement().rows().stream()
+    return survey.table().rows().stream()
         .filter(row -> row.awaitsSuccessor() && rebuild.equals(row.rebuild()))
         .findFirst()
-        .flatMap(row -> new LostShard(view, row).obstacle(rebuild))
-        .or(() -> view.replica(rebuild.survivor(), rebuild.into()).map(ReplicaReport::problem))
+        .flatMap(row -> new LostShard(survey, row).obstacle(rebuild))
+        .or(() -> survey.replica(rebuild.survivor(), rebuild.into()).map(ReplicaReport::problem))
         .orElse("");
   }
 

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.scale;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
@@ -24,7 +25,7 @@ record RetentionForecast(long bytes, long bytesAfter, long limitBytes) {
 
   private static final long MEBIBYTE = 1 << 20;
 
-  static RetentionForecast of(ScaleGoal goal, ClusterView view, ShardMap shards) {
+  static RetentionForecast of(ScaleGoal goal, Survey survey, ShardMap shards) {
     Settings settings = shards.settings();
     // Dense blocks outlast the setting.
     boolean isDense =
@@ -34,9 +35,13 @@ record RetentionForecast(long bytes, long bytesAfter, long limitBytes) {
     long bytes = 0;
     long bytesAfter = 0;
     long forEachShareBytes = 0;
-    for (ShardRow row : view.placement().rows()) {
+    for (ShardRow row : survey.table().rows()) {
       long own =
-          view.replicas(row.shard()).mapToLong(each -> each.size().ownBlockBytes()).max().orElse(0);
+          survey
+              .replicas(row.shard())
+              .mapToLong(each -> each.size().ownBlockBytes())
+              .max()
+              .orElse(0);
       long grown =
           (long) (own * Math.pow(goal.childrenOf(row), isDense ? DENSE_GROWTH : XOR_GROWTH));
       bytes += own;

@@ -1,11 +1,12 @@
 package io.rafttsdb.node.scale;
 
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ScaleGoal;
@@ -76,7 +77,7 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
             .with(
                 "step",
                 isActive
-                    ? SplitPlanner.next(ClusterView.collect(shards, peers), Duration.ZERO).text()
+                    ? SplitPlanner.next(peers.survey(shards, _ -> true), Duration.ZERO).text()
                     : "")
             .with("failure", placement.goal().failure()));
   }
@@ -102,45 +103,45 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
       return HttpReply.unavailable(
           "not all members can split shards yet: upgrade those that have an older version");
     }
-    ClusterView view = ClusterView.collect(shards, peers);
-    Placement placement = view.placement();
+    Survey survey = peers.survey(shards, _ -> true);
+    Placement placement = survey.table();
     ScaleGoal present = placement.goal();
     if (present.isPending()) {
       return present.shards() == goal.shards() && present.replicas() == goal.replicas()
-          ? preview(shards, view, present, SplitForecast.of(present, view, upgraded(shards)))
+          ? preview(shards, survey, present, SplitForecast.of(present, survey, upgraded(shards)))
           : HttpReply.text(
               409,
               "a scale-out to "
                   + present.shards()
                   + " shards is in progress: wait for it, or stop it with scale-out --cancel");
     }
-    Optional<Refusal> impossible = SplitChecks.ofGoal(goal, view);
+    Optional<Refusal> impossible = SplitChecks.ofGoal(goal, survey);
     if (impossible.isPresent()) {
       return HttpReply.text(409, impossible.get().reason());
     }
     List<ShardRow> parents = placement.rows().stream().filter(goal::splits).toList();
     // Refused rather than queued, so that writes don't pause hours later with nobody watching.
     Optional<Refusal> obstacle =
-        parents.stream().flatMap(row -> SplitChecks.ofShard(row, view).stream()).findFirst();
+        parents.stream().flatMap(row -> SplitChecks.ofShard(row, survey).stream()).findFirst();
     if (obstacle.isPresent()) {
       return HttpReply.unavailable(obstacle.get().reason());
     }
-    List<SplitForecast> forecast = SplitForecast.of(goal, view, upgraded(shards));
+    List<SplitForecast> forecast = SplitForecast.of(goal, survey, upgraded(shards));
     Optional<Refusal> harm = forecast.stream().flatMap(node -> node.refusal().stream()).findFirst();
     if (harm.isPresent() && !"true".equals(request.parameter("force"))) {
       return HttpReply.text(409, harm.get().reason());
     }
-    String loss = RetentionForecast.of(goal, view, shards).warning();
+    String loss = RetentionForecast.of(goal, survey, shards).warning();
     if (!loss.isEmpty() && !"true".equals(request.parameter("accept_loss"))) {
       return HttpReply.text(409, loss + ". To split anyway, add --accept-loss (accept_loss=true)");
     }
     boolean isReached = parents.isEmpty() && goal.replicas() == placement.replicas();
     if (isReached || "true".equals(request.parameter("dry_run"))) {
-      return preview(shards, view, goal, forecast);
+      return preview(shards, survey, goal, forecast);
     }
     Placement started = placement.withGoal(goal);
     return store.update(started)
-        ? preview(shards, view.with(started), goal, forecast)
+        ? preview(shards, survey.with(started), goal, forecast)
         : HttpReply.unavailable(OVERTAKEN);
   }
 
@@ -157,20 +158,20 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   }
 
   private static HttpReply preview(
-      ShardMap shards, ClusterView view, ScaleGoal goal, List<SplitForecast> forecast) {
-    Placement placement = view.placement();
+      ShardMap shards, Survey survey, ScaleGoal goal, List<SplitForecast> forecast) {
+    Placement placement = survey.table();
     return HttpReply.json(
         new JsonObject()
             .with("inProgress", placement.goal().isPending())
-            .with("nodes", view.members().all().size())
+            .with("nodes", survey.members().all().size())
             .with("before", shape(placement.rows().size(), placement.replicas()))
             .with("after", shape(goal.shards(), goal.replicas()))
             .with(
                 "splits",
                 placement.rows().stream().filter(goal::splits).toList(),
-                row -> split(view, goal, row))
+                row -> split(survey, goal, row))
             .with("forecast", forecast, SplitForecast::toJson)
-            .with("retention", RetentionForecast.of(goal, view, shards).toJson()));
+            .with("retention", RetentionForecast.of(goal, survey, shards).toJson()));
   }
 
   private static JsonObject shape(int shards, int replicas) {
@@ -179,8 +180,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
         .with("replicas", replicas == Placement.ALL_NODES ? "all" : Integer.toString(replicas));
   }
 
-  private static JsonObject split(ClusterView view, ScaleGoal goal, ShardRow row) {
-    long series = view.series(row.shard());
+  private static JsonObject split(Survey survey, ScaleGoal goal, ShardRow row) {
+    long series = survey.series(row.shard());
     return new JsonObject()
         .with("shard", row.shard())
         .with("children", goal.childrenOf(row))
@@ -188,7 +189,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
         .with("pauseSeconds", PAUSE_BASE_SECONDS + series / SERIES_PER_SECOND)
         .with(
             "diskBytes",
-            view.replicas(row.shard())
+            survey
+                .replicas(row.shard())
                 .mapToLong(each -> SplitChecks.diskBytes(each.size()))
                 .max()
                 .orElse(0));

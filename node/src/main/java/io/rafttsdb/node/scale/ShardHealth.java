@@ -49,7 +49,7 @@ final class ShardHealth {
     }
   }
 
-  private final ClusterView view;
+  private final Survey survey;
   private final ShardRow row;
   private final @Nullable String leader;
   private final Map<String, CopyHealth> health;
@@ -57,29 +57,30 @@ final class ShardHealth {
   /** The leader's report, or else that of the replica that is furthest. */
   private final Optional<ReplicaReport> best;
 
-  ShardHealth(ClusterView view, ShardRow row) {
-    this.view = view;
+  ShardHealth(Survey survey, ShardRow row) {
+    this.survey = survey;
     this.row = row;
-    this.health = CopyHealth.of(row, view.reports());
-    this.leader = view.leader(row.shard()).orElse(null);
+    this.health = CopyHealth.of(row, survey.reports());
+    this.leader = survey.leaderId(row.shard()).orElse(null);
     this.best =
         leader != null
-            ? view.replica(leader, row.shard())
-            : view.replicas(row.shard())
+            ? survey.replica(leader, row.shard())
+            : survey
+                .replicas(row.shard())
                 .filter(replica -> replica.state() == ReplicaReport.State.RUNNING)
                 .max(Comparator.comparingLong(replica -> replica.group().appliedIndex()));
   }
 
-  static List<ShardHealth> ofAll(ClusterView view) {
-    return view.placement().rows().stream().map(row -> new ShardHealth(view, row)).toList();
+  static List<ShardHealth> ofAll(Survey survey) {
+    return survey.table().rows().stream().map(row -> new ShardHealth(survey, row)).toList();
   }
 
   /** Shard 0, if it has no series, and so no row. */
-  static Optional<ShardHealth> ofHome(ClusterView view) {
-    Placement table = view.placement();
+  static Optional<ShardHealth> ofHome(Survey survey) {
+    Placement table = survey.table();
     return table.row(Placement.HOME_SHARD).isPresent()
         ? Optional.empty()
-        : Optional.of(new ShardHealth(view, table.rowsWithHome(view.members()).getFirst()));
+        : Optional.of(new ShardHealth(survey, table.rowsWithHome(survey.members()).getFirst()));
   }
 
   ShardRow row() {
@@ -101,17 +102,17 @@ final class ShardHealth {
   }
 
   State state(String node) {
-    if (!view.reports().containsKey(node)) {
+    if (!survey.reports().containsKey(node)) {
       return State.DOWN;
     }
     boolean votes = voters().contains(node);
     if (!votes
         && !row.wanted().contains(node)
-        && view.placement().isStored()
+        && survey.table().isStored()
         && row.shard() != Placement.HOME_SHARD) {
       return State.REMOVED;
     }
-    ReplicaReport replica = view.replica(node, row.shard()).orElse(null);
+    ReplicaReport replica = survey.replica(node, row.shard()).orElse(null);
     if (replica == null) {
       return votes ? State.STARTING : State.WAITING;
     }
@@ -125,7 +126,7 @@ final class ShardHealth {
   }
 
   private State running(String node, boolean votes) {
-    if (!votes && (row.shard() != Placement.HOME_SHARD || view.placement().isOnAllNodes())) {
+    if (!votes && (row.shard() != Placement.HOME_SHARD || survey.table().isOnAllNodes())) {
       return State.JOINING;
     }
     if (healthOf(node).isFaulty()) {
@@ -168,7 +169,7 @@ final class ShardHealth {
   private String describe(String node) {
     State state = state(node);
     String problem = problem(node);
-    return view.nameOf(node)
+    return survey.nameOf(node)
         + " "
         + (state == State.UNHEALTHY
             ? problem
@@ -182,7 +183,7 @@ final class ShardHealth {
   String problem(String node) {
     return state(node) == State.UNHEALTHY
         ? healthOf(node).phrase()
-        : view.replica(node, row.shard()).map(ReplicaReport::problem).orElse("");
+        : survey.replica(node, row.shard()).map(ReplicaReport::problem).orElse("");
   }
 
   /** The healthy voters. */
@@ -192,12 +193,12 @@ final class ShardHealth {
 
   int wantedCopies() {
     if (hasFixedCopies()) {
-      return view.placement().replicas();
+      return survey.table().replicas();
     }
     // A replacement that was interrupted may have removed the lost voter, and not promoted the new.
     long nodes =
-        view.members().all().stream()
-            .filter(each -> !view.placement().draining().contains(each.id()))
+        survey.members().all().stream()
+            .filter(each -> !survey.table().draining().contains(each.id()))
             .map(Member::name)
             .distinct()
             .count();
@@ -205,7 +206,7 @@ final class ShardHealth {
   }
 
   private boolean hasFixedCopies() {
-    return !view.placement().isOnAllNodes() && row.shard() != Placement.HOME_SHARD;
+    return !survey.table().isOnAllNodes() && row.shard() != Placement.HOME_SHARD;
   }
 
   int missingCopies() {
@@ -236,8 +237,8 @@ final class ShardHealth {
   }
 
   private String outlook() {
-    Placement table = view.placement();
-    if (view.reports().keySet().stream()
+    Placement table = survey.table();
+    if (survey.reports().keySet().stream()
         .allMatch(node -> row.wanted().contains(node) || table.draining().contains(node))) {
       return "no other node is available for a copy";
     }
@@ -248,7 +249,7 @@ final class ShardHealth {
     if (replaceAfter == null) {
       return "nothing is replaced, since replace_after is never";
     }
-    return Survey.of(table, view.members(), view.reports()).isOutage()
+    return survey.isOutage()
         ? "nothing is replaced while over a third of the nodes with replicas are unhealthy"
         : "it is replaced after "
             + PrometheusDuration.format(replaceAfter)
@@ -269,11 +270,11 @@ final class ShardHealth {
   }
 
   private Move move(List<String> leaving, String receiver) {
-    ReplicaReport replica = view.replica(receiver, row.shard()).orElse(null);
+    ReplicaReport replica = survey.replica(receiver, row.shard()).orElse(null);
     // The Head's snapshot has no known size, so its memory stands in for it.
     long total = size().blockBytes() + size().headBytes();
     State state = state(receiver);
-    String problem = state == State.DOWN ? view.nameOf(receiver) + " is down" : problem(receiver);
+    String problem = state == State.DOWN ? survey.nameOf(receiver) + " is down" : problem(receiver);
     problem = problem.isEmpty() ? obstacle() : problem;
     if (replica != null && state == State.COPYING) {
       long copied = replica.size().blockBytes();

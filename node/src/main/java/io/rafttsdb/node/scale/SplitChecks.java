@@ -2,6 +2,7 @@ package io.rafttsdb.node.scale;
 
 import static io.rafttsdb.node.placement.Planner.SHARDS_PER_NODE_MAX;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
@@ -22,8 +23,8 @@ final class SplitChecks {
   private SplitChecks() {}
 
   /** Why a goal can't be reached from a table, however long one waits. */
-  static Optional<Refusal> ofGoal(ScaleGoal goal, ClusterView view) {
-    Placement placement = view.placement();
+  static Optional<Refusal> ofGoal(ScaleGoal goal, Survey survey) {
+    Placement placement = survey.table();
     if (goal.shards() > Piece.COUNT_MAX) {
       return Refusal.because("a cluster can have at most " + Piece.COUNT_MAX + " shards");
     }
@@ -32,12 +33,12 @@ final class SplitChecks {
       return Refusal.because(
           "shards are split evenly and never merged: choose a multiple of " + finest);
     }
-    if (goal.replicas() > view.members().all().size()) {
+    if (goal.replicas() > survey.members().all().size()) {
       return Refusal.because(goal.replicas() + " replicas need as many nodes: add nodes first");
     }
     if (goal.replicas() == Placement.ALL_NODES
         && !placement.isOnAllNodes()
-        && !view.members().listeners().isEmpty()) {
+        && !survey.members().listeners().isEmpty()) {
       return Refusal.because(
           "a copy on every node needs all members to vote: remove the listeners first");
     }
@@ -66,12 +67,12 @@ final class SplitChecks {
   }
 
   /** Why the split of a shard can't begin now. */
-  static Optional<Refusal> ofShard(ShardRow row, ClusterView view) {
+  static Optional<Refusal> ofShard(ShardRow row, Survey survey) {
     boolean isJoining =
-        view.placement().replicas() == Placement.ALL_NODES
-            && view.members().all().size() != row.wanted().size();
-    boolean isLeaving = view.placement().draining().stream().anyMatch(row.holders()::contains);
-    if (!view.members().settled() || isJoining || isLeaving) {
+        survey.table().replicas() == Placement.ALL_NODES
+            && survey.members().all().size() != row.wanted().size();
+    boolean isLeaving = survey.table().draining().stream().anyMatch(row.holders()::contains);
+    if (!survey.members().settled() || isJoining || isLeaving) {
       return Refusal.because("a node is joining or leaving the cluster");
     }
     if (row.rebuild() != null) {
@@ -80,13 +81,13 @@ final class SplitChecks {
     if (!row.wanted().equals(row.holders())) {
       return Refusal.because("shard " + row.shard() + " is moving");
     }
-    return row.wanted().stream().flatMap(id -> ofVoter(id, row, view).stream()).findFirst();
+    return row.wanted().stream().flatMap(id -> ofVoter(id, row, survey).stream()).findFirst();
   }
 
-  private static Optional<Refusal> ofVoter(String memberId, ShardRow row, ClusterView view) {
-    String node = view.nameOf(memberId);
+  private static Optional<Refusal> ofVoter(String memberId, ShardRow row, Survey survey) {
+    String node = survey.nameOf(memberId);
     String shard = "shard " + row.shard();
-    NodeReport report = view.reports().get(memberId);
+    NodeReport report = survey.reports().get(memberId);
     if (report == null) {
       return Refusal.because(node + " does not answer: start it, or replace or remove it");
     }

@@ -1,9 +1,10 @@
 package io.rafttsdb.node.scale;
 
-import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.placement.Survey;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
@@ -121,8 +122,8 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
   /** Needs no barrier: a step that was planned from an outdated table is not stored. */
   private boolean advance(ShardMap shards) throws StoreUnavailable, InterruptedException {
     Duration inStep = Duration.ofNanos(System.nanoTime() - seenNanos);
-    ClusterView view = ClusterView.collect(shards, peers);
-    SplitPlanner.Step step = SplitPlanner.next(view, inStep);
+    Survey survey = peers.survey(shards, _ -> true);
+    SplitPlanner.Step step = SplitPlanner.next(survey, inStep);
     Placement changed = step.changed();
     if (changed == null) {
       note(step.text());
@@ -132,7 +133,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
     boolean isEarly =
         seen == null
             && next != null
-            && view.series(next.parent().shard()) > 0
+            && survey.series(next.parent().shard()) > 0
             && inStep.compareTo(BETWEEN_SPLITS) < 0;
     if (isEarly || !store.update(changed)) {
       return false;
@@ -147,7 +148,7 @@ public final class SplitCoordinator implements MetricSource, AutoCloseable {
 
   private void advanceRebuilds(ShardMap shards) throws StoreUnavailable, InterruptedException {
     Placement before = shards.placement();
-    Placement next = RebuildPlanner.next(ClusterView.collect(shards, peers));
+    Placement next = RebuildPlanner.next(peers.survey(shards, _ -> true));
     if (!next.equals(before) && store.update(next)) {
       next.rows().stream()
           .filter(row -> before.row(row.shard()).isEmpty())

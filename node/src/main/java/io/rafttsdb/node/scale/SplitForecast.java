@@ -2,6 +2,7 @@ package io.rafttsdb.node.scale;
 
 import static io.rafttsdb.node.admission.HeadGauge.HeadRoom.CLOSED_FRACTION;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
@@ -39,23 +40,23 @@ record SplitForecast(
   private static final long LOG_BYTES = 4 << 20;
 
   /** For each node that answered, by name. {@code upgraded} has names too. */
-  static List<SplitForecast> of(ScaleGoal goal, ClusterView view, Set<String> upgraded) {
-    return view.reports().values().stream()
-        .map(report -> ofNode(report, goal, view, upgraded))
+  static List<SplitForecast> of(ScaleGoal goal, Survey survey, Set<String> upgraded) {
+    return survey.reports().values().stream()
+        .map(report -> ofNode(report, goal, survey, upgraded))
         .sorted(Comparator.comparing(SplitForecast::node))
         .toList();
   }
 
   private static SplitForecast ofNode(
-      NodeReport report, ScaleGoal goal, ClusterView view, Set<String> upgraded) {
-    String node = view.nameOf(report.memberId());
+      NodeReport report, ScaleGoal goal, Survey survey, Set<String> upgraded) {
+    String node = survey.nameOf(report.memberId());
     boolean isUpgraded = upgraded.contains(node);
     long headBytes = 0;
     long grownBytes = 0;
     long diskBytes = 0;
     long blockBytes = 0;
     // A parent that outlives its switch has no row, and does not count towards the limit either.
-    for (ShardRow row : view.placement().rows()) {
+    for (ShardRow row : survey.table().rows()) {
       Size size = report.replica(row.shard()).map(ReplicaReport::size).orElse(Size.NONE);
       headBytes += size.headBytes();
       if (goal.splits(row) && row.wanted().contains(report.memberId())) {

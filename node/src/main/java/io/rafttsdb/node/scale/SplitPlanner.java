@@ -1,6 +1,7 @@
 package io.rafttsdb.node.scale;
 
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.State;
@@ -43,12 +44,12 @@ final class SplitPlanner {
   }
 
   /** {@code inStep} is how long the table has had its present {@link Placement#split}. */
-  static Step next(ClusterView view, Duration inStep) {
-    ShardSplit split = view.placement().split();
+  static Step next(Survey survey, Duration inStep) {
+    ShardSplit split = survey.table().split();
     if (split == null) {
-      return view.placement().goal().isPending() ? plan(view) : Step.waiting("");
+      return survey.table().goal().isPending() ? plan(survey) : Step.waiting("");
     }
-    return split.isSwitched() ? end(view, split, inStep) : switchOrAbort(view, split, inStep);
+    return split.isSwitched() ? end(survey, split, inStep) : switchOrAbort(survey, split, inStep);
   }
 
   /** Gives up the goal. A split that has switched can only go on to its end. */
@@ -59,23 +60,23 @@ final class SplitPlanner {
         .withSplit(split != null && split.isSwitched() ? split : null);
   }
 
-  private static Step plan(ClusterView view) {
-    Placement placement = view.placement();
+  private static Step plan(Survey survey) {
+    Placement placement = survey.table();
     ScaleGoal goal = placement.goal().round();
     ShardRow parent = placement.rows().stream().filter(goal::splits).findFirst().orElse(null);
     if (parent == null && !placement.goal().isInLastRound()) {
-      return spread(view);
+      return spread(survey);
     }
     if (parent == null) {
       return new Step(
           placement.withReplicas(goal.replicas()).withGoal(ScaleGoal.NONE), "all shards are split");
     }
     // Nodes may have left, and shards moved, since the goal was accepted.
-    Optional<Refusal> impossible = SplitChecks.ofGoal(goal, view);
+    Optional<Refusal> impossible = SplitChecks.ofGoal(goal, survey);
     if (impossible.isPresent()) {
       return new Step(aborted(placement, impossible.get().reason()), impossible.get().reason());
     }
-    Optional<Refusal> obstacle = SplitChecks.ofShard(parent, view);
+    Optional<Refusal> obstacle = SplitChecks.ofShard(parent, survey);
     if (obstacle.isPresent()) {
       return Step.waiting(obstacle.get().reason());
     }
@@ -89,8 +90,8 @@ final class SplitPlanner {
   }
 
   /** Between two rounds, lets the planner drop copies until the nodes have room for the next. */
-  private static Step spread(ClusterView view) {
-    Placement placement = view.placement();
+  private static Step spread(Survey survey) {
+    Placement placement = survey.table();
     ScaleGoal goal = placement.goal();
     String text = "spreading " + goal.firstRound() + " shards before they are split again";
     if (placement.replicas() != goal.replicas()) {
@@ -99,7 +100,7 @@ final class SplitPlanner {
     if (placement.rows().stream().anyMatch(row -> row.holders().size() > goal.replicas())) {
       return Step.waiting(text);
     }
-    return SplitChecks.ofGoal(goal, view)
+    return SplitChecks.ofGoal(goal, survey)
         .map(full -> Step.waiting(text + "; for now " + full.reason() + zonesHint(placement)))
         .orElseGet(() ->
             new Step(
@@ -114,14 +115,14 @@ final class SplitPlanner {
             + " or keep the present shards with raft-tsdb scale-out --cancel";
   }
 
-  private static Step switchOrAbort(ClusterView view, ShardSplit split, Duration inStep) {
+  private static Step switchOrAbort(Survey survey, ShardSplit split, Duration inStep) {
     List<String> voters = split.parent().wanted();
     List<List<String>> forks =
-        voters.stream().flatMap(voter -> hashes(view, split, voter).stream()).toList();
+        voters.stream().flatMap(voter -> hashes(survey, split, voter).stream()).toList();
     for (List<String> hashes : forks) {
       if (Collections.frequency(forks, hashes) > voters.size() / 2) {
         return new Step(
-            switched(view.placement(), split, hashes),
+            switched(survey.table(), split, hashes),
             "switching from shard " + split.parent().shard() + " to " + childrenText(split));
       }
     }
@@ -129,8 +130,8 @@ final class SplitPlanner {
     String state =
         allDisagree
             ? "the nodes' copies of the shard differ; run raft-tsdb verify"
-            : forkProgress(view, split, forks.size());
-    Duration pauseMax = view.placement().goal().pauseMax();
+            : forkProgress(survey, split, forks.size());
+    Duration pauseMax = survey.table().goal().pauseMax();
     if (!allDisagree && inStep.compareTo(pauseMax) < 0) {
       return Step.waiting(state);
     }
@@ -141,26 +142,28 @@ final class SplitPlanner {
             + " and was undone ("
             + state
             + ")";
-    return new Step(aborted(view.placement(), reason), reason);
+    return new Step(aborted(survey.table(), reason), reason);
   }
 
   /** Of the children in order; empty unless the voter has all of them on disk. */
-  private static Optional<List<String>> hashes(ClusterView view, ShardSplit split, String voter) {
+  private static Optional<List<String>> hashes(Survey survey, ShardSplit split, String voter) {
     List<String> hashes =
-        childrenOn(view, split, voter).stream()
+        childrenOn(survey, split, voter).stream()
             .filter(child -> child.state() == State.FORKED && !child.forkHash().isEmpty())
             .map(ReplicaReport::forkHash)
             .toList();
     return hashes.size() == split.children().size() ? Optional.of(hashes) : Optional.empty();
   }
 
-  private static List<ReplicaReport> childrenOn(ClusterView view, ShardSplit split, String voter) {
-    return split.children().stream().flatMap(child -> view.replica(voter, child).stream()).toList();
+  private static List<ReplicaReport> childrenOn(Survey survey, ShardSplit split, String voter) {
+    return split.children().stream()
+        .flatMap(child -> survey.replica(voter, child).stream())
+        .toList();
   }
 
-  private static String forkProgress(ClusterView view, ShardSplit split, int forked) {
+  private static String forkProgress(Survey survey, ShardSplit split, int forked) {
     int parent = split.parent().shard();
-    if (view.replicas(parent).noneMatch(replica -> replica.group().isSealed())) {
+    if (survey.replicas(parent).noneMatch(replica -> replica.group().isSealed())) {
       return "waiting for the leader of shard "
           + parent
           + " to finish its new blocks and pause writes";
@@ -176,13 +179,13 @@ final class SplitPlanner {
                 + parent);
     for (String voter : voters) {
       Optional<String> problem =
-          view.reports().containsKey(voter)
-              ? childrenOn(view, split, voter).stream()
+          survey.reports().containsKey(voter)
+              ? childrenOn(survey, split, voter).stream()
                   .map(ReplicaReport::problem)
                   .filter(each -> !each.isEmpty())
                   .findFirst()
               : Optional.of("no answer");
-      problem.ifPresent(each -> text.append("; " + view.nameOf(voter) + ": " + each));
+      problem.ifPresent(each -> text.append("; " + survey.nameOf(voter) + ": " + each));
     }
     return text.toString();
   }
@@ -204,20 +207,21 @@ final class SplitPlanner {
     return placement.withRows(rows).withSplit(new ShardSplit(parent, split.children(), true));
   }
 
-  private static Step end(ClusterView view, ShardSplit split, Duration inStep) {
+  private static Step end(Survey survey, ShardSplit split, Duration inStep) {
     // A child without a leader may need the vote of a node that has yet to fork it.
     for (int child : split.children()) {
-      boolean isRecovered = view.placement().row(child).isEmpty();
+      boolean isRecovered = survey.table().row(child).isEmpty();
       if (!isRecovered
-          && view.replicas(child)
+          && survey
+              .replicas(child)
               .noneMatch(each -> each.group().isLeader() && each.group().isReady())) {
         return Step.waiting("waiting for shard " + child + " to elect a leader");
       }
     }
     List<String> late =
         split.parent().wanted().stream()
-            .filter(voter -> view.members().contains(voter) && !isFinished(view, split, voter))
-            .map(view::nameOf)
+            .filter(voter -> survey.members().contains(voter) && !isFinished(survey, split, voter))
+            .map(survey::nameOf)
             .toList();
     if (!late.isEmpty() && inStep.compareTo(LATE_FORKS_WAIT) < 0) {
       return Step.waiting(
@@ -227,15 +231,16 @@ final class SplitPlanner {
               + childrenText(split));
     }
     return new Step(
-        view.placement().withSplit(null),
+        survey.table().withSplit(null),
         "shard " + split.parent().shard() + " is split into " + childrenText(split));
   }
 
-  private static boolean isFinished(ClusterView view, ShardSplit split, String voter) {
+  private static boolean isFinished(Survey survey, ShardSplit split, String voter) {
     return split.children().stream()
-        .filter(child -> view.placement().row(child).isPresent())
+        .filter(child -> survey.table().row(child).isPresent())
         .allMatch(child ->
-            view.replica(voter, child)
+            survey
+                .replica(voter, child)
                 .filter(replica -> replica.group().isReady() || replica.state() == State.LOST)
                 .isPresent());
   }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.scale;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.PlacementFormat;
@@ -162,12 +163,12 @@ final class LostShardTest {
   }
 
   private void advance() {
-    String stored = PlacementFormat.write(RebuildPlanner.next(lost().view()));
+    String stored = PlacementFormat.write(RebuildPlanner.next(lost().survey()));
     table = PlacementFormat.read(new KeyValue(KeyValue.PLACEMENT_KEY, stored, 1));
   }
 
   private LostShard lost() {
-    return new LostShard(new ClusterView(table, MEMBERS, reports), table.rows().getFirst());
+    return new LostShard(Survey.of(table, MEMBERS, reports), table.rows().getFirst());
   }
 
   private void report(String node, ReplicaReport... replicas) {

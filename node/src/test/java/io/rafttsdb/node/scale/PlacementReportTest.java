@@ -2,6 +2,7 @@ package io.rafttsdb.node.scale;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
@@ -68,9 +69,9 @@ final class PlacementReportTest {
     Placement table =
         new Placement(new UUID(1, 1), 1, 3, 2, List.of(row), null, ScaleGoal.NONE)
             .withDraining(draining);
-    ClusterView view =
-        new ClusterView(table, new Membership(1, true, MEMBERS, List.of()), Map.copyOf(reports));
-    last = PlacementReport.of(view, last, second * SECOND);
+    Survey survey =
+        Survey.of(table, new Membership(1, true, MEMBERS, List.of()), Map.copyOf(reports));
+    last = PlacementReport.of(survey, last, second * SECOND);
     return last;
   }
 

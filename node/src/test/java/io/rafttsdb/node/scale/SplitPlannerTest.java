@@ -3,6 +3,7 @@ package io.rafttsdb.node.scale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.config.ShardCounts;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.scale.SealDuty.Action;
 import io.rafttsdb.node.scale.SplitPlanner.Step;
 import io.rafttsdb.node.shard.NodeReport;
@@ -166,10 +167,10 @@ final class SplitPlannerTest {
 
   @Test
   void goalsThatCanNotBeReachedAreRefused() {
-    assertThat(SplitChecks.ofGoal(goal(16), view())).isEmpty();
+    assertThat(SplitChecks.ofGoal(goal(16), survey())).isEmpty();
     Map.of(1, "multiple of 2", 5, "multiple of 2", 18, "would have 18 shards", 98, "at most 96")
         .forEach((shards, reason) ->
-            assertThat(SplitChecks.ofGoal(goal(shards), view()).orElseThrow().reason())
+            assertThat(SplitChecks.ofGoal(goal(shards), survey()).orElseThrow().reason())
                 .contains(reason));
   }
 
@@ -180,7 +181,7 @@ final class SplitPlannerTest {
     report("b-1", large);
     report("c-1", new Size(1 << 20, 450 << 20, 0, 0, 0, 0));
 
-    List<SplitForecast> nodes = SplitForecast.of(goal(8), view(), Set.of("a"));
+    List<SplitForecast> nodes = SplitForecast.of(goal(8), survey(), Set.of("a"));
 
     assertThat(nodes.getFirst())
         .isEqualTo(
@@ -256,11 +257,11 @@ final class SplitPlannerTest {
   }
 
   private Step next(Duration inStep) {
-    return SplitPlanner.next(view(), inStep);
+    return SplitPlanner.next(survey(), inStep);
   }
 
-  private ClusterView view() {
-    return new ClusterView(table, MEMBERS, reports);
+  private Survey survey() {
+    return Survey.of(table, MEMBERS, reports);
   }
 
   private void forked(String voter, String... hashes) {
