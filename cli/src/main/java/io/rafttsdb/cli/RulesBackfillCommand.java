@@ -11,6 +11,7 @@ import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.rules.Rule;
 import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.rules.RuleNamespaces;
+import io.rafttsdb.node.rules.SlotPlan;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.io.InputStream;
@@ -115,7 +116,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
   /** The same times as those at which the cluster evaluates the group. */
   private Slots slots(RuleGroup group) throws IOException, InterruptedException {
     RuleSettings settings = RuleSettings.DEFAULT.with(cluster.settings().texts());
-    RuleGroup.SampleTimes times = group.sampleTimes(namespace, settings, clock.millis());
+    RuleGroup.SampleTimes times = SlotPlan.sampleTimes(group, namespace, settings, clock.millis());
     long lastMs = end == null ? times.newestMs() : Math.min(times.newestMs(), end.toEpochMilli());
     long steps = (times.newestMs() - start.time().toEpochMilli()) / times.intervalMs();
     return new Slots(

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -16,15 +16,11 @@ import java.io.IOException;
  */
 public record BootstrapEndpoints(Bootstrap bootstrap) {
 
-  static final String IDENTITY_PATH = "/api/v1/cluster/bootstrap/identity";
-  static final String PREPARE_PATH = "/api/v1/cluster/bootstrap/prepare";
-  static final String INVITATION_PATH = "/api/v1/cluster/bootstrap/invitation";
-
   public void register(Router.Builder router) {
     router
-        .get(IDENTITY_PATH, Access.ADMIN, this::identity)
-        .post(PREPARE_PATH, Access.ADMIN, this::prepare)
-        .post(INVITATION_PATH, Access.ADMIN, this::invitation);
+        .get(PeerPaths.IDENTITY, Access.ADMIN, this::identity)
+        .post(PeerPaths.PREPARE, Access.ADMIN, this::prepare)
+        .post(PeerPaths.INVITATION, Access.ADMIN, this::invitation);
   }
 
   private HttpReply identity(HttpRequest request) {
@@ -56,7 +52,7 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
       case PrepareAnswer.Ready(String incarnation, int knownVersion) ->
           PeerMessage.IDENTITY
               .reply(request, new Identity.Prepared(bootstrap.name(), incarnation, asked.attempt()))
-              .withHeader(ConsistencyEndpoints.VERSION_HEADER, Integer.toString(knownVersion));
+              .withHeader(PeerPaths.VERSION_HEADER, Integer.toString(knownVersion));
     };
   }
 

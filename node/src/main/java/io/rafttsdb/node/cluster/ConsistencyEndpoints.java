@@ -1,10 +1,10 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.http.Access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
@@ -19,9 +19,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import java.io.IOException;
 import java.util.Locale;
-import java.util.OptionalLong;
 
 /**
  * Reports this replica's state for comparison with the others, under {@code /api/v1/cluster}:
@@ -32,24 +30,18 @@ import java.util.OptionalLong;
  */
 public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
 
-  static final String BLOCKS_PATH = "/api/v1/cluster/blocks";
-  static final String CHECK_PATH = "/api/v1/cluster/check";
-  static final String DIGEST_PATH = "/api/v1/cluster/digest";
   private static final String SCRUB_PATH = "/api/v1/cluster/scrub";
-  static final String BUILT_PATH = "/api/v1/cluster/blocks/built";
-
-  /** The highest cluster version that the node knows. */
-  static final String VERSION_HEADER = "X-Raft-Tsdb-Knows-Version";
 
   public void register(Router.Builder router) {
     router
         .get(
-            BLOCKS_PATH, Access.READ,
+            PeerPaths.BLOCKS,
+            Access.READ,
             new HolderRelay(table, peers)
-                .around(BLOCKS_PATH, table.handler(ConsistencyEndpoints::blocks)))
-        .get(BUILT_PATH, Access.ADMIN, table.handler(ConsistencyEndpoints::built))
-        .get(CHECK_PATH, Access.ADMIN, table.handler(ConsistencyEndpoints::check))
-        .get(DIGEST_PATH, Access.ADMIN, table.handler(ConsistencyEndpoints::digest))
+                .around(PeerPaths.BLOCKS, table.handler(ConsistencyEndpoints::blocks)))
+        .get(PeerPaths.BUILT, Access.ADMIN, table.handler(ConsistencyEndpoints::built))
+        .get(PeerPaths.CHECK, Access.ADMIN, table.handler(ConsistencyEndpoints::check))
+        .get(PeerPaths.DIGEST, Access.ADMIN, table.handler(ConsistencyEndpoints::digest))
         .get(SCRUB_PATH, Access.ADMIN, table.handler((replica, _) -> json(replica.scrubReport())))
         .post(SCRUB_PATH, Access.ADMIN, table.handler((replica, _) -> scrub(replica)));
   }
@@ -57,11 +49,11 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
   private static HttpReply built(ShardReplica replica, HttpRequest request) {
     return PeerMessage.BUILT_BLOCKS
         .reply(request, replica.builtBlocks())
-        .withHeader(VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN));
+        .withHeader(PeerPaths.VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN));
   }
 
   private static HttpReply blocks(ShardReplica replica, HttpRequest request) {
-    if ("true".equals(request.parameter(StatusEndpoint.BRIEF_PARAMETER))) {
+    if ("true".equals(request.parameter(PeerPaths.BRIEF_PARAMETER))) {
       return HttpReply.json(HeldBlocks.of(replica).toJson());
     }
     Manifest manifest = replica.storage().manifest();
@@ -116,13 +108,6 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
             .with("verified", report.isVerified());
     report.digest().ifPresent(digest -> json.with("digest", digest));
     return HttpReply.json(json);
-  }
-
-  static DigestReport digestReport(JsonObject json) throws IOException {
-    return new DigestReport(
-        json.number("appliedIndex"),
-        json.has("digest") ? OptionalLong.of(json.number("digest")) : OptionalLong.empty(),
-        json.bool("verified"));
   }
 
   private static HttpReply scrub(ShardReplica replica) {

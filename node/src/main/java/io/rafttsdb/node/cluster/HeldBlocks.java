@@ -19,7 +19,7 @@ import java.util.Set;
 record HeldBlocks(List<String> built, List<String> missing) {
 
   /** Earlier releases ignore {@code brief}, and describe each block. */
-  static final String TARGET = ConsistencyEndpoints.BLOCKS_PATH + "?brief=true&relayed=true";
+  static final String TARGET = PeerPaths.BLOCKS + "?brief=true&relayed=true";
 
   /** Such a description of some 80,000 blocks. */
   static final int ANSWER_BYTES_MAX = 32 << 20;

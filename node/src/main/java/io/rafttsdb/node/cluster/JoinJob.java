@@ -380,7 +380,7 @@ final class JoinJob {
   private void awaitFollowed() throws Ended, InterruptedException {
     progress();
     while (true) {
-      Optional<Integer> lagging = ShardMembershipReconciler.lagging(shards);
+      Optional<Integer> lagging = MembershipLag.lagging(shards);
       if (lagging.isEmpty() || isPlaced()) {
         return;
       }

@@ -1,11 +1,11 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MembersEndpoints implements AutoCloseable {
 
-  static final String MEMBERS_PATH = "/api/v1/cluster/members";
   private static final String MEMBER_PATH = "/api/v1/cluster/members/{name}";
   private static final String STATUS_PATH = "/api/v1/cluster/members/{name}/status";
   private static final String REPLACE_PATH = "/api/v1/cluster/members/{name}/replace";
@@ -69,15 +68,24 @@ public final class MembersEndpoints implements AutoCloseable {
 
   public void register(Router.Builder router) {
     router
-        .get(MEMBERS_PATH, Access.READ, this::members)
-        .post(MEMBERS_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::add))
+        .get(PeerPaths.MEMBERS, Access.READ, this::members)
+        .post(PeerPaths.MEMBERS, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::add))
         .get(STATUS_PATH, Access.READ, this::status)
         // A second removal could hit a namesake, and a second move could undo the first.
-        .add("DELETE", MEMBER_PATH, Access.ADMIN, request -> answer(request, Repeat.NEVER, this::remove))
+        .add(
+            "DELETE",
+            MEMBER_PATH,
+            Access.ADMIN,
+            request -> answer(request, Repeat.NEVER, this::remove))
         .post(REPLACE_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::replace))
         .post(DRAIN_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::drain))
-        .add("DELETE", DRAIN_PATH, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::drain))
-        .post(LEADER_PATH, Access.ADMIN, request -> answer(request, Repeat.NEVER, this::moveLeader));
+        .add(
+            "DELETE",
+            DRAIN_PATH,
+            Access.ADMIN,
+            request -> answer(request, Repeat.SAFE, this::drain))
+        .post(
+            LEADER_PATH, Access.ADMIN, request -> answer(request, Repeat.NEVER, this::moveLeader));
   }
 
   /** The identity and the replicas of this node, once it has joined a cluster. */

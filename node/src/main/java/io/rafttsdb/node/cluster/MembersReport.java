@@ -74,7 +74,7 @@ public record MembersReport(
   }
 
   private static String following(ShardMap shards) {
-    return ShardMembershipReconciler.lagging(shards)
+    return MembershipLag.lagging(shards)
         .filter(shard -> shard > 0)
         .map(shard -> "shard " + shard + " is applying the membership change")
         .orElse("");
@@ -105,7 +105,7 @@ public record MembersReport(
     return new MembersReport(
         replica.clusterId().toString(),
         present.index(),
-        ShardMembershipReconciler.areSettled(shards),
+        MembershipLag.areSettled(shards),
         change.isEmpty() ? following(shards) : change,
         lines);
   }

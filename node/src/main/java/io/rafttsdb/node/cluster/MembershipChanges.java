@@ -175,7 +175,7 @@ final class MembershipChanges implements AutoCloseable {
     boolean isFollowing =
         isPlaced
             ? ReplicaMoves.heldByFormer(name, shards).isPresent()
-            : !ShardMembershipReconciler.areSettled(shards);
+            : !MembershipLag.areSettled(shards);
     if (named.isEmpty() && isFollowing) { // a retry
       return awaitShards(name, forced, shards, deadline(), name + " is no longer a member");
     }
@@ -348,7 +348,7 @@ final class MembershipChanges implements AutoCloseable {
       return moves.awaitDropped(name, forced, done, deadline);
     }
     while (true) {
-      Optional<Integer> lagging = ShardMembershipReconciler.lagging(shards);
+      Optional<Integer> lagging = MembershipLag.lagging(shards);
       if (lagging.isEmpty()) {
         return new ChangeResult.Done(done);
       }

@@ -1,10 +1,5 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.shard.Placement;
-import io.rafttsdb.node.placement.Survey;
-import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.raft.Membership;
-import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
@@ -21,10 +16,14 @@ import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
+import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -52,6 +51,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 
 /** The client for requests to other nodes, with one method per request. Thread-safe. */
@@ -79,15 +79,13 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   @Override
   public Identity identityOf(MemberAddress member) throws IOException, InterruptedException {
-    return answer(
-        PeerMessage.IDENTITY, askConfigured(request(member, BootstrapEndpoints.IDENTITY_PATH)));
+    return answer(PeerMessage.IDENTITY, askConfigured(request(member, PeerPaths.IDENTITY)));
   }
 
   @Override
   public PrepareAnswer prepare(MemberAddress member, PrepareRequest request)
       throws IOException, InterruptedException {
-    HttpResponse<byte[]> response =
-        post(member, BootstrapEndpoints.PREPARE_PATH, PeerMessage.PREPARE, request);
+    HttpResponse<byte[]> response = post(member, PeerPaths.PREPARE, PeerMessage.PREPARE, request);
     if (response.statusCode() == CONFLICT) {
       return new PrepareAnswer.Refused(text(response));
     }
@@ -101,7 +99,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   /** The cluster version that a reply says its sender knows; the lowest if it does not say. */
   static int knownVersion(HttpResponse<?> response) throws IOException {
-    String version = response.headers().firstValue(ConsistencyEndpoints.VERSION_HEADER).orElse("0");
+    String version = response.headers().firstValue(PeerPaths.VERSION_HEADER).orElse("0");
     try {
       return Integer.parseInt(version);
     } catch (NumberFormatException e) {
@@ -150,11 +148,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   private PrepareAnswer invite(Invitation invitation) throws IOException, InterruptedException {
     HttpResponse<byte[]> response =
-        post(
-            invitation.node(),
-            BootstrapEndpoints.INVITATION_PATH,
-            PeerMessage.INVITATION,
-            invitation);
+        post(invitation.node(), PeerPaths.INVITATION, PeerMessage.INVITATION, invitation);
     if (response.statusCode() == CONFLICT) {
       return new PrepareAnswer.Refused(text(response));
     }
@@ -226,7 +220,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     HttpResponse<byte[]> response =
         ask(
             transport
-                .request(member, StartExchange.PATH)
+                .request(member, PeerPaths.STARTS)
                 .timeout(ANSWER_LIMIT)
                 .POST(BodyPublishers.ofByteArray(PeerJson.of(message).toBytes())));
     return response.statusCode() == NOT_FOUND
@@ -251,7 +245,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     String target =
         STATUS_PATH
             + "?"
-            + StatusEndpoint.BRIEF_PARAMETER
+            + PeerPaths.BRIEF_PARAMETER
             + "=true&"
             + ShardTable.SHARD_PARAMETER
             + "="
@@ -376,10 +370,16 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   }
 
   /** Asks those of the members that pass the test for their reports. */
-public Survey survey(ShardMap shards, Predicate<Member> isAsked) throws InterruptedException { Placement table = shards.placement(); Membership members = shards.members();
-return Survey.of(table, members, reports(shards.clusterId(), members.all().stream().filter(isAsked).toList())); }
+  public Survey survey(ShardMap shards, Predicate<Member> isAsked) throws InterruptedException {
+    Placement table = shards.placement();
+    Membership members = shards.members();
+    return Survey.of(
+        table,
+        members,
+        reports(shards.clusterId(), members.all().stream().filter(isAsked).toList()));
+  }
 
-byte[] status(PeerAddress node) throws IOException, InterruptedException {
+  byte[] status(PeerAddress node) throws IOException, InterruptedException {
     return get(node, STATUS_PATH);
   }
 
@@ -387,8 +387,7 @@ byte[] status(PeerAddress node) throws IOException, InterruptedException {
   Optional<MembersReport> members(UUID cluster, String http) throws InterruptedException {
     try {
       PeerAddress member = new PeerAddress(http, PeerName.anyOf(cluster));
-      return Optional.of(
-          MembersReport.parse(get(member, MembersEndpoints.MEMBERS_PATH + "?local=true")));
+      return Optional.of(MembersReport.parse(get(member, PeerPaths.MEMBERS + "?local=true")));
     } catch (IOException e) {
       return Optional.empty();
     }

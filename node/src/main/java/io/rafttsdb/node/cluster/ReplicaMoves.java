@@ -1,8 +1,8 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.admission.Deadline;
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.placement.CopyHealth;
 import io.rafttsdb.node.placement.HomeVoters;
@@ -17,7 +17,6 @@ import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.HashSet;
@@ -58,27 +57,6 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   static Optional<String> splitIn(ShardMap shards) {
     return Optional.ofNullable(shards.hasStoredPlacement() ? shards.placement().split() : null)
         .map(split -> "waiting for the split of shard " + split.parent().shard() + " to end");
-  }
-
-  /** The first shard that has yet to follow the members, as far as this node can tell by itself. */
-  static Optional<Integer> lagging(ShardMap shards) {
-    Membership members = shards.members();
-    Placement table = shards.placement();
-    if (!members.settled()) {
-      return Optional.of(Placement.HOME_SHARD);
-    }
-    List<String> eligible = new Survey(table, members, Map.of(), Map.of()).eligible();
-    return table.rows().stream()
-        .filter(row -> row.shard() != Placement.HOME_SHARD)
-        .filter(row ->
-            !eligible.containsAll(row.holders())
-                || !row.wanted().equals(table.isOnAllNodes() ? eligible : row.holders())
-                || shards
-                    .replica(row.shard())
-                    .filter(replica -> !RowReconciler.matches(row, replica.membership().present()))
-                    .isPresent())
-        .map(ShardRow::shard)
-        .findFirst();
   }
 
   /**
@@ -282,9 +260,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
                   "moving its replicas of shards "
                       + held
                       + " away"
-                      + (deadline.isOver()
-                          ? "; " + outlook(survey(shards), leaving)
-                          : ""));
+                      + (deadline.isOver() ? "; " + outlook(survey(shards), leaving) : ""));
         });
   }
 

@@ -4,7 +4,6 @@ import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupStep;
 import io.rafttsdb.node.placement.GroupView;
-import io.rafttsdb.node.placement.Ids;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
@@ -69,11 +68,14 @@ final class RowReconciler {
     try {
       ShardMap shards = store.table().confirmed(BARRIER_LIMIT);
       Map<String, NodeReport> reports =
-          monitor.survey(
-              shards,
-              id ->
-                  due.stream()
-                      .anyMatch(each -> shards.placement().isHolder(id, each.replica().shard()))).reports();
+          monitor
+              .survey(
+                  shards,
+                  id ->
+                      due.stream()
+                          .anyMatch(
+                              each -> shards.placement().isHolder(id, each.replica().shard())))
+              .reports();
       Deadline deadline = Deadline.after(REPORTS_MAX_AGE);
       for (VoterChange each : due) {
         if (!deadline.isOver() && each.isCommittedAndUnchanged()) {
@@ -94,16 +96,9 @@ final class RowReconciler {
     Membership group = replica.membership().present();
     return movableRow(table, replica.shard())
         .filter(row ->
-            !matches(row, group)
+            !MembershipLag.matches(row, group)
                 || group.voters().stream().anyMatch(voter -> monitor.lacks(voter, row.shard())))
         .isPresent();
-  }
-
-  static boolean matches(ShardRow row, Membership group) {
-    return group.settled()
-        && group.listeners().isEmpty()
-        && Ids.of(group.voters()).equals(row.wanted())
-        && row.holders().equals(row.wanted());
   }
 
   private void advance(ShardMap shards, VoterChange led, Map<String, NodeReport> reports)

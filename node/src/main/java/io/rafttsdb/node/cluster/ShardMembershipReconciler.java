@@ -1,9 +1,8 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupView;
-import io.rafttsdb.node.placement.Ids;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardMap;
@@ -62,36 +61,16 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     thread.start(failures);
   }
 
-  /** Whether all shards have the first one's members, as this node knows them. */
-  static boolean areSettled(ShardMap shards) {
-    return lagging(shards).isEmpty();
-  }
-
-  /** The first shard whose membership is unsettled or differs from the home shard's. */
-  static Optional<Integer> lagging(ShardMap shards) {
-    if (shards.hasStoredPlacement()) {
-      return ReplicaMoves.lagging(shards);
-    }
-    Membership home = shards.members();
-    return shards.localReplicas().stream()
-        .filter(shard -> {
-          Membership present = shard.membership().present();
-          return !present.settled() || !isSame(home, present);
-        })
-        .map(ShardReplica::shard)
-        .findFirst();
-  }
-
   private Duration round() throws InterruptedException {
-      ShardMap shards = table.current();
-      List<ShardReplica> led =
-          shards.localReplicas().stream()
-              .filter(replica -> replica.shard() > 0)
-              .filter(ShardReplica::isReadyLeader)
-              .toList();
-      if (!led.isEmpty()) {
-        reconcile(shards, led);
-      }
+    ShardMap shards = table.current();
+    List<ShardReplica> led =
+        shards.localReplicas().stream()
+            .filter(replica -> replica.shard() > 0)
+            .filter(ShardReplica::isReadyLeader)
+            .toList();
+    if (!led.isEmpty()) {
+      reconcile(shards, led);
+    }
     return table.shardCount() == 1 && !table.current().hasStoredPlacement()
         ? ONE_SHARD_PERIOD
         : PERIOD;
@@ -107,7 +86,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     for (ShardReplica shard : led) {
       if (isRemoved) {
         handOver(shard);
-      } else if (!isSame(shards.members(), shard.membership().present())) {
+      } else if (!MembershipLag.isSame(shards.members(), shard.membership().present())) {
         advance(shards, shard);
       }
     }
@@ -131,11 +110,6 @@ public final class ShardMembershipReconciler implements AutoCloseable {
       }
     }
     return false;
-  }
-
-  private static boolean isSame(Membership home, Membership shard) {
-    return Ids.of(home.voters()).equals(Ids.of(shard.voters()))
-        && Ids.of(home.listeners()).equals(Ids.of(shard.listeners()));
   }
 
   private void advance(ShardMap shards, ShardReplica shard) throws InterruptedException {

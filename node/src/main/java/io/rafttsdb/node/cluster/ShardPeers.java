@@ -30,6 +30,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -48,29 +49,28 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
 
   @Override
   public Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException, InterruptedException {
-    return ask(peer, ConsistencyEndpoints.BUILT_PATH, REPORT_LIMIT, PeerMessage.BUILT_BLOCKS);
+    return ask(peer, PeerPaths.BUILT, REPORT_LIMIT, PeerMessage.BUILT_BLOCKS);
   }
 
   @Override
   public int knownVersion(Member peer) throws IOException, InterruptedException {
-    return PeerClient.knownVersion(ask(peer, ConsistencyEndpoints.BUILT_PATH, REPORT_LIMIT));
+    return PeerClient.knownVersion(ask(peer, PeerPaths.BUILT, REPORT_LIMIT));
   }
 
   @Override
   public ConsistencyReport checkReport(Member peer) throws IOException, InterruptedException {
-    return ask(peer, ConsistencyEndpoints.CHECK_PATH, REPORT_LIMIT, PeerMessage.CONSISTENCY);
+    return ask(peer, PeerPaths.CHECK, REPORT_LIMIT, PeerMessage.CONSISTENCY);
   }
 
   @Override
   public DigestReport digestReport(Member peer, Stamp own)
       throws IOException, InterruptedException {
-    String path =
-        ConsistencyEndpoints.DIGEST_PATH + "?index=" + own.index() + "&digest=" + own.digest();
+    String path = PeerPaths.DIGEST + "?index=" + own.index() + "&digest=" + own.digest();
     PeerReply reply =
         transport.call(
             PeerRequest.get(PeerAddress.of(cluster, peer), path + "&" + ofShard(), REPORT_LIMIT));
     requireStatus(peer, path, reply.status(), HttpURLConnection.HTTP_OK);
-    return JsonObject.parse(reply.body(), ConsistencyEndpoints::digestReport);
+    return JsonObject.parse(reply.body(), ShardPeers::digestReport);
   }
 
   @Override
@@ -83,12 +83,12 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
 
       @Override
       public byte[] snapshotManifest() throws IOException {
-        return manifest(peer, SnapshotEndpoints.SNAPSHOT_PATH + "?" + ofShard());
+        return manifest(peer, PeerPaths.SNAPSHOT + "?" + ofShard());
       }
 
       @Override
       public byte[] pinSnapshot() throws IOException {
-        return manifest(peer, SnapshotEndpoints.SNAPSHOT_PATH + "?pin=true&" + ofShard());
+        return manifest(peer, PeerPaths.SNAPSHOT + "?pin=true&" + ofShard());
       }
 
       @Override
@@ -96,16 +96,12 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
           throws IOException {
         String parameters =
             "?snapshot=" + encoded(snapshot) + "&path=" + encoded(path) + "&" + ofShard();
-        return range(peer, SnapshotEndpoints.SNAPSHOT_FILE_PATH + parameters, offset);
+        return range(peer, PeerPaths.SNAPSHOT_FILE + parameters, offset);
       }
 
       @Override
       public List<BlockFile> blockFiles(Ulid ulid) throws IOException, InterruptedException {
-        return ask(
-            peer,
-            blockPath(SnapshotEndpoints.BLOCK_PATH, ulid),
-            STALL_LIMIT,
-            PeerMessage.BLOCK_FILES);
+        return ask(peer, blockPath(PeerPaths.BLOCK, ulid), STALL_LIMIT, PeerMessage.BLOCK_FILES);
       }
 
       @Override
@@ -118,10 +114,17 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
 
       @Override
       public InputStream openBlockFile(Ulid ulid, String name, long offset) throws IOException {
-        String path = blockPath(SnapshotEndpoints.BLOCK_FILE_PATH, ulid);
+        String path = blockPath(PeerPaths.BLOCK_FILE, ulid);
         return range(peer, path + "?name=" + encoded(name) + "&" + ofShard(), offset);
       }
     };
+  }
+
+  static DigestReport digestReport(JsonObject json) throws IOException {
+    return new DigestReport(
+        json.number("appliedIndex"),
+        json.has("digest") ? OptionalLong.of(json.number("digest")) : OptionalLong.empty(),
+        json.bool("verified"));
   }
 
   private String ofShard() {

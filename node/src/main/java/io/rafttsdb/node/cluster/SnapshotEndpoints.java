@@ -27,10 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> files) {
 
-  static final String SNAPSHOT_PATH = "/api/v1/cluster/snapshot";
-  static final String SNAPSHOT_FILE_PATH = "/api/v1/cluster/snapshot/file";
-  static final String BLOCK_PATH = "/api/v1/cluster/block/{ulid}";
-  static final String BLOCK_FILE_PATH = "/api/v1/cluster/block/{ulid}/file";
   private static final Pattern FROM = Pattern.compile("bytes=(\\d{1,18})-");
   private static final int OK = 200;
   private static final int PARTIAL_CONTENT = 206;
@@ -39,10 +35,10 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
 
   public void register(Router.Builder router) {
     router
-        .get(SNAPSHOT_PATH, Access.ADMIN, this::manifest)
-        .get(SNAPSHOT_FILE_PATH, Access.ADMIN, this::snapshotFile)
-        .get(BLOCK_PATH, Access.ADMIN, this::blockFiles)
-        .get(BLOCK_FILE_PATH, Access.ADMIN, this::blockFile);
+        .get(PeerPaths.SNAPSHOT, Access.ADMIN, this::manifest)
+        .get(PeerPaths.SNAPSHOT_FILE, Access.ADMIN, this::snapshotFile)
+        .get(PeerPaths.BLOCK, Access.ADMIN, this::blockFiles)
+        .get(PeerPaths.BLOCK_FILE, Access.ADMIN, this::blockFile);
   }
 
   private HttpReply manifest(HttpRequest request) {

@@ -1,16 +1,16 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.schedule.Rounds;
-import io.rafttsdb.node.schedule.LoopFailures;
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.StartHistory.StartMessage;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.FatalHandler;
@@ -36,8 +36,6 @@ import org.slf4j.LoggerFactory;
 public final class StartExchange implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(StartExchange.class);
-
-  static final String PATH = "/api/v1/cluster/bootstrap/starts";
 
   private static final Duration PAUSE = Duration.ofMillis(250);
   private static final Duration PERIOD = Duration.ofSeconds(1);
@@ -83,7 +81,7 @@ public final class StartExchange implements AutoCloseable {
   }
 
   public void register(Router.Builder router) {
-    router.post(PATH, Access.ADMIN, this::answer);
+    router.post(PeerPaths.STARTS, Access.ADMIN, this::answer);
   }
 
   private HttpReply answer(HttpRequest request) {
@@ -178,15 +176,16 @@ public final class StartExchange implements AutoCloseable {
         self.clusterId().toString(), member.id().substring(0, end), member.id().substring(end + 1));
   }
 
-  public void start(LoopFailures failures) { thread.startAfter(PERIOD, failures);
+  public void start(LoopFailures failures) {
+    thread.startAfter(PERIOD, failures);
   }
 
   private Duration round() throws InterruptedException {
-      Membership members = table.members().orElse(null);
-      if (members != null && bootstrap.identity() instanceof Identity.Joined self) {
-        round(self, members);
-      }
-return PERIOD;
+    Membership members = table.members().orElse(null);
+    if (members != null && bootstrap.identity() instanceof Identity.Joined self) {
+      round(self, members);
+    }
+    return PERIOD;
   }
 
   private void round(Identity.Joined self, Membership present) throws InterruptedException {

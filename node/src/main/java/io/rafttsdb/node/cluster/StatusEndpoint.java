@@ -1,6 +1,5 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.admission.CpuGauge;
@@ -10,6 +9,7 @@ import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -48,14 +48,14 @@ public record StatusEndpoint(
     PeerMonitor monitor,
     int leaderPriority) {
 
-  /** Asks for only the fields of a {@link NodeState}. Earlier releases ignore it. */
-  static final String BRIEF_PARAMETER = "brief";
-
   public void register(Router.Builder router) {
     router.get(
-        "/api/v1/cluster/status", Access.READ,
+        "/api/v1/cluster/status",
+        Access.READ,
         request ->
-            "true".equals(request.parameter(BRIEF_PARAMETER)) ? brief(request) : status(request));
+            "true".equals(request.parameter(PeerPaths.BRIEF_PARAMETER))
+                ? brief(request)
+                : status(request));
   }
 
   /** What each voter asks of every other once a second. */

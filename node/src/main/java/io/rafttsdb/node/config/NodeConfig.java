@@ -116,8 +116,8 @@ public record NodeConfig(
   }
 
   private static IllegalArgumentException wrong(String key, Object value, String expected) {
-    return new IllegalArgumentException(
-        key + " of " + ConfigText.text(value) + ", expected " + expected);
+    Object shown = value instanceof Duration time ? PrometheusDuration.format(time) : value;
+    return new IllegalArgumentException(key + " of " + shown + ", expected " + expected);
   }
 
   public static void checkZone(String zone) {
@@ -270,7 +270,9 @@ public record NodeConfig(
       }
       if (keepFor != null && keepFor.compareTo(interval) < 0) {
         throw wrong(
-            "backup.keep-for", keepFor, "at least backup.interval, " + ConfigText.text(interval));
+            "backup.keep-for",
+            keepFor,
+            "at least backup.interval, " + PrometheusDuration.format(interval));
       }
     }
   }

@@ -127,9 +127,9 @@ public final class HttpServer implements AutoCloseable {
       Listener listener,
       @Nullable ServerSecurity security,
       NodeHooks node,
-      PeerTransport transport)
+      EventLoops shared)
       throws IOException {
-    this(address, router, limits, listener, security, node, transport.loops);
+    this(address, router, limits, listener, security, node, shared.group());
   }
 
   private HttpServer(

@@ -50,7 +50,7 @@ public final class PeerTransport implements AutoCloseable {
   private final @Nullable SSLContext tls;
   private final BooleanSupplier areAllNamed;
   private final HttpClient client;
-  final EventLoopGroup loops = HttpServer.newLoops();
+  private final EventLoopGroup loops = HttpServer.newLoops();
   private final List<PeerConnections> connections = new ArrayList<>();
 
   /** The last wrong-node message that was logged, to avoid repeating it. */
@@ -264,6 +264,10 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   /** Fails the requests in flight. */
+  public EventLoops loops() {
+    return new EventLoops(loops);
+  }
+
   @Override
   public void close() {
     client.shutdownNow();

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -111,10 +110,4 @@ public record RuleGroup(
    * @param intervalMs the distance between them
    */
   public record SampleTimes(long newestMs, long intervalMs) {}
-
-  /** The times at which the cluster evaluates this group of a namespace. */
-  public SampleTimes sampleTimes(String namespace, RuleSettings settings, long nowMs) {
-    SlotPlan plan = SlotPlan.of(new GroupKey(namespace, name), this, settings);
-    return new SampleTimes(plan.sampleMs(plan.lastMs(nowMs)), plan.intervalMs());
-  }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param offsetMs how far before the slot's time the rules query
  * @param catchUpMs older slots are skipped
  */
-record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
+public record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
 
   /** A slot that is this old no longer stands for the present. */
   static final long PRESENT_MS = 60_000;
@@ -109,5 +109,12 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
     List<String> order = new ArrayList<>(members);
     order.sort(Comparator.comparingLong(this::hash).thenComparing(Comparator.naturalOrder()));
     return order;
+  }
+
+  /** The times at which the cluster evaluates a group of a namespace. */
+  public static RuleGroup.SampleTimes sampleTimes(
+      RuleGroup group, String namespace, RuleSettings settings, long nowMs) {
+    SlotPlan plan = of(new GroupKey(namespace, group.name()), group, settings);
+    return new RuleGroup.SampleTimes(plan.sampleMs(plan.lastMs(nowMs)), plan.intervalMs());
   }
 }

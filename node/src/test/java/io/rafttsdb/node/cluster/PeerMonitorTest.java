@@ -3,8 +3,6 @@ package io.rafttsdb.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.LoggedLines;
-import io.rafttsdb.node.cluster.PeerMonitor.LeaderLog;
-import io.rafttsdb.node.cluster.PeerMonitor.PeerHealth;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

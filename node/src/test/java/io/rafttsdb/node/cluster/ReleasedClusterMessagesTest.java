@@ -143,7 +143,6 @@ final class ReleasedClusterMessagesTest {
   }
 
   private static DigestReport digest(String file) throws IOException {
-    return JsonObject.parse(
-        ReleasedMessages.read("cluster/" + file), ConsistencyEndpoints::digestReport);
+    return JsonObject.parse(ReleasedMessages.read("cluster/" + file), ShardPeers::digestReport);
   }
 }

@@ -55,7 +55,7 @@ final class RemovalMajorityTest {
   }
 
   private static int remove(NodesInProcess nodes, int asked, int leaving) throws Exception {
-    return nodes.delete(asked, MembersEndpoints.MEMBERS_PATH + "/n" + leaving).statusCode();
+    return nodes.delete(asked, PeerPaths.MEMBERS + "/n" + leaving).statusCode();
   }
 
   private static void assertTakesWrites(NodesInProcess nodes, int node) throws Exception {

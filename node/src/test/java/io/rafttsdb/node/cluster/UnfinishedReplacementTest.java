@@ -1,7 +1,6 @@
 package io.rafttsdb.node.cluster;
 
 import static io.rafttsdb.node.NodesInProcess.LIMIT;
-import static io.rafttsdb.node.cluster.MembersEndpoints.MEMBERS_PATH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -45,13 +44,15 @@ final class UnfinishedReplacementTest {
                 List.of(),
                 () -> true);
           });
-      String replace = MEMBERS_PATH + "/n2/replace?wait=1ms";
+      String replace = PeerPaths.MEMBERS + "/n2/replace?wait=1ms";
       await().atMost(LIMIT).until(() -> nodes.post(0, replace, new byte[0]).statusCode() == 202);
 
       HttpResponse<String> answer =
           await()
               .atMost(LIMIT)
-              .until(() -> nodes.delete(0, MEMBERS_PATH + "/n2"), each -> each.statusCode() != 202);
+              .until(
+                  () -> nodes.delete(0, PeerPaths.MEMBERS + "/n2"),
+                  each -> each.statusCode() != 202);
 
       assertThat(answer.body()).contains("n2 is no longer being replaced");
       assertThat(nodes.shards(0).members().isVoter(lost)).isTrue();
@@ -65,7 +66,7 @@ final class UnfinishedReplacementTest {
             new NodesInProcess(Files.createDirectory(directory.resolve("spare")), 2, "")) {
       nodes.startAll();
       spare.start(0, spare.dataOf(0), JOIN);
-      String replace = MEMBERS_PATH + "/n0/replace?" + addresses(spare, 0);
+      String replace = PeerPaths.MEMBERS + "/n0/replace?" + addresses(spare, 0);
       assertThat(nodes.post(0, replace, new byte[0]).body())
           .contains("n0 is still running", "another name and an empty data directory")
           .doesNotContain("cancel");
@@ -81,12 +82,12 @@ final class UnfinishedReplacementTest {
               () -> true);
       assertThat(nodes.post(0, replace, new byte[0]).body())
           .contains("cancel the replacement with remove-node n0");
-      assertThat(nodes.delete(0, MEMBERS_PATH + "/n0").statusCode()).isEqualTo(200);
+      assertThat(nodes.delete(0, PeerPaths.MEMBERS + "/n0").statusCode()).isEqualTo(200);
       assertThat(home.membership().present().all()).containsExactly(home.self());
 
       spare.stop(0);
       spare.start(1, spare.dataOf(1), JOIN);
-      String add = MEMBERS_PATH + "?name=n1&" + addresses(spare, 1);
+      String add = PeerPaths.MEMBERS + "?name=n1&" + addresses(spare, 1);
       await().atMost(LIMIT).until(() -> nodes.post(0, add, new byte[0]).statusCode() == 200);
     }
   }
