@@ -398,7 +398,7 @@ final class ServerCommand implements Callable<Integer> {
           Runtime.getRuntime().halt(ExitCode.OK); // instead of 128 + signal number
         }
       } else {
-        log.warn("graceful shutdown timed out after {}; exiting anyway", STOP_LIMIT);
+        log.warn("graceful shutdown timed out after {} s; exiting anyway", STOP_LIMIT.toSeconds());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

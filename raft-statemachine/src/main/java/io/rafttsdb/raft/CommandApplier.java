@@ -95,7 +95,19 @@ final class CommandApplier {
       case LogCommand.SealShard _, LogCommand.UnsealShard _, LogCommand.ReleaseShard _ -> true;
       case LogCommand.Freeze _, LogCommand.Malformed _ -> true;
       case LogCommand.Configure _, LogCommand.ClusterVersion _ -> tsdb.isReleased();
-      default -> false;
+      case LogCommand.CutHead _,
+          LogCommand.CutOutOfOrder _,
+          LogCommand.BlockBuilt _,
+          LogCommand.Compact _,
+          LogCommand.Split _,
+          LogCommand.DropBlocks _,
+          LogCommand.Delete _,
+          LogCommand.Expire _,
+          LogCommand.Retain _,
+          LogCommand.Spare _,
+          LogCommand.ImportBlock _,
+          LogCommand.Restore _ ->
+          false;
     };
   }
 

@@ -40,6 +40,7 @@ final class SnapshotInstaller {
   private static final Duration RESULT_WAIT = Duration.ofSeconds(10);
 
   private final Shard shard;
+  private final int shardNumber;
   private final SnapshotSource source;
   private final Supplier<List<Member>> peers;
   private final String threadName;
@@ -64,6 +65,7 @@ final class SnapshotInstaller {
       Supplier<List<Member>> peers,
       ReplicaFaultListener fatal) {
     this.shard = shard;
+    this.shardNumber = config.shard();
     this.source = source;
     this.peers = peers;
     this.fatal = fatal;
@@ -154,7 +156,12 @@ final class SnapshotInstaller {
     } catch (IOException e) {
       failed.increment();
       Duration wait = backOff();
-      LOG.warn("fetching a snapshot from {} failed; retrying in {}", leader, wait, e);
+      LOG.warn(
+          "shard {}: fetching a snapshot from {} failed; retrying in {} ms: {}",
+          shardNumber,
+          leader,
+          wait.toMillis(),
+          e.getMessage());
       boolean isOfNoUse = leaderChange.await(wait.toMillis(), TimeUnit.MILLISECONDS);
       if (firstIndex > 0 || isOfNoUse) {
         throw e;

@@ -405,7 +405,7 @@ final class MembershipChanges implements AutoCloseable {
         step = new GroupStep.Wait(String.valueOf(e.getMessage())); // another change came first
       }
       if (step instanceof GroupStep.Change || step instanceof GroupStep.Rest) {
-        log.info("removed {}{}", leaving, losses);
+        log.info("removed {}{}", leaving.name(), losses);
         return new ChangeResult.Done(losses);
       }
       Optional<String> refusal = refusalIn(step, view);

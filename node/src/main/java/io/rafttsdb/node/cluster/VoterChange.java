@@ -1,8 +1,8 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.admission.Deadline;
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupStep;

@@ -195,7 +195,10 @@ final class ReplySender {
     }
     if (isHolding && System.nanoTime() - endNanos > 0) {
       throw new IOException(
-          "timed out after " + HELD_TIME_MAX + " waiting for the client to read the response");
+          "timed out after "
+              + HELD_TIME_MAX.toSeconds()
+              + " s"
+              + " waiting for the client to read the response");
     }
   }
 

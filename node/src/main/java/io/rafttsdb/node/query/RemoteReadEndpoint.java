@@ -1,10 +1,10 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -151,7 +151,8 @@ record RemoteReadEndpoint(Reads reads) {
     long beginNanos = System.nanoTime();
     selected.forEach((query, series) -> {
       if (System.nanoTime() - beginNanos > STREAM_TIME_MAX.toNanos()) {
-        throw new IOException("the client did not read the response within " + STREAM_TIME_MAX);
+        throw new IOException(
+            "the client did not read the response within " + STREAM_TIME_MAX.toSeconds() + " s");
       }
       if (read.queries().get(query).labelsOnly()) {
         stream.labels(query, series.labels());

@@ -247,9 +247,9 @@ public final class LeaderDuties {
           String.valueOf(e.getCause()));
     } catch (TimeoutException e) {
       LOG.warn(
-          "background maintenance {} timed out after {}, and is retried if still needed",
+          "background maintenance {} timed out after {} s, and is retried if still needed",
           command,
-          ANSWER_LIMIT);
+          ANSWER_LIMIT.toSeconds());
     }
     return false;
   }
@@ -316,10 +316,10 @@ public final class LeaderDuties {
       for (Ulid each : ordered) {
         if (!overdue.contains(each) && !manifest.compaction(each).orElseThrow().isBuilt()) {
           LOG.warn(
-              "no majority has built block {}, although this node ended its first attempt {} ago: search the"
+              "no majority has built block {}, although this node ended its first attempt {} min ago: search the"
                   + " nodes' logs for it; other compactions continue",
               each,
-              LIMIT);
+              LIMIT.toMinutes());
         }
       }
       overdue = Set.copyOf(ordered);

@@ -54,9 +54,9 @@ final class SiblingRewrites {
     }
     if (!awaited.isEmpty()) {
       LOG.warn(
-          "timed out after {} waiting for all shards to rewrite the inherited blocks {}; continuing with block {},"
+          "timed out after {} min waiting for all shards to rewrite the inherited blocks {}; continuing with block {},"
               + " which takes more disk space",
-          WAIT_MAX,
+          WAIT_MAX.toMinutes(),
           awaited,
           block);
     }

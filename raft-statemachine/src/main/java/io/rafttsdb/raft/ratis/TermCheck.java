@@ -117,7 +117,7 @@ final class TermCheck implements AutoCloseable {
       isAsked = false;
       retryNanos = System.nanoTime() + RETRY_NANOS;
     }
-    silent.onError(new TimeoutException("no answer within " + limit));
+    silent.onError(new TimeoutException("no answer within " + limit.toMillis() + " ms"));
     channel.enterIdle();
   }
 
