@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;

@@ -1,14 +1,16 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.node.cluster.Recovery;
-import io.rafttsdb.node.cluster.Recovery.Recovered;
-import io.rafttsdb.node.cluster.StartRefused;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.ProgramName;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.recovery.Recovery;
+import io.rafttsdb.node.cluster.recovery.Recovery.Recovered;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.SettingsTable;
-import io.rafttsdb.raft.ReplicaRecovery.Report;
+import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.raft.log.DirectoryOwner;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.raft.offline.ReplicaRecovery.Report;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.io.IOException;

@@ -1,16 +1,17 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.node.cluster.Recovery;
-import io.rafttsdb.node.cluster.StartRefused;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.recovery.Recovery;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.raft.DamageReport;
-import io.rafttsdb.raft.ReplicaRepair;
-import io.rafttsdb.raft.ReplicaRepair.ShardRepair;
-import io.rafttsdb.raft.ReplicaRepair.StoppedNode;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryOwner;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.raft.offline.DamageReport;
+import io.rafttsdb.raft.offline.ReplicaRepair;
+import io.rafttsdb.raft.offline.ReplicaRepair.ShardRepair;
+import io.rafttsdb.raft.offline.ReplicaRepair.StoppedNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

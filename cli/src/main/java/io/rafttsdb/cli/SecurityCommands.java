@@ -1,5 +1,7 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import picocli.CommandLine.Model.CommandSpec;

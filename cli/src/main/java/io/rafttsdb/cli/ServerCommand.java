@@ -1,9 +1,11 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodeEnd;
-import io.rafttsdb.node.cluster.Resignation;
-import io.rafttsdb.node.cluster.StartRefused;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.leaders.Resignation;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;

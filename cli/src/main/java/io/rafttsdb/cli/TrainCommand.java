@@ -1,5 +1,7 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.demo.DemoLayout;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.RaftTsdbClient;
@@ -8,8 +10,8 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.Node;
-import io.rafttsdb.node.cluster.DataDirectory;
-import io.rafttsdb.node.cluster.StartRefused;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.rafttsdb.cli.QueryOutput.Sparkline;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.samples.QueryCommand;
+import io.rafttsdb.cli.samples.QueryOutput;
+import io.rafttsdb.cli.samples.QueryOutput.Sparkline;
 import io.rafttsdb.client.HistogramSeries;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.node.Node;
+import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
 import io.rafttsdb.node.config.ConfigReader;
-import io.rafttsdb.node.scale.PlacementEndpoint;
 import io.rafttsdb.testing.FreePorts;
 import io.rafttsdb.testing.Integration;
 import java.io.PrintWriter;

@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;

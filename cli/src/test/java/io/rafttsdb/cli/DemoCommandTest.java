@@ -2,6 +2,8 @@ package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.demo.DemoLayout;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;

@@ -2,9 +2,10 @@ package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.cli.Demo.SampleRate;
-import io.rafttsdb.cli.DemoScreen.DemoTable;
-import io.rafttsdb.cli.DemoScreen.RedrawnLines;
+import io.rafttsdb.cli.demo.Demo.SampleRate;
+import io.rafttsdb.cli.demo.DemoLayout;
+import io.rafttsdb.cli.demo.DemoScreen.DemoTable;
+import io.rafttsdb.cli.demo.DemoScreen.RedrawnLines;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.node.config.MemberAddress;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PlainServer;

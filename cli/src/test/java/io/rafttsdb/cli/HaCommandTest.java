@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.RemoteWriteRequest;

@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.cli.backup.BlockUploader;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.config.ConfigReader;

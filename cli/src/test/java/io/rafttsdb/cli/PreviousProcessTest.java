@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.ServerCommand.PreviousProcess;
 import io.rafttsdb.node.LoggedLines;
-import io.rafttsdb.node.cluster.DataDirectory;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.config.Address;
 import java.net.InetAddress;
 import java.net.ServerSocket;

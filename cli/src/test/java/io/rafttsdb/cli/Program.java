@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.command.ExitCode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
@@ -32,10 +33,10 @@ public final class Program {
   }
 
   /** What a command that ran to its end has left. */
-  record Run(int exitCode, String out, String err) {}
+  public record Run(int exitCode, String out, String err) {}
 
   /** Runs a command in this process; only one that ends by itself. */
-  static Run run(String... arguments) {
+  public static Run run(String... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int code =

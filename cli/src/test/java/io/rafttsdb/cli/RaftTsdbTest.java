@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.scale.RecoverShardEndpoint;
+import io.rafttsdb.node.cluster.recovery.RecoverShardEndpoint;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.testing.Nightly;

@@ -2,9 +2,9 @@ package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.cli.DemoScreen.RedrawnLines;
-import io.rafttsdb.cli.DemoScreen.RedrawnLines.Line;
-import io.rafttsdb.cli.DemoScreen.RedrawnLines.Size;
+import io.rafttsdb.cli.demo.DemoScreen.RedrawnLines;
+import io.rafttsdb.cli.demo.DemoScreen.RedrawnLines.Line;
+import io.rafttsdb.cli.demo.DemoScreen.RedrawnLines.Size;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.config.Setting;
-import io.rafttsdb.node.config.SettingsTable;
+import io.rafttsdb.node.settings.Setting;
+import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;

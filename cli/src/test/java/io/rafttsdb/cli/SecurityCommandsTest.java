@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
 import io.rafttsdb.node.config.ConfigReader;

@@ -2,8 +2,9 @@ package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.LoggedLines;
-import io.rafttsdb.node.cluster.DataDirectory;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.storage.api.ClusterVersions;

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
-import io.rafttsdb.node.scale.ScaleOutEndpoint;
+import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.testing.Slow;
 import java.io.File;

@@ -3,10 +3,11 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.DataDirectory;
-import io.rafttsdb.node.cluster.Identity;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.PlacementFormat;

@@ -6,16 +6,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
+import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
-import io.rafttsdb.node.scale.PlacementEndpoint;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.FreePorts;
 import io.rafttsdb.testing.Integration;

@@ -3,8 +3,10 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.cli.QueryOutput.SeriesText;
+import io.rafttsdb.cli.command.ArgumentTypes;
 import io.rafttsdb.cli.format.CsvLine;
+import io.rafttsdb.cli.samples.QueryOutput.SeriesText;
+import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.config.PrometheusSize;
 import java.time.Instant;

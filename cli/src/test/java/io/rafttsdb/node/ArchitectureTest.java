@@ -49,6 +49,7 @@ final class ArchitectureTest {
 
   private static final String ROOT = "io.rafttsdb.";
   private static final String DOOR = ROOT + "storage";
+  private static final String BELOW_NODE = "the modules below node";
   private static final String WIRE = ROOT + "wire..";
 
   /**
@@ -82,11 +83,71 @@ final class ArchitectureTest {
           layer("command", "storage.manifest"),
           layer("raft.log", "command"),
           layer("raft.ratis"),
-          layer("raft", "raft.log", "raft.ratis", "storage"),
+          layer("raft.check", "raft.log", "storage"),
+          layer("raft.duty", "raft.log", "storage"),
+          layer("raft", "raft.check", "raft.duty", "raft.ratis"),
           layer("promql", "storage.model"),
           layer("client", "wire"),
-          layer("node", "raft", "promql", "client", "protocol"),
-          layer("cli", "node"));
+          layer(BELOW_NODE, "raft", "promql", "client", "protocol"),
+          layer("raft.offline", "raft"),
+          layer("node.activity", BELOW_NODE),
+          layer("node.schedule", BELOW_NODE),
+          layer("node.text", BELOW_NODE),
+          layer("node.yaml", BELOW_NODE),
+          layer("node.admission", "node.schedule"),
+          layer("node.relabel", "node.yaml"),
+          layer("node.http", "node.activity", "node.text"),
+          layer("node.rules.template", "node.admission"),
+          layer("node.config", "node.admission", "node.text"),
+          layer("node.peer", "node.http"),
+          layer("node.monitor", "node.admission", "node.http"),
+          layer("node.cluster.identity", "node.config", "node.http"),
+          layer("node.rules.file", "node.config", "node.rules.template", "node.yaml"),
+          layer("node.web", "node.config", "node.http"),
+          layer("node.security", "node.config", "node.monitor"),
+          layer("node.shard", "node.monitor", "node.peer"),
+          layer("node.api", "node.shard"),
+          layer("node.placement", "node.config", "node.shard"),
+          layer("node.read", "node.api"),
+          layer("node.cluster.messages", "node.cluster.identity", "node.placement"),
+          layer("node.cluster.bootstrap", "node.cluster.messages"),
+          layer("node.cluster.leaders", "node.cluster.messages"),
+          layer("node.settings", "node.placement", "node.relabel"),
+          layer("node.cluster.recovery", "node.cluster.bootstrap", "raft.offline"),
+          layer("node.cluster.replica", "node.cluster.bootstrap", "raft.offline"),
+          layer("node.cluster.health", "node.cluster.bootstrap", "node.cluster.leaders"),
+          layer("node.cluster.split", "node.cluster.recovery"),
+          layer("node.cluster.members", "node.cluster.health"),
+          layer("node.ha", "node.cluster.messages", "node.settings"),
+          layer("node.query", "node.read", "node.settings"),
+          layer("node.ingest", "node.api", "node.ha"),
+          layer("node.cluster.moves", "node.cluster.members", "node.cluster.split"),
+          layer("node.ingest.exposition", "node.ingest"),
+          layer("node.ingest.otlp", "node.ingest"),
+          layer("node.rules.state", "node.query", "node.rules.file"),
+          layer("node.ingest.influx", "node.ingest", "node.query"),
+          layer("node.rules.notify", "node.rules.state", "node.security"),
+          layer("node.rules", "node.rules.notify"),
+          layer("node.backup", "node.cluster.bootstrap", "node.rules.state"),
+          layer(
+              "node",
+              "node.backup",
+              "node.cluster.moves",
+              "node.cluster.replica",
+              "node.ingest.exposition",
+              "node.ingest.influx",
+              "node.ingest.otlp",
+              "node.rules",
+              "node.web"),
+          layer("cli.terminal", "node"),
+          layer("cli.format", "node"),
+          layer("cli.command", "cli.terminal"),
+          layer("cli.demo", "cli.command"),
+          layer("cli.cluster", "cli.command"),
+          layer("cli.samples", "cli.command", "cli.format"),
+          layer("cli.backup", "cli.command", "cli.format"),
+          layer("cli.rules", "cli.backup"),
+          layer("cli", "cli.cluster", "cli.demo", "cli.rules", "cli.samples"));
 
   /** The packages of the storage that other modules may not use. */
   private static final Pattern INTERNAL =
@@ -138,12 +199,16 @@ final class ArchitectureTest {
     assertThat(upwards).as("uses that LAYERS does not allow").isEmpty();
   }
 
-  /** Each package of the storage needs a line of its own. */
+  /**
+   * Each package of the storage, the replica, the node and the command line needs a line of its
+   * own.
+   */
   private static String layerOf(JavaClass type) {
     String name = type.getPackageName().substring(ROOT.length());
     return LAYERS.keySet().stream()
         .filter(layer ->
-            name.equals(layer) || (!layer.startsWith("storage") && name.startsWith(layer + ".")))
+            name.equals(layer)
+                || (layer.matches("promql|client|protocol") && name.startsWith(layer + ".")))
         .max(Comparator.comparingInt(String::length))
         .orElseThrow(() -> new AssertionError("expected a line in LAYERS for " + name));
   }
@@ -297,10 +362,10 @@ final class ArchitectureTest {
           .because("RatisInternals resolves it at startup, and not during an outage");
 
   @ArchTest
-  static final ArchRule nettyIsSeenByTheHttpServerOnly =
+  static final ArchRule nettyIsSeenByTheServerAndTheTransportOnly =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.rafttsdb.node.http..")
+          .resideOutsideOfPackages("io.rafttsdb.node.http..", "io.rafttsdb.node.peer..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.netty..")

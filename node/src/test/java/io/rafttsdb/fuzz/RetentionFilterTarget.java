@@ -3,7 +3,7 @@ package io.rafttsdb.fuzz;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.config.RetentionFilterText;
+import io.rafttsdb.node.settings.RetentionFilterText;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.storage.api.RetentionFilter;

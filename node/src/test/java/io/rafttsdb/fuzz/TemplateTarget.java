@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.RequestTimedOut;
-import io.rafttsdb.node.template.AlertExample;
-import io.rafttsdb.node.template.Template;
-import io.rafttsdb.node.template.Template.TemplateError;
+import io.rafttsdb.node.rules.template.AlertExample;
+import io.rafttsdb.node.rules.template.Template;
+import io.rafttsdb.node.rules.template.Template.TemplateError;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.rafttsdb.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.cluster.DataDirectory;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.testing.Integration;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.node.rules.RuleGroup;
-import io.rafttsdb.node.rules.RuleNamespaces;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.testing.Integration;

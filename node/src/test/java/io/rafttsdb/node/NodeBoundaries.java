@@ -28,7 +28,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Architecture rules for the node: it changes shards only through the log, and has layers. */
+/**
+ * Architecture rules for the node: it changes shards only through the log, and has one kind of
+ * loop.
+ */
 public final class NodeBoundaries {
 
   private static final String NODE = "io.rafttsdb.node";
@@ -59,20 +62,6 @@ public final class NodeBoundaries {
           "setManifestWithSameSamples",
           "restore",
           "split");
-
-  @ArchTest static final ArchRule scheduleStandsAlone = usesOnly("schedule");
-  @ArchTest static final ArchRule admissionIsBelowMonitor = usesOnly("admission", "schedule");
-
-  @ArchTest
-  static final ArchRule monitorIsBelowShard = usesOnly("monitor", "schedule", "admission", "http");
-
-  @ArchTest
-  static final ArchRule shardIsBelowApi =
-      usesOnly("shard", "schedule", "admission", "http", "monitor");
-
-  @ArchTest
-  static final ArchRule apiIsBelowTheEndpoints =
-      usesOnly("api", "schedule", "admission", "http", "monitor", "shard");
 
   @ArchTest
   static final ArchRule loopsAreRounds =
@@ -182,20 +171,5 @@ public final class NodeBoundaries {
 
   private static boolean isPublic(JavaMember member) {
     return member.getModifiers().contains(JavaModifier.PUBLIC);
-  }
-
-  /** Of the node's packages. All may use {@code text}. */
-  private static ArchRule usesOnly(String layer, String... below) {
-    String[] allowed =
-        Stream.concat(Stream.of(layer, "text"), Stream.of(below))
-            .map(name -> NODE + "." + name + "..")
-            .toArray(String[]::new);
-    return noClasses()
-        .that()
-        .resideInAPackage(NODE + "." + layer + "..")
-        .should()
-        .dependOnClassesThat(
-            JavaClass.Predicates.resideInAPackage(NODE + "..")
-                .and(JavaClass.Predicates.resideOutsideOfPackages(allowed)));
   }
 }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
-import io.rafttsdb.node.cluster.Resignation;
+import io.rafttsdb.node.cluster.leaders.Resignation;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;

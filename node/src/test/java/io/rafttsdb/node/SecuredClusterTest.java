@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
-import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerName;
-import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.testing.Slow;

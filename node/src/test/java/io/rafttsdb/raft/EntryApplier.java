@@ -4,6 +4,7 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
+import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.AppendResult;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.rafttsdb.promql;
 
-import io.rafttsdb.promql.value.ShardRow;
+import io.rafttsdb.promql.value.PushedRow;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.List;
@@ -50,7 +50,7 @@ public interface ShardedSource extends SeriesSource {
   record Selected(
       List<List<SeriesView>> series,
       List<byte[]> answers,
-      List<ShardRow> rows,
+      List<PushedRow> rows,
       long replacedCount) {
     public Selected(List<List<SeriesView>> series, List<byte[]> answers) {
       this(series, answers, List.of(), 0);

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.value.PushDownDeclined;
+import io.rafttsdb.promql.value.PushedRow;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryResult;
-import io.rafttsdb.promql.value.ShardRow;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -115,7 +115,7 @@ class PushDownTest {
       List<List<SeriesView>> found = all.select(selections);
       byte[] received = transport.apply(request);
       List<byte[]> answers = new ArrayList<>();
-      List<ShardRow> rows = new ArrayList<>();
+      List<PushedRow> rows = new ArrayList<>();
       List<List<SeriesView>> sent = new ArrayList<>();
       IntStream.range(0, plainCount).forEach(_ -> sent.add(new ArrayList<>()));
       IntStream.range(0, count)
@@ -141,9 +141,9 @@ class PushDownTest {
       return new Selected(sent, answers, rows, replacedCount);
     }
 
-    private ShardRow row(Labels labels, byte[] bytes) {
+    private PushedRow row(Labels labels, byte[] bytes) {
       rowBytes += bytes.length;
-      return new ShardRow(labels, bytes, length -> releasedBytes += length);
+      return new PushedRow(labels, bytes, length -> releasedBytes += length);
     }
 
     private List<SeriesView> in(int shard, List<SeriesView> series) {

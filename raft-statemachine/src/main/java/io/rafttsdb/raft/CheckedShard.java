@@ -68,7 +68,7 @@ public final class CheckedShard {
   }
 
   /** The one judgement of a log, for a start as for {@code repair} and {@code recover}. */
-  static LogCheck judge(Path directory, UUID group, LogPosition snapshot)
+  public static LogCheck judge(Path directory, UUID group, LogPosition snapshot)
       throws IOException, DamagedLog {
     return LogCheck.judge(
         PreparedShard.logDirectory(directory, group),

@@ -34,13 +34,13 @@ import org.slf4j.LoggerFactory;
  * Applies commands to a shard. The result depends only on the shard's state and the command; the
  * counters here are not replicated state. Owned by the apply thread.
  */
-final class CommandApplier {
+public final class CommandApplier {
   private static final Logger LOG = LoggerFactory.getLogger(CommandApplier.class);
 
   final LongAdder malformed = new LongAdder();
   final LongAdder commandsRefused = new LongAdder();
   final LongAdder unknownRefs = new LongAdder();
-  final LongAdder wrongLabels = new LongAdder();
+  public final LongAdder wrongLabels = new LongAdder();
   final LongAdder samplesStored = new LongAdder();
   final LongAdder samplesRepeated = new LongAdder();
   final LongAdder samplesRefused = new LongAdder();
@@ -58,15 +58,15 @@ final class CommandApplier {
   /** Empty for shard 0, the only one of most clusters. */
   private final String logPrefix;
 
-  CommandApplier() {
+  public CommandApplier() {
     this(0);
   }
 
-  CommandApplier(int shard) {
+  public CommandApplier(int shard) {
     this.logPrefix = shard == 0 ? "" : "shard " + shard + ", ";
   }
 
-  AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
+  public AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
         tsdb.isSealedOrReleased() && !passesSeal(tsdb, command)
             ? reported(index, command, new CommandResult.Sealed())
@@ -265,9 +265,9 @@ final class CommandApplier {
   }
 
   /** For an append, one result per request in order; otherwise the command's result. */
-  record AppliedEntry(List<AppendResult> appends, CommandResult command) {
+  public record AppliedEntry(List<AppendResult> appends, CommandResult command) {
 
-    AppliedEntry {
+    public AppliedEntry {
       appends = List.copyOf(appends);
     }
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** Describes an applied command for the operator who reads the node's log. */
-final class CommandText {
+public final class CommandText {
 
   /** The year 10000. Times further from 1970 than this stand for an open end. */
   private static final long DATE_MS_MAX = 253_402_300_800_000L;
@@ -125,7 +125,7 @@ final class CommandText {
         + "; raft-tsdb settings shows all)";
   }
 
-  static String filters(List<RetentionFilter> filters) {
+  public static String filters(List<RetentionFilter> filters) {
     return list(
         filters.stream().map(each -> each.selector() + ":" + duration(each.ageMs())).toList());
   }

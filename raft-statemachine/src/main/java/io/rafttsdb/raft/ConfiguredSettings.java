@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * (docs/format/configured.md). It tells a value that the operator has just changed from one that
  * {@code raft-tsdb settings} has made obsolete.
  */
-record ConfiguredSettings(long windowMs, long retentionMs, long retentionBytes, long rangeFactor) {
+public record ConfiguredSettings(
+    long windowMs, long retentionMs, long retentionBytes, long rangeFactor) {
   private static final Logger LOG = LoggerFactory.getLogger(ConfiguredSettings.class);
 
   private static final String FILE_NAME = "configured";
@@ -39,7 +40,7 @@ record ConfiguredSettings(long windowMs, long retentionMs, long retentionBytes, 
   static final ConfiguredSettings NEW = all(NOT_NAMED);
 
   /** For a directory that was recovered, or that joins a cluster. */
-  static final ConfiguredSettings OF_OTHERS = all(INHERITED);
+  public static final ConfiguredSettings OF_OTHERS = all(INHERITED);
 
   static final ConfiguredSettings MISSING = all(UNKNOWN);
 
@@ -105,7 +106,7 @@ record ConfiguredSettings(long windowMs, long retentionMs, long retentionBytes, 
   }
 
   /** Durably replaces the record. */
-  void write(Path directory) throws IOException {
+  public void write(Path directory) throws IOException {
     byte[] content = new byte[LENGTH];
     ByteBuffer bytes = ByteBuffer.wrap(content).putInt(MAGIC).putInt(VERSION);
     bytes.putLong(windowMs).putLong(retentionMs).putLong(retentionBytes).putLong(rangeFactor);

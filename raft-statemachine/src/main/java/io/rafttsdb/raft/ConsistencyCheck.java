@@ -1,10 +1,12 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.command.LogCommand;
-import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict;
-import io.rafttsdb.raft.ConsistencyReport.StateHash;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.raft.check.ConsistencyReport;
+import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict;
+import io.rafttsdb.raft.check.ConsistencyReport.StateHash;
+import io.rafttsdb.raft.check.StateHashes;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;

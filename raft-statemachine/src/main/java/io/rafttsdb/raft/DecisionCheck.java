@@ -4,6 +4,8 @@ import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.DigestPoll.Verdict;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.raft.check.DigestReport;
+import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Decisions;

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.storage.api.Decisions;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -50,7 +50,7 @@ public record Member(String name, String incarnation, String raftAddress, String
   }
 
   /** The form in which a snapshot's manifest lists a member. */
-  String description() {
+  public String description() {
     return describe(id(), raftAddress, httpAddress);
   }
 

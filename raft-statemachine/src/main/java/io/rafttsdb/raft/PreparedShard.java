@@ -3,6 +3,9 @@ package io.rafttsdb.raft;
 import static io.rafttsdb.raft.RatisProperties.ENTRY_BYTES_MAX;
 
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.raft.check.ScrubRounds;
+import io.rafttsdb.raft.check.StampWatch;
+import io.rafttsdb.raft.check.StateHashes;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.CommittedEntries;
@@ -33,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * repaired and loaded: what the {@link Shard} has, a lock, the commit mark, and in {@code
  * raft/<group id>/current/} Ratis's log, term and vote.
  */
-final class PreparedShard {
+public final class PreparedShard {
 
   private static final Logger LOG = LoggerFactory.getLogger(PreparedShard.class);
 
@@ -210,12 +213,12 @@ final class PreparedShard {
   }
 
   /** The directory that Ratis keeps a shard's group in. */
-  static Path raftDirectory(Path shard) {
+  public static Path raftDirectory(Path shard) {
     return shard.resolve("raft");
   }
 
   /** The directory of a group's log, term and vote. */
-  static Path logDirectory(Path shard, UUID group) {
+  public static Path logDirectory(Path shard, UUID group) {
     return raftDirectory(shard).resolve(group.toString()).resolve("current");
   }
 }

@@ -8,6 +8,7 @@ import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Overloaded;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
+import io.rafttsdb.raft.check.ConsistencyReport;
 import io.rafttsdb.raft.duty.Quorum;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadIndexQuorum;

@@ -21,10 +21,10 @@ import org.apache.ratis.util.TimeDuration;
  * How Ratis is configured; the limits on segments, cache and appends bound the memory, which
  * docs/replication.md adds up. The cache of the log is shared evenly by the groups of a process.
  */
-final class RatisProperties {
+public final class RatisProperties {
 
   /** Longest record of the log; a longer one would depose the leader. */
-  static final int ENTRY_BYTES_MAX = 4 << 20;
+  public static final int ENTRY_BYTES_MAX = 4 << 20;
 
   /** Room in a record for what Ratis adds to the bytes of an entry: ids, term, index. */
   private static final int RECORD_OVERHEAD_BYTES_MAX = 4 << 10;

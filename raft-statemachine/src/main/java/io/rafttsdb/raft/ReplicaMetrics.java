@@ -1,6 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
+import io.rafttsdb.raft.check.ScrubRounds;
+import io.rafttsdb.raft.check.StateHashes;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.storage.BlockWork;

@@ -7,6 +7,8 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
+import io.rafttsdb.raft.check.ConsistencyReport;
+import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.RetentionDuty;
 import io.rafttsdb.raft.duty.VersionDuty;

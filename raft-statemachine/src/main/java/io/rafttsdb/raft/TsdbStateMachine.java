@@ -6,6 +6,7 @@ import io.rafttsdb.command.Stamp;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
+import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;

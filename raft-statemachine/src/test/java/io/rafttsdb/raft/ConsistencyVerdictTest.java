@@ -3,11 +3,11 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict;
-import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.Agreed;
-import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.Diverged;
-import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.NoMajority;
-import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.Undecided;
+import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict;
+import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict.Agreed;
+import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict.Diverged;
+import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict.NoMajority;
+import io.rafttsdb.raft.check.ConsistencyReport.ConsistencyVerdict.Undecided;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.raft.DigestPoll.Verdict;
+import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.storage.api.Decisions;
 import java.util.List;
 import java.util.OptionalLong;

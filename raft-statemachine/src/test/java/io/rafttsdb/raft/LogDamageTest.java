@@ -5,10 +5,12 @@ import static io.rafttsdb.raft.TestCluster.samples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.raft.ReplicaRepair.StoppedNode;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
+import io.rafttsdb.raft.offline.DamageReport;
+import io.rafttsdb.raft.offline.ReplicaRepair;
+import io.rafttsdb.raft.offline.ReplicaRepair.StoppedNode;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.testing.Slow;

@@ -1,6 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.command.Stamp;
+import io.rafttsdb.raft.check.ConsistencyReport;
+import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.rafttsdb.testkit;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.Node;
-import io.rafttsdb.node.cluster.StartRefused;
+import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;

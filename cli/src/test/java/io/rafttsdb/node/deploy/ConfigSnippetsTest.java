@@ -8,7 +8,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.relabel.RelabelRules;
-import io.rafttsdb.node.rules.RuleFile;
+import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.nio.file.Files;

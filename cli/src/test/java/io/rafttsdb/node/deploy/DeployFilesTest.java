@@ -13,7 +13,7 @@ import static io.rafttsdb.node.deploy.DeployFiles.yaml;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.Program;
-import io.rafttsdb.node.cluster.HealthEndpoints;
+import io.rafttsdb.node.cluster.health.HealthEndpoints;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;

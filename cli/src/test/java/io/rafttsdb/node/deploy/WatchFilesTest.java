@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.config.MemberAddress;
-import io.rafttsdb.node.rules.Rule;
-import io.rafttsdb.node.rules.RuleFile;
+import io.rafttsdb.node.rules.file.Rule;
+import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.testing.Integration;

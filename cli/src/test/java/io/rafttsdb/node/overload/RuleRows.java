@@ -2,8 +2,8 @@ package io.rafttsdb.node.overload;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.rules.RuleFile;
-import io.rafttsdb.node.template.Template;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.template.Template;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

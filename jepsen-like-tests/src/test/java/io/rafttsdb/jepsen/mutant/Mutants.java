@@ -66,7 +66,7 @@ final class Mutants {
               "a record of the log is read whatever its checksum says",
               new SourceEdit(
                   REPLICA,
-                  "io.rafttsdb.raft.log.SegmentReader",
+                  "io.rafttsdb.raft.log.LogSegmentReader",
                   "int found = (int) crc.getValue();",
                   "int found = expected;"),
               Detector.of(
@@ -329,11 +329,11 @@ final class Mutants {
               "a node deletes a live replica because its own copy of the placement table is old",
               new SourceEdit(
                   NODE,
-                  "io.rafttsdb.node.replica.ReplicaKeeper",
+                  "io.rafttsdb.node.cluster.replica.ReplicaKeeper",
                   "Optional.of(table.confirmed(CONFIRM_LIMIT))",
                   "Optional.of(closed ? table.confirmed(CONFIRM_LIMIT) : table.current())"),
               Detector.of(
-                  "io.rafttsdb.node.replica.ReplicaMoveTest"
+                  "io.rafttsdb.node.cluster.replica.ReplicaMoveTest"
                       + "#aMovedReplicaSurvivesAnOldTableAndAnOutdatedOneIsReplaced")),
           new Mutant(
               "early-move",
@@ -397,11 +397,11 @@ final class Mutants {
               "a node whose disk was put back to an older copy votes as if it remembered",
               new SourceEdit(
                   NODE,
-                  "io.rafttsdb.node.cluster.StartHistory",
+                  "io.rafttsdb.node.cluster.identity.StartHistory",
                   "return !own.id().equals(remembered.id()) || own.beats() < remembered.beats();",
                   "return false;"),
               Detector.of(
-                  "io.rafttsdb.node.cluster.RollbackDetectorTest"
+                  "io.rafttsdb.node.cluster.identity.RollbackDetectorTest"
                       + "#aCopyOfARunningNodesDiskIsStaleAfterAHeartbeat")),
           new Mutant(
               "outdated-change",

@@ -10,7 +10,7 @@ import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.backup.Backups.Extent;
 import io.rafttsdb.node.backup.Uploads.Upload;
-import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.config.SettingsTable;
 import io.rafttsdb.node.relabel.StoredRelabeling;
-import io.rafttsdb.node.rules.RuleNamespaces;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
+import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.IngestSettings;

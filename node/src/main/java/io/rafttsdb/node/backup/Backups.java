@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
@@ -374,10 +374,10 @@ public final class Backups {
    * child of theirs had taken a write by then, and shard 0 had not released its series. So these
    * shards have all that the backup promises, even if they are sealed or replaced afterwards.
    */
-  private Written writeOwn(ShardMap shards, List<LocalShard> local, Path blocks, Extent extent)
+  private Written writeOwn(ShardMap shards, List<HeldShard> local, Path blocks, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     List<ShardReplica> replicas =
-        Stream.concat(Stream.of(shards.home()), local.stream().map(LocalShard::replica)).toList();
+        Stream.concat(Stream.of(shards.home()), local.stream().map(HeldShard::replica)).toList();
     try (ShareWriter.Frozen frozen = writer.freeze(replicas)) {
       if (jobs.haveChanged(shards)) {
         throw new BackupFailure(Kind.NOT_NOW, "a shard was split as the backup began; try again");
@@ -422,7 +422,7 @@ public final class Backups {
   }
 
   /** Writes some shards as a temporary backup, for {@link RemoteShares#order} on another node. */
-  JsonObject writeShare(ShardMap shards, List<LocalShard> local, JsonObject order)
+  JsonObject writeShare(ShardMap shards, List<HeldShard> local, JsonObject order)
       throws BackupFailure, IOException, InterruptedException {
     if (pulled.count() >= SHARES_MAX) {
       throw new BackupFailure(
@@ -433,7 +433,7 @@ public final class Backups {
     Extent extent = Extent.valueOf(order.text("extent"));
     Files.createDirectories(root);
     try (ShareWriter.Frozen frozen =
-        writer.freeze(local.stream().map(LocalShard::replica).toList())) {
+        writer.freeze(local.stream().map(HeldShard::replica).toList())) {
       List<ShardBackup> written =
           List.copyOf(frozen.write(local, staged.begin(name), extent).values());
       BackupDescription share =

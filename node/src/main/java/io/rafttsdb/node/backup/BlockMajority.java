@@ -1,7 +1,7 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
@@ -21,7 +21,7 @@ import java.util.Objects;
 record BlockMajority(PeerClient peers, ShardImport.Stager stager) {
 
   /** False if in doubt. No node reads or copies a block for this. */
-  boolean has(LocalShard shard, List<ManifestPart> blocks) throws InterruptedException {
+  boolean has(HeldShard shard, List<ManifestPart> blocks) throws InterruptedException {
     try {
       for (ManifestPart block : blocks) {
         BlockStaging.of(shard, block.ulid(), node -> requireOn(node, shard.replica(), block.ulid()))
@@ -43,7 +43,7 @@ record BlockMajority(PeerClient peers, ShardImport.Stager stager) {
   }
 
   /** Has the voters fetch the blocks that no majority has, which may take hours. */
-  void ensure(LocalShard shard, List<ManifestPart> blocks)
+  void ensure(HeldShard shard, List<ManifestPart> blocks)
       throws BackupFailure, IOException, InterruptedException {
     for (ManifestPart block : blocks) {
       try {
@@ -69,8 +69,7 @@ record BlockMajority(PeerClient peers, ShardImport.Stager stager) {
   }
 
   /** This node has counted towards the majority. */
-  private static void requireHere(LocalShard shard, List<ManifestPart> blocks)
-      throws BackupFailure {
+  private static void requireHere(HeldShard shard, List<ManifestPart> blocks) throws BackupFailure {
     List<Ulid> missing = shard.replica().files().missingBlocks();
     for (ManifestPart block : blocks) {
       if (missing.contains(block.ulid())) {
@@ -80,8 +79,7 @@ record BlockMajority(PeerClient peers, ShardImport.Stager stager) {
     }
   }
 
-  private void copy(LocalShard shard, ManifestPart part)
-      throws BackupFailure, InterruptedException {
+  private void copy(HeldShard shard, ManifestPart part) throws BackupFailure, InterruptedException {
     BackupBlock block =
         new BackupBlock(
             part.ulid(),

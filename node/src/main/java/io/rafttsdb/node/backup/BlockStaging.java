@@ -52,7 +52,7 @@ final class BlockStaging {
     this.copier = copier;
   }
 
-  static BlockStaging of(LocalShard shard, Ulid block, Copier copier) {
+  static BlockStaging of(HeldShard shard, Ulid block, Copier copier) {
     Members members =
         () -> {
           shard.catchUp();

@@ -3,7 +3,7 @@ package io.rafttsdb.node.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.ShardTable;
@@ -81,11 +81,11 @@ final class Imports {
     return true;
   }
 
-  JsonObject answerKnown(List<LocalShard> shards, JsonObject order)
+  JsonObject answerKnown(List<HeldShard> shards, JsonObject order)
       throws BackupFailure, IOException, InterruptedException {
     Ulid id = Ulid.parse(order.text("id"));
 
-    for (LocalShard shard : shards) {
+    for (HeldShard shard : shards) {
       shard.catchUp(); // a delete may just have been acknowledged
       List<ManifestPart> blocks =
           shard.isSealed() ? List.of() : shard.replica().files().importedInto(id, shard.piece());
@@ -147,9 +147,9 @@ final class Imports {
     }
   }
 
-  JsonObject answerRestore(List<LocalShard> shards, JsonObject order)
+  JsonObject answerRestore(List<HeldShard> shards, JsonObject order)
       throws BackupFailure, IOException, InterruptedException {
-    for (LocalShard shard : shards) {
+    for (HeldShard shard : shards) {
       commands.restore(shard.replica(), order.number("upToMs"), order.number("newestMs"));
     }
     return new JsonObject();
@@ -317,7 +317,7 @@ final class Imports {
   }
 
   /** Imports a block that another node has uploaded, and deletes the upload. */
-  JsonObject answerImport(List<LocalShard> shards, JsonObject order)
+  JsonObject answerImport(List<HeldShard> shards, JsonObject order)
       throws BackupFailure, IOException, InterruptedException {
     Uploads.Upload upload = uploadOf(order);
     Ulid ulid = upload.block();

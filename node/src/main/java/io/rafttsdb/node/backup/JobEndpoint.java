@@ -52,7 +52,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
   /** Must be safe to repeat. */
   @FunctionalInterface
   interface Job {
-    JsonObject run(List<LocalShard> shards, JsonObject arguments)
+    JsonObject run(List<HeldShard> shards, JsonObject arguments)
         throws ApiError, BackupFailure, IOException, InterruptedException;
   }
 
@@ -88,7 +88,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
   }
 
   /** Arguments and result pass through JSON, to be read as those of other nodes are. */
-  JsonObject runHere(String name, List<LocalShard> shards, JsonObject arguments)
+  JsonObject runHere(String name, List<HeldShard> shards, JsonObject arguments)
       throws BackupFailure, IOException, InterruptedException {
     Job job = offered.get(name);
     if (job == null) {
@@ -155,7 +155,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
       throw new BackupFailure(
           Kind.NOT_NOW, JOBS_MAX + " jobs for other nodes are already running; try again later");
     }
-    List<LocalShard> shards = replicas(order.shards);
+    List<HeldShard> shards = replicas(order.shards);
     FutureTask<JsonObject> task =
         new FutureTask<>(() -> runHere(order.job, shards, order.arguments));
     started.put(order.id, task);
@@ -163,15 +163,15 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
     return task;
   }
 
-  private List<LocalShard> replicas(List<Integer> numbers) throws BackupFailure {
+  private List<HeldShard> replicas(List<Integer> numbers) throws BackupFailure {
     ShardMap shards = table.current();
     if (!shards.hasStoredPlacement()) {
       throw new BackupFailure(Kind.NOT_NOW, "this node knows of no scale-out yet");
     }
-    List<LocalShard> replicas = new ArrayList<>();
+    List<HeldShard> replicas = new ArrayList<>();
     for (int shard : numbers) {
       replicas.add(
-          LocalShard.of(shards, shard)
+          HeldShard.of(shards, shard)
               .orElseThrow(() ->
                   new BackupFailure(Kind.NOT_NOW, "it has no voting replica of shard " + shard)));
     }

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
-import io.rafttsdb.node.cluster.PeerClient;
-import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.cluster.messages.PeerClient.CommandAnswer;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
@@ -123,9 +123,9 @@ public final class LostBlocks {
     }
   }
 
-  private JsonObject listIn(List<LocalShard> shards) throws ApiError, InterruptedException {
+  private JsonObject listIn(List<HeldShard> shards) throws ApiError, InterruptedException {
     List<JsonObject> lost = new ArrayList<>();
-    for (LocalShard each : shards) {
+    for (HeldShard each : shards) {
       ShardReplica shard = each.replica();
       awaitReadable(shard);
       List<Ulid> missing = shard.files().missingBlocks();
@@ -162,12 +162,12 @@ public final class LostBlocks {
     return success(found.getFirst().with("dropped", acceptsLoss));
   }
 
-  private JsonObject dropIn(List<LocalShard> shards, JsonObject order)
+  private JsonObject dropIn(List<HeldShard> shards, JsonObject order)
       throws ApiError, IOException, InterruptedException {
     admin.requireEnabled();
     Ulid ulid = Ulid.parse(order.text("block"));
     List<JsonObject> found = new ArrayList<>();
-    for (LocalShard each : shards) {
+    for (HeldShard each : shards) {
       ShardReplica shard = each.replica();
       awaitReadable(shard);
       Optional<ManifestPart> part = shard.storage().manifest().part(ulid);

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerAddress;
-import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;

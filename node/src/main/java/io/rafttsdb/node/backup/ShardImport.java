@@ -1,7 +1,7 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
@@ -70,10 +70,10 @@ final class ShardImport {
 
   /** The series of other shards are left out. Thread-safe. */
   Imports.Done run(
-      List<LocalShard> shards, Ulid ulid, Path directory, BlockLabels labels, boolean checksSize)
+      List<HeldShard> shards, Ulid ulid, Path directory, BlockLabels labels, boolean checksSize)
       throws BackupFailure, IOException, InterruptedException {
     List<ShardFiles> files = shards.stream().map(shard -> shard.replica().files()).toList();
-    List<Piece> pieces = shards.stream().map(LocalShard::piece).toList();
+    List<Piece> pieces = shards.stream().map(HeldShard::piece).toList();
     if (!turn.tryAcquire(TURN_LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
       throw new BackupFailure(
           Kind.NOT_NOW,
@@ -95,7 +95,7 @@ final class ShardImport {
                 + ", which is in the future; check the source's clock");
       }
 
-      Map<LocalShard, Staged> stagedByShard = stage(shards, foreign, checksSize);
+      Map<HeldShard, Staged> stagedByShard = stage(shards, foreign, checksSize);
       enter(stagedByShard, foreign);
       BlockMajority majority = new BlockMajority(peers, stager);
       for (int position = 0; position < shards.size(); position++) {
@@ -108,16 +108,16 @@ final class ShardImport {
   }
 
   /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
-  private Map<LocalShard, Staged> stage(
-      List<LocalShard> shards, BlockImport foreign, boolean checksSize)
+  private Map<HeldShard, Staged> stage(
+      List<HeldShard> shards, BlockImport foreign, boolean checksSize)
       throws BackupFailure, IOException, InterruptedException {
-    Map<LocalShard, Staged> stagedByShard = new LinkedHashMap<>();
+    Map<HeldShard, Staged> stagedByShard = new LinkedHashMap<>();
     List<Integer> targets = foreign.shards();
     OptionalLong sharedBytes = checksSize ? sharedBytes(shards) : OptionalLong.empty();
     long stagedBytes = 0;
     try {
       for (int position : targets) {
-        LocalShard shard = shards.get(position);
+        HeldShard shard = shards.get(position);
         shard.catchUp();
         if (shard.isSealed()) {
           // Even if it has the samples: its children may have deleted them since.
@@ -154,7 +154,7 @@ final class ShardImport {
    * Where all shards have one limit, the part of its rest that these may take while other nodes
    * import too.
    */
-  private OptionalLong sharedBytes(List<LocalShard> shards)
+  private OptionalLong sharedBytes(List<HeldShard> shards)
       throws BackupFailure, InterruptedException {
     if (shards.stream().noneMatch(shard -> shard.replica().retention().sharesSizeLimit())) {
       return OptionalLong.empty();
@@ -187,13 +187,13 @@ final class ShardImport {
   }
 
   /** After a failure, only a piece whose entry may be in flight stays on the disk. */
-  private void enter(Map<LocalShard, Staged> stagedByShard, BlockImport foreign)
+  private void enter(Map<HeldShard, Staged> stagedByShard, BlockImport foreign)
       throws BackupFailure, InterruptedException {
     Set<BackupBlock> unproposed = new HashSet<>();
     stagedByShard.values().forEach(staged -> unproposed.addAll(staged.pieces()));
     try {
-      for (Map.Entry<LocalShard, Staged> staged : stagedByShard.entrySet()) {
-        LocalShard shard = staged.getKey();
+      for (Map.Entry<HeldShard, Staged> staged : stagedByShard.entrySet()) {
+        HeldShard shard = staged.getKey();
         for (BackupBlock piece : staged.getValue().pieces()) {
           BlockStaging staging =
               BlockStaging.of(

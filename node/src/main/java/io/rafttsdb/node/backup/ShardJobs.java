@@ -1,8 +1,8 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.PeerClient;
-import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
@@ -46,7 +46,7 @@ public final class ShardJobs {
 
   @FunctionalInterface
   interface Here<T> {
-    T run(List<LocalShard> shards) throws BackupFailure, IOException, InterruptedException;
+    T run(List<HeldShard> shards) throws BackupFailure, IOException, InterruptedException;
   }
 
   @FunctionalInterface
@@ -130,10 +130,10 @@ public final class ShardJobs {
    */
   <T> List<T> run(ShardMap shards, Here<T> here, Elsewhere<T> elsewhere)
       throws BackupFailure, IOException, InterruptedException {
-    List<LocalShard> local = new ArrayList<>();
+    List<HeldShard> local = new ArrayList<>();
     List<Integer> others = new ArrayList<>();
     for (int shard : shards.routes().shards()) {
-      LocalShard.of(shards, shard).ifPresentOrElse(local::add, () -> others.add(shard));
+      HeldShard.of(shards, shard).ifPresentOrElse(local::add, () -> others.add(shard));
     }
     List<FutureTask<List<T>>> tasks = new ArrayList<>();
     for (ShardHolder holder : assign(shards, others, Map.of())) {

@@ -101,14 +101,14 @@ final class ShareWriter {
     }
 
     /** Returns what was written by shard number, in the given order. */
-    Map<Integer, ShardBackup> write(List<LocalShard> shards, Path directory, Backups.Extent extent)
+    Map<Integer, ShardBackup> write(List<HeldShard> shards, Path directory, Backups.Extent extent)
         throws BackupFailure, IOException, InterruptedException {
       requireRoom(
           shards.stream().mapToLong(ShareWriter::inheritedBytes).sum(),
           "to rewrite the blocks that its shards still share after a split",
           "free some space, or try again when the shards have rewritten more of them");
       Map<Integer, ShardBackup> written = new LinkedHashMap<>();
-      for (LocalShard shard : shards) {
+      for (HeldShard shard : shards) {
         Optional<Ulid> head =
             extent == Backups.Extent.ALL
                 ? Optional.of(shard.replica().newUlid())
@@ -129,7 +129,7 @@ final class ShareWriter {
     }
   }
 
-  private static long inheritedBytes(LocalShard shard) {
+  private static long inheritedBytes(HeldShard shard) {
     Manifest manifest = shard.replica().storage().manifest();
     return manifest.inheritedBlocks().stream()
         .mapToLong(part -> manifest.shareOf(part, BlockFacts::sizeBytes))

@@ -1,7 +1,6 @@
 package io.rafttsdb.node.ha;
 
-import io.rafttsdb.node.cluster.PeerClient;
-import io.rafttsdb.node.cluster.SettingsEndpoint;
+import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.ha.HaActivity.Known;
 import io.rafttsdb.node.http.Access;
@@ -10,6 +9,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.settings.SettingsEndpoint;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;

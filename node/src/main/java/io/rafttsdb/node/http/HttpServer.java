@@ -173,7 +173,7 @@ public final class HttpServer implements AutoCloseable {
     this.listening = bound.channel();
   }
 
-  static EventLoopGroup newLoops() {
+  public static EventLoopGroup newLoops() {
     int ioThreads = Math.min(IO_THREADS_MAX, Runtime.getRuntime().availableProcessors());
     return new MultiThreadIoEventLoopGroup(
         ioThreads, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());

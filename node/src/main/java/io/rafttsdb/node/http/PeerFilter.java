@@ -30,9 +30,9 @@ import java.util.function.Supplier;
 public final class PeerFilter {
 
   /** The {@link PeerName} of the node that a peer request is addressed to. */
-  static final String TO = "X-Raft-Tsdb-To";
+  public static final String TO = "X-Raft-Tsdb-To";
 
-  static final String FROM = "X-Raft-Tsdb-From";
+  public static final String FROM = "X-Raft-Tsdb-From";
 
   /** Older nodes send no {@link #TO}; these headers identify their requests. */
   private static final List<String> MARKS =

@@ -49,7 +49,7 @@ public record PeerName(String cluster, String member, String incarnation) {
   }
 
   /** Whether the node matches every known part of this name. */
-  boolean means(PeerName node) {
+  public boolean means(PeerName node) {
     return fits(cluster, node.cluster)
         && fits(member, node.member)
         && fits(incarnation, node.incarnation);
@@ -59,7 +59,7 @@ public record PeerName(String cluster, String member, String incarnation) {
     return meant.isEmpty() || meant.equals(found);
   }
 
-  String shown() {
+  public String shown() {
     return (member.isEmpty() ? "a node" : member)
         + (incarnation.isEmpty() ? "" : "-" + incarnation)
         + (cluster.isEmpty() ? "" : " of the cluster " + cluster);
@@ -76,7 +76,7 @@ public record PeerName(String cluster, String member, String incarnation) {
   }
 
   /** Reads {@link #toString}. */
-  static PeerName parse(String text) {
+  public static PeerName parse(String text) {
     String[] parts = text.split(" ", -1);
     if (parts.length != 3) {
       throw new IllegalArgumentException(

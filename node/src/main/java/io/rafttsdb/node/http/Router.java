@@ -240,7 +240,7 @@ public final class Router {
   /**
    * Handles one route. Each request has its own thread, a virtual one unless {@link #computes}. A
    * handler may block, unless it answers a probe. The JDK does not time-slice virtual threads, so a
-   * long computation belongs on a platform thread or must use a {@link TimeSlice}.
+   * long computation belongs on a platform thread or must use a {@link CpuTurn}.
    */
   @FunctionalInterface
   public interface Handler {

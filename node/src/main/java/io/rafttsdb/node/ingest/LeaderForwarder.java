@@ -1,14 +1,14 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.api.ReadToken;
-import io.rafttsdb.node.http.JoinedReplies;
-import io.rafttsdb.node.http.PeerAddress;
-import io.rafttsdb.node.http.PeerReply;
-import io.rafttsdb.node.http.PeerRequest;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
+import io.rafttsdb.node.peer.JoinedReplies;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.LeaderChanged;
 import io.rafttsdb.node.shard.LeaderSearch;
 import io.rafttsdb.node.shard.Placement;

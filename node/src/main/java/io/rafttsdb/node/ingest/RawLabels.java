@@ -4,7 +4,7 @@ import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
 import static io.rafttsdb.wire.WireType.TYPE_BITS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.shard.Routes;
+import io.rafttsdb.node.shard.SeriesRoutes;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.api.ShardRouting;
@@ -297,7 +297,7 @@ final class RawLabels {
    * The shard of a series whose labels are in canonical form (sorted, unique, not empty); -1 if
    * they have to be parsed. Does not validate them.
    */
-  static int shardOf(byte[] message, int start, int end, Routes routes) {
+  static int shardOf(byte[] message, int start, int end, SeriesRoutes routes) {
     long hash = ShardRouting.begin();
     int at = start;
     int lastName = -1;

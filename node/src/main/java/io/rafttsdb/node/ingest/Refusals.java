@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ha.HaActivity.Duplicates;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
+import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult;

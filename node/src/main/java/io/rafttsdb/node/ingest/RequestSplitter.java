@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.shard.Placement;
-import io.rafttsdb.node.shard.Routes;
+import io.rafttsdb.node.shard.SeriesRoutes;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -36,11 +36,11 @@ final class RequestSplitter {
    *
    * @param knownMetadata the local copy of shard 0, if the metadata that it has is to be left out
    */
-  record Destinations(Routes routes, @Nullable ShardReader knownMetadata) {
+  record Destinations(SeriesRoutes routes, @Nullable ShardReader knownMetadata) {
 
     /** For a cluster that has the shards with which it was created. */
     static Destinations initial(int shards) {
-      return new Destinations(Routes.initial(shards), null);
+      return new Destinations(SeriesRoutes.initial(shards), null);
     }
 
     private int shardNumbers() {
@@ -218,7 +218,12 @@ final class RequestSplitter {
   }
 
   private int shardOf(
-      byte[] message, int start, int end, Routes routes, SenderReader senders, BudgetMeter meter)
+      byte[] message,
+      int start,
+      int end,
+      SeriesRoutes routes,
+      SenderReader senders,
+      BudgetMeter meter)
       throws MalformedMessage {
     int labelsEnd = senders.labelsEnd(series, message, start, end);
     int shard = RawLabels.shardOf(message, start, labelsEnd, routes);

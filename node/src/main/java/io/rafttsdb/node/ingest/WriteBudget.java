@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.http.TimeSlice;
+import io.rafttsdb.node.http.CpuTurn;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.concurrent.TimeoutException;
 
@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
 final class WriteBudget implements RequestBudget, AutoCloseable {
 
   private final WriteMemory.Pool pool;
-  private final TimeSlice slice = new TimeSlice();
+  private final CpuTurn slice = new CpuTurn();
   private volatile long deadlineNanos;
 
   // Guarded by this.

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
+import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader;

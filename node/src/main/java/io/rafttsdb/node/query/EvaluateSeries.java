@@ -4,7 +4,7 @@ import io.rafttsdb.node.read.ShardOperation;
 import io.rafttsdb.node.read.ShardView;
 import io.rafttsdb.node.read.WireReader;
 import io.rafttsdb.node.read.WireWriter;
-import io.rafttsdb.promql.value.ShardRow;
+import io.rafttsdb.promql.value.PushedRow;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
@@ -29,7 +29,7 @@ record EvaluateSeries(AggregateSeries aggregate) implements ShardOperation<Evalu
    * @param budget holds the result
    */
   record Result(
-      AggregateSeries.Result rest, List<ShardRow> rows, int seriesCount, RequestBudget budget) {}
+      AggregateSeries.Result rest, List<PushedRow> rows, int seriesCount, RequestBudget budget) {}
 
   @Override
   public String name() {
@@ -67,10 +67,10 @@ record EvaluateSeries(AggregateSeries aggregate) implements ShardOperation<Evalu
 
   @Override
   public Result readResult(WireReader in) throws IOException {
-    List<ShardRow> rows = new ArrayList<>();
+    List<PushedRow> rows = new ArrayList<>();
     LongConsumer release = in.budget()::release;
     while (in.flag()) {
-      rows.add(new ShardRow(in.labels(), in.bytes(), release));
+      rows.add(new PushedRow(in.labels(), in.bytes(), release));
     }
     return new Result(aggregate.readResult(in), rows, in.count(), in.budget().request());
   }

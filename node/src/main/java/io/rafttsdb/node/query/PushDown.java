@@ -9,7 +9,7 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ShardedSource;
 import io.rafttsdb.promql.value.PushDownDeclined;
-import io.rafttsdb.promql.value.ShardRow;
+import io.rafttsdb.promql.value.PushedRow;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
@@ -150,7 +150,7 @@ final class PushDown implements MetricSource {
     public Selected selectAndAggregate(List<Selection> selections, int plainCount, byte[] request) {
       AggregateSeries aggregate = new AggregateSeries(engine, selections, plainCount, request);
       List<AggregateSeries.Result> ofShards = new ArrayList<>();
-      List<ShardRow> rows = new ArrayList<>();
+      List<PushedRow> rows = new ArrayList<>();
       long replacedCount = 0;
       if (pushesColumns) {
         for (EvaluateSeries.Result each :

@@ -10,7 +10,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
 import io.rafttsdb.node.read.Demand;
-import io.rafttsdb.node.read.SeriesMerge;
+import io.rafttsdb.node.read.ShardSeriesMerge;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -74,7 +74,7 @@ record RemoteReadEndpoint(Reads reads) {
         && read.storage().hasRemoteShards()
         && !pair.widensAny(asked.selections())) {
       boolean withChunks = !asked.queries().stream().allMatch(RemoteReadRequest.Query::labelsOnly);
-      SeriesMerge merge = read.storage().stream(asked.selections(), withChunks, read.budget());
+      ShardSeriesMerge merge = read.storage().stream(asked.selections(), withChunks, read.budget());
       return read.mark(
           streamed(asked, read, permit, merge::forEach, merge::close), read.storage().indexes());
     }
@@ -113,10 +113,10 @@ record RemoteReadEndpoint(Reads reads) {
   /** One pass over the selected series. */
   @FunctionalInterface
   private interface Pass {
-    void forEach(SeriesMerge.Visitor visitor) throws IOException;
+    void forEach(ShardSeriesMerge.Visitor visitor) throws IOException;
   }
 
-  private static void visit(List<List<SeriesView>> captured, SeriesMerge.Visitor visitor)
+  private static void visit(List<List<SeriesView>> captured, ShardSeriesMerge.Visitor visitor)
       throws IOException {
     for (int i = 0; i < captured.size(); i++) {
       for (SeriesView series : captured.get(i)) {

@@ -2,13 +2,13 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
-import io.rafttsdb.node.config.ConfigText;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
+import io.rafttsdb.node.settings.ConfigText;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;

@@ -7,9 +7,9 @@ import io.rafttsdb.node.read.FindFirst;
 import io.rafttsdb.node.read.FindLabels;
 import io.rafttsdb.node.read.FindUnchanged;
 import io.rafttsdb.node.read.SelectSeries;
-import io.rafttsdb.node.read.SeriesMerge;
 import io.rafttsdb.node.read.ShardAnswer;
 import io.rafttsdb.node.read.ShardOperation;
+import io.rafttsdb.node.read.ShardSeriesMerge;
 import io.rafttsdb.node.read.ShardSet;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.promql.SeriesSource;
@@ -124,8 +124,8 @@ final class ShardedStorage {
   }
 
   /** Selects series for a single pass, without keeping those of remote shards in memory. */
-  SeriesMerge stream(List<Selection> selections, boolean withChunks, RequestBudget budget) {
-    return SeriesMerge.open(
+  ShardSeriesMerge stream(List<Selection> selections, boolean withChunks, RequestBudget budget) {
+    return ShardSeriesMerge.open(
         shards, new SelectSeries(selections, Querier.SERIES_MAX, withChunks), only, budget);
   }
 

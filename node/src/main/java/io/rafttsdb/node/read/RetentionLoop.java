@@ -3,7 +3,7 @@ package io.rafttsdb.node.read;
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
-import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardMap;

@@ -4,7 +4,7 @@ import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadyShards;
-import io.rafttsdb.node.http.PeerAddress;
+import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.StoreUnavailable;

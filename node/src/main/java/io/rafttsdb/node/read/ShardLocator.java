@@ -2,9 +2,9 @@ package io.rafttsdb.node.read;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.api.ApiError;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;

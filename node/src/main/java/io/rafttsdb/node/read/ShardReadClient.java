@@ -3,11 +3,11 @@ package io.rafttsdb.node.read;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.admission.ScopedBudget;
-import io.rafttsdb.node.http.PeerAddress;
-import io.rafttsdb.node.http.PeerStream;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerStream;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.model.BudgetScope;
 import java.io.ByteArrayOutputStream;

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.file.Rule;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;

@@ -2,9 +2,14 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.ApiError;
-import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.rules.RuleStore.StoredGroup;
-import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.rules.notify.Notifier;
+import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.rules.state.GroupKey;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.SlotPlan;
+import io.rafttsdb.node.rules.state.SlotStore.Slot;
+import io.rafttsdb.node.rules.state.StoredAlerts;
+import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import java.util.List;
 import java.util.Map;

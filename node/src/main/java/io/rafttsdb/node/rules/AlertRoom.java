@@ -1,5 +1,8 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.rules.file.Rule;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.Alert;
 import java.util.List;
 
 /**

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.Alert;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,9 +2,14 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
-import io.rafttsdb.node.rules.Carryover.Gap;
-import io.rafttsdb.node.rules.RuleStore.StoredGroup;
-import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.rules.state.Carryover;
+import io.rafttsdb.node.rules.state.Carryover.Gap;
+import io.rafttsdb.node.rules.state.GroupKey;
+import io.rafttsdb.node.rules.state.RefusedResults;
+import io.rafttsdb.node.rules.state.RuleStatus;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.SlotPlan;
+import io.rafttsdb.node.rules.state.SlotStore.Slot;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import java.time.Duration;
 import java.util.Comparator;
@@ -123,7 +128,7 @@ final class GapFiller {
     if (!evaluation.lacksStorage()) {
       waitingSinceNanos = null;
     }
-    Refusals refusals = context.state().write(evaluation.recorded());
+    RefusedResults refusals = context.state().write(evaluation.recorded());
     context.state().filled(due.group, slotMs);
     context.counters().slot(rules);
     rules.stream()

@@ -3,11 +3,23 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.admission.MemoryRefused;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
-import io.rafttsdb.node.rules.Carryover.Gap;
-import io.rafttsdb.node.rules.RuleStore.StoredGroup;
-import io.rafttsdb.node.rules.SlotStore.Done;
-import io.rafttsdb.node.rules.SlotStore.Evaluated;
-import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.rules.notify.Notifier;
+import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.rules.state.Carryover;
+import io.rafttsdb.node.rules.state.Carryover.Gap;
+import io.rafttsdb.node.rules.state.EntrySize;
+import io.rafttsdb.node.rules.state.GroupKey;
+import io.rafttsdb.node.rules.state.GroupStatus;
+import io.rafttsdb.node.rules.state.RefusedResults;
+import io.rafttsdb.node.rules.state.RuleStatus;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.state.ShardedSamples;
+import io.rafttsdb.node.rules.state.SlotPlan;
+import io.rafttsdb.node.rules.state.SlotStore;
+import io.rafttsdb.node.rules.state.SlotStore.Done;
+import io.rafttsdb.node.rules.state.SlotStore.Evaluated;
+import io.rafttsdb.node.rules.state.SlotStore.Slot;
+import io.rafttsdb.node.rules.state.StoredAlerts;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.storage.model.Labels;
 import java.time.Duration;
@@ -502,7 +514,7 @@ final class GroupEvaluator {
         return;
       }
       SlotStore.Finished finished = state.finishSamples(key, done, evaluated);
-      Refusals refusals = finished.refusals();
+      RefusedResults refusals = finished.refusals();
       context.counters().resultsRefused.add(refusals.samples());
       // Samples that still wait would look refused.
       List<RuleStatus> rules =

@@ -1,7 +1,11 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.ConfigError;
-import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.file.RuleChange;
+import io.rafttsdb.node.rules.file.RuleFiles;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.RuleStore;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import java.io.IOException;

@@ -7,6 +7,11 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.RuleQueries;
+import io.rafttsdb.node.rules.notify.Notifier;
+import io.rafttsdb.node.rules.state.RuleCounters;
+import io.rafttsdb.node.rules.state.RuleStore;
+import io.rafttsdb.node.rules.state.SampleOutbox;
+import io.rafttsdb.node.rules.state.SlotStore;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ShardTable;
@@ -36,7 +41,7 @@ public final class Rules implements MetricSource, AutoCloseable {
    *
    * @param engine parses selectors and expressions in requests
    * @param reachable names of the other members that respond
-   * @param places rule files, as for {@link RuleFiles#read}
+   * @param places rule files, as for {@code RuleFiles.read}
    * @param ownUrl this node's URL, for links in alerts
    * @param access credentials for the Alertmanagers
    * @param tracker records the groups that are being evaluated

@@ -1,7 +1,9 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.rules.Carryover.Gap;
-import io.rafttsdb.node.rules.SlotPlan.Next;
+import io.rafttsdb.node.rules.state.Carryover.Gap;
+import io.rafttsdb.node.rules.state.GroupStatus;
+import io.rafttsdb.node.rules.state.SlotPlan;
+import io.rafttsdb.node.rules.state.SlotPlan.Next;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,8 +6,8 @@ import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
@@ -89,7 +89,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   }
 
   /** As applied on this node; without shards while it has no replica. */
-  public Routes routes() {
+  public SeriesRoutes routes() {
     return table.current().routes();
   }
 

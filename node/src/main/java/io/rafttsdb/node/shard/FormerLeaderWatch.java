@@ -1,9 +1,9 @@
 package io.rafttsdb.node.shard;
 
-import io.rafttsdb.node.http.PeerAddress;
-import io.rafttsdb.node.http.PeerReply;
-import io.rafttsdb.node.http.PeerRequest;
-import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Future;

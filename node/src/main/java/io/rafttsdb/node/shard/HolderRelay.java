@@ -1,9 +1,9 @@
 package io.rafttsdb.node.shard;
 
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerAddress;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.raft.Member;
 import java.io.IOException;
 import java.net.http.HttpResponse;

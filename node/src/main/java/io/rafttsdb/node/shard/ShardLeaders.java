@@ -1,11 +1,11 @@
 package io.rafttsdb.node.shard;
 
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerAddress;
-import io.rafttsdb.node.http.PeerReply;
-import io.rafttsdb.node.http.PeerRequest;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.Member;

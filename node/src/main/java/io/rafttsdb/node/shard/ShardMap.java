@@ -29,7 +29,7 @@ public final class ShardMap {
   private final LeaderHints hints;
   private final long revision;
   private final @Nullable Placement stored;
-  private final Routes routes;
+  private final SeriesRoutes routes;
 
   /** Takes one replica of each shard of the bootstrap. */
   public ShardMap(List<ShardReplica> replicas) {
@@ -45,7 +45,7 @@ public final class ShardMap {
     KeyValue table = appliedTable(replicas);
     this.revision = table == null ? KeyValue.ABSENT : table.revision();
     this.stored = table == null ? null : PlacementFormat.read(table);
-    this.routes = stored == null ? Routes.initial(initialShards) : Routes.of(stored);
+    this.routes = stored == null ? SeriesRoutes.initial(initialShards) : SeriesRoutes.of(stored);
   }
 
   private static @Nullable KeyValue appliedTable(List<ShardReplica> replicas) {
@@ -78,7 +78,7 @@ public final class ShardMap {
     return routes.shards().size();
   }
 
-  public Routes routes() {
+  public SeriesRoutes routes() {
     return routes;
   }
 

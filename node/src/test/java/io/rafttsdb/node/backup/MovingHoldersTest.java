@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.DataDirectory;
-import io.rafttsdb.node.cluster.PeerClient;
-import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.PlacementFormat;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
@@ -117,7 +117,7 @@ final class MovingHoldersTest {
         };
     ShardImport work =
         new ShardImport(peers, commands, stager, OptionalLong::empty, InstantSource.system());
-    LocalShard shard = shardOn(importer);
+    HeldShard shard = shardOn(importer);
     Ulid source = BackupDescription.read(backup).blocks().getFirst().ulid();
     BlockLabels labels = BlockLabels.of(Map.of(), Map.of("origin", "imported"));
     FutureTask<Imports.Done> importing =
@@ -224,7 +224,7 @@ final class MovingHoldersTest {
   /** What an import leaves if the voter with the second copy moves away just before the commit. */
   private static Ulid commitWithoutCopies(int node, Path source, BlockLabels labels)
       throws Exception {
-    LocalShard shard = shardOn(node);
+    HeldShard shard = shardOn(node);
     try (BlockImport begun =
         ShardFiles.beginImport(
             source, labels, List.of(shard.replica().files()), List.of(shard.piece()))) {
@@ -244,8 +244,8 @@ final class MovingHoldersTest {
         .result();
   }
 
-  private static LocalShard shardOn(int node) {
-    return LocalShard.of(nodes.shards(node), SHARD).orElseThrow();
+  private static HeldShard shardOn(int node) {
+    return HeldShard.of(nodes.shards(node), SHARD).orElseThrow();
   }
 
   private static ShardTable tableOf(int node) {

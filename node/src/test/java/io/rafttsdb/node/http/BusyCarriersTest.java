@@ -38,7 +38,7 @@ final class BusyCarriersTest {
   @Test
   void computationsWithATimeSliceLetOtherRequestsRun() throws Exception {
     try (HttpServer server = start()) {
-      compute(4 * CARRIERS, () -> new TimeSlice()::yieldIfDue);
+      compute(4 * CARRIERS, () -> new CpuTurn()::yieldIfDue);
       assertThat(status(server, "/other")).isEqualTo(200);
     }
   }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.shard.Placement;
-import io.rafttsdb.node.shard.Routes;
 import io.rafttsdb.node.shard.ScaleGoal;
+import io.rafttsdb.node.shard.SeriesRoutes;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.ShardRouting;
@@ -50,8 +50,9 @@ class RequestSplitterTest {
   @Test
   void shardNumbersMayHaveGapsAndUseAllEightBits() throws MalformedMessage {
     ShardRow only = new ShardRow(255, Piece.WHOLE, List.of(), List.of(), "");
-    Routes routes =
-        Routes.of(new Placement(new UUID(1, 2), 1, 3, 256, List.of(only), null, ScaleGoal.NONE));
+    SeriesRoutes routes =
+        SeriesRoutes.of(
+            new Placement(new UUID(1, 2), 1, 3, 256, List.of(only), null, ScaleGoal.NONE));
     byte[] message =
         new RawRequest().field(RawRequest.SERIES, UP).field(RawRequest.SERIES, TWICE).bytes();
     List<ShardMessage> parts =
@@ -174,7 +175,8 @@ class RequestSplitterTest {
           .as("%s", sent)
           .isEqualTo(ShardRouting.shardOf(set.build(), SHARDS));
       byte[] labels = RawRequest.labels(sent.toArray(String[]::new));
-      straight += RawLabels.shardOf(labels, 0, labels.length, Routes.initial(SHARDS)) >= 0 ? 1 : 0;
+      straight +=
+          RawLabels.shardOf(labels, 0, labels.length, SeriesRoutes.initial(SHARDS)) >= 0 ? 1 : 0;
     }
     assertThat(straight).isBetween(300, 1700);
   }

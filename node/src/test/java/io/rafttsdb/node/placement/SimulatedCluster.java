@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  * Drives the real planner and group steps in a random order, and checks the rules of a move at
  * each.
  */
-final class SimulatedCluster {
+public final class SimulatedCluster {
   static final long ROOM = 1000;
 
   final List<String> members = new ArrayList<>();
@@ -80,12 +80,12 @@ final class SimulatedCluster {
     }
   }
 
-  SimulatedCluster(long seed, int nodes, int shards, int replicas) {
+  public SimulatedCluster(long seed, int nodes, int shards, int replicas) {
     this(seed, nodes, shards, replicas, nodes);
   }
 
   /** Each shard starts on {@code copies} consecutive nodes. */
-  SimulatedCluster(long seed, int nodes, int shards, int replicas, int copies) {
+  public SimulatedCluster(long seed, int nodes, int shards, int replicas, int copies) {
     random = new Random(seed);
     IntStream.range(0, nodes).forEach(node -> members.add(id(node)));
     List<ShardRow> rows =
@@ -144,7 +144,7 @@ final class SimulatedCluster {
     table = next;
   }
 
-  Survey survey() {
+  public Survey survey() {
     Map<String, NodeReport> reports = new TreeMap<>();
     members.stream()
         .filter(node -> !down.contains(node))

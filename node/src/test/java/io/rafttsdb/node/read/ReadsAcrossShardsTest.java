@@ -368,8 +368,8 @@ final class ReadsAcrossShardsTest {
   void noReadFailsOrMissesAWriteDuringASplit(int shards) throws Exception {
     ShardSet pastItsBarrier = nodes.openRead(LOCAL, LINEARIZABLE, LIMIT.multipliedBy(5));
     ShardSet lookup = nodes.openRead(LOCAL, LINEARIZABLE, LIMIT.multipliedBy(5));
-    try (SeriesMerge stream =
-        SeriesMerge.open(lookup, ServedShard.SELECT, null, RequestBudget.UNLIMITED)) {
+    try (ShardSeriesMerge stream =
+        ShardSeriesMerge.open(lookup, ServedShard.SELECT, null, RequestBudget.UNLIMITED)) {
       splitUnderLoad(shards);
 
       AtomicInteger samples = new AtomicInteger();

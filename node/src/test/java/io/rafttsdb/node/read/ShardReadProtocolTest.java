@@ -12,11 +12,11 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerName;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
@@ -132,7 +132,7 @@ final class ShardReadProtocolTest {
 
   private int streamedSeries(PeerAddress node, RequestBudget budget) throws IOException {
     AtomicInteger count = new AtomicInteger();
-    try (SeriesMerge merge = SeriesMerge.open(only(node), SELECT, null, budget)) {
+    try (ShardSeriesMerge merge = ShardSeriesMerge.open(only(node), SELECT, null, budget)) {
       merge.forEach((_, _) -> count.incrementAndGet());
     }
     return count.get();

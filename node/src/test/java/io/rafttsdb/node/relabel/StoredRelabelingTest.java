@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.backup.BackupState;
-import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.config.SettingsRequest;
-import io.rafttsdb.node.config.SettingsTable;
+import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.node.settings.SettingsRequest;
+import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
 import java.util.List;

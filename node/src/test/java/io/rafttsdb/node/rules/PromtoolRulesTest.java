@@ -6,8 +6,12 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.template.AlertExample;
-import io.rafttsdb.node.template.Template;
+import io.rafttsdb.node.rules.file.Rule;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.file.RuleFiles;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.template.AlertExample;
+import io.rafttsdb.node.rules.template.Template;
 import io.rafttsdb.testing.Slow;
 import java.io.File;
 import java.io.IOException;

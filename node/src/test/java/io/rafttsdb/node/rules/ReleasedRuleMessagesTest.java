@@ -5,6 +5,11 @@ import static io.rafttsdb.node.ReleasedMessages.assertWritten;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.rules.state.Carryover;
+import io.rafttsdb.node.rules.state.GroupStatus;
+import io.rafttsdb.node.rules.state.RuleStatus;
+import io.rafttsdb.node.rules.state.StoredAlerts;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
 import io.rafttsdb.node.RecordingAlertmanager.Sent;
+import io.rafttsdb.node.rules.state.GroupKey;
+import io.rafttsdb.node.rules.state.SlotPlan;
 import io.rafttsdb.testing.Nightly;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;

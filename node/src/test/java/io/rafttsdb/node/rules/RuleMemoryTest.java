@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.http.PeerTransport;
-import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.RuleStore;
+import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.ClusterStore.Proposal;
 import io.rafttsdb.node.shard.ClusterStore.Proposer;

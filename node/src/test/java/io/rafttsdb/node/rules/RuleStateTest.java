@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.rules.state.GroupStatus;
+import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.KeyValue;
 import java.lang.ref.WeakReference;

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.rules.state.GroupKey;
+import io.rafttsdb.node.rules.state.SlotPlan;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
+import io.rafttsdb.node.rules.state.GroupKey;
+import io.rafttsdb.node.rules.state.GroupStatus;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;

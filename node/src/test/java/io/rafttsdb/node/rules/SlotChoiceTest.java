@@ -2,7 +2,12 @@ package io.rafttsdb.node.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.rules.Carryover.Gap;
+import io.rafttsdb.node.rules.file.Rule;
+import io.rafttsdb.node.rules.state.Carryover;
+import io.rafttsdb.node.rules.state.Carryover.Gap;
+import io.rafttsdb.node.rules.state.GroupKey;
+import io.rafttsdb.node.rules.state.GroupStatus;
+import io.rafttsdb.node.rules.state.SlotPlan;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.relabel.RelabelRules;
+import io.rafttsdb.node.rules.file.RuleFile;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.node.cluster.ShardPeers;
+import io.rafttsdb.node.cluster.messages.ShardPeers;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.query.AdminRequests;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.CheckedShard;

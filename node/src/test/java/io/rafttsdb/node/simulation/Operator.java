@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.ingest.WritePath.Decoded;
+import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.simulation.Ledger.Place;
 import io.rafttsdb.node.simulation.Request.Sample;
 import io.rafttsdb.raft.duty.UlidSource;

@@ -4,9 +4,9 @@ import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.promql.value.PushedRow;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
-import io.rafttsdb.promql.value.ShardRow;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
@@ -24,8 +24,8 @@ final class ColumnReceiver {
   final PushedColumns pushed;
   private final ColumnTrace trace;
   private final List<SeriesView> withSamples;
-  private final List<ShardRow> rows = new ArrayList<>();
-  private final List<ShardRow> outcomes = new ArrayList<>();
+  private final List<PushedRow> rows = new ArrayList<>();
+  private final List<PushedRow> outcomes = new ArrayList<>();
   private int next; // of the rows
 
   ColumnReceiver(PushedColumns pushed, List<SeriesView> withSamples) {
@@ -34,7 +34,7 @@ final class ColumnReceiver {
     this.withSamples = withSamples;
   }
 
-  void add(ShardRow row) {
+  void add(PushedRow row) {
     (afterPosition(row).count() >= ColumnSender.COMPUTED ? outcomes : rows).add(row);
   }
 
@@ -51,8 +51,8 @@ final class ColumnReceiver {
   /** Call it at most once. */
   void emit(Evaluator evaluator, SeriesSink sink) {
     outcomes.forEach(row -> adopt(afterPosition(row), evaluator));
-    outcomes.forEach(ShardRow::release);
-    rows.sort(evaluator.budget.counting(Comparator.comparing(ShardRow::labels)));
+    outcomes.forEach(PushedRow::release);
+    rows.sort(evaluator.budget.counting(Comparator.comparing(PushedRow::labels)));
     Kept kept = new Kept(evaluator.budget);
     ColumnBuilder builder = new ColumnBuilder(pushed.grid(), kept);
     SeriesSink target = pushed.mayCollide() ? refusingRepeats(sink, kept) : sink;
@@ -73,7 +73,7 @@ final class ColumnReceiver {
   }
 
   private void emitRow(Evaluator evaluator, ColumnBuilder builder, SeriesSink sink) {
-    ShardRow row = rows.get(next++);
+    PushedRow row = rows.get(next++);
     PushCodec.Reader in = afterPosition(row);
     int kind = in.count();
     if (kind != ColumnSender.NO_VALUES) {
@@ -105,7 +105,7 @@ final class ColumnReceiver {
     };
   }
 
-  private static PushCodec.Reader afterPosition(ShardRow row) {
+  private static PushCodec.Reader afterPosition(PushedRow row) {
     PushCodec.Reader in = new PushCodec.Reader(row.bytes());
     int _ = in.count();
     return in;

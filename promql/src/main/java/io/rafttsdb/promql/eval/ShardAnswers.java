@@ -9,8 +9,8 @@ import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Costs;
 import io.rafttsdb.promql.value.PushDownDeclined;
+import io.rafttsdb.promql.value.PushedRow;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
-import io.rafttsdb.promql.value.ShardRow;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SeriesView;
@@ -75,7 +75,7 @@ public final class ShardAnswers {
    */
   public ShardAnswers withRows(
       PushPlan plan,
-      List<ShardRow> rows,
+      List<PushedRow> rows,
       long replacedCount,
       List<List<SeriesView>> series,
       Budget budget) {
@@ -85,7 +85,7 @@ public final class ShardAnswers {
     // Not through the budget, which at the end tells the size of the result.
     RequestBudget request = budget.request();
     request.charge(2L * BudgetScope.SLOT_BYTES * rows.size());
-    for (ShardRow row : rows) {
+    for (PushedRow row : rows) {
       budget.work(1);
       receivers
           .computeIfAbsent(

@@ -113,6 +113,6 @@ public final class OverTime {
    */
   public static double quantile(double q, double[] values) {
     Arrays.sort(values);
-    return SortedValues.quantile(q, values, values.length);
+    return SortedWindow.quantile(q, values, values.length);
   }
 }

@@ -59,7 +59,7 @@ public final class Window {
   private int endDrop;
   private int compared;
 
-  private @Nullable SortedValues sorted; // of the first samples; null until it is asked for
+  private @Nullable SortedWindow sorted; // of the first samples; null until it is asked for
 
   @SuppressWarnings("NullAway.Init") // set by reset, which precedes every slide
   private SampleCursor cursor;
@@ -471,9 +471,9 @@ public final class Window {
   }
 
   /** The values in order, until the next slide. */
-  SortedValues sorted() {
+  SortedWindow sorted() {
     if (sorted == null) {
-      sorted = new SortedValues();
+      sorted = new SortedWindow();
     }
     sorted.extend(values, from, to);
     return sorted;

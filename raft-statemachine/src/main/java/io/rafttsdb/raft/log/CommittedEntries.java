@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommittedEntries implements AutoCloseable {
   private final Deque<SegmentFile> segments = new ArrayDeque<>();
-  private final Map<SegmentFile, SegmentReader> opened = new HashMap<>();
+  private final Map<SegmentFile, LogSegmentReader> opened = new HashMap<>();
   private final long lastIndex;
   private final int entryBytesMax;
   private long nextIndex;
@@ -54,10 +54,10 @@ public final class CommittedEntries implements AutoCloseable {
     }
   }
 
-  private SegmentReader reader(SegmentFile file) throws IOException {
-    SegmentReader reader = opened.get(file);
+  private LogSegmentReader reader(SegmentFile file) throws IOException {
+    LogSegmentReader reader = opened.get(file);
     if (reader == null) {
-      reader = new SegmentReader(file, entryBytesMax);
+      reader = new LogSegmentReader(file, entryBytesMax);
       opened.put(file, reader);
     }
     return reader;
@@ -95,7 +95,7 @@ public final class CommittedEntries implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (SegmentReader each : opened.values()) {
+    for (LogSegmentReader each : opened.values()) {
       each.close();
     }
   }

@@ -259,7 +259,7 @@ public final class LogCheck {
 
   /** Index of the segment's last entry, once it is repaired. */
   private long checkSegment(SegmentFile segment, boolean isLast) throws IOException, DamagedLog {
-    try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
+    try (LogSegmentReader reader = new LogSegmentReader(segment, entryBytesMax)) {
       for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {
         note(entry);
       }
@@ -297,7 +297,7 @@ public final class LogCheck {
   }
 
   /** The mark lags, so entries after the damage may be acknowledged although it is below them. */
-  private boolean goesBeyondSnapshot(SegmentReader damaged) throws IOException {
+  private boolean goesBeyondSnapshot(LogSegmentReader damaged) throws IOException {
     LogEntryProto entry = damaged.nextAfterAnyDamage();
     while (entry != null && entry.getIndex() <= snapshotIndex) {
       entry = damaged.nextAfterAnyDamage();

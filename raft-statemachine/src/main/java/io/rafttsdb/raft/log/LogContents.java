@@ -52,7 +52,7 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
       Flaw gap = new Flaw(segment.path(), 0, lastIndex + 1);
       return new LogContents(lastIndex, lastTerm, gap);
     }
-    try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
+    try (LogSegmentReader reader = new LogSegmentReader(segment, entryBytesMax)) {
       long index = lastIndex;
       long term = lastTerm;
       for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {

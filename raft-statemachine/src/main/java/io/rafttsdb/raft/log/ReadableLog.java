@@ -61,7 +61,7 @@ public final class ReadableLog {
       if (!segment.isOpen() && segment.endIndex() <= visited) {
         continue;
       }
-      try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
+      try (LogSegmentReader reader = new LogSegmentReader(segment, entryBytesMax)) {
         for (LogEntryProto entry = reader.nextAfterAnyDamage();
             entry != null;
             entry = reader.nextAfterAnyDamage()) {

@@ -1,0 +1,126 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.cli.backup.BackupChoice.Chosen;
+import io.rafttsdb.cli.backup.RetentionCheck.Span;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.backup.BackupCatalog;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupBlock;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Compares a backup's blocks with its description, on the machine that a restore reads them on. */
+final class BackupCheck {
+
+  private final ClusterOptions cluster;
+  private final Chosen chosen;
+  private final Path directory;
+  private boolean isAnyUnverified;
+  private boolean asksNode;
+
+  BackupCheck(ClusterOptions cluster, Chosen chosen) {
+    this.cluster = cluster;
+    this.chosen = chosen;
+    this.directory = chosen.directory();
+  }
+
+  /** Reads every block, prints those that are missing or damaged, and returns the others. */
+  List<BackupBlock> intactBlocks() throws IOException, InterruptedException {
+    List<BackupBlock> all = chosen.backup().description().blocks();
+    boolean isHere = BackupChoice.lookHere(directory) instanceof BackupCatalog.One;
+    asksNode = !isHere || isCompleteOnNode();
+    List<BackupBlock> intact = new ArrayList<>();
+    long bytes = all.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)) {
+      for (BackupBlock block : all) {
+        progress.step("verifying " + block.ulid());
+        String range =
+            ", with samples from "
+                + Instant.ofEpochMilli(block.minMs())
+                + " to "
+                + Instant.ofEpochMilli(block.endMs());
+        if (chosen.backup().missing().contains(block.ulid())) {
+          progress.say("block " + block.ulid() + " is missing or truncated" + range);
+        } else {
+          (asksNode ? damageOnNode(block, isHere) : block.damageIn(directory))
+              .ifPresentOrElse(
+                  why -> progress.say("block " + block.ulid() + " is damaged" + range + ": " + why),
+                  () -> intact.add(block));
+        }
+        progress.add(block.facts().sizeBytes());
+      }
+    }
+    if (isHere) {
+      DirectoryImport.strays(directory, chosen.backup().description())
+          .forEach(stray -> cluster.say(DirectoryImport.skipped(stray)));
+    }
+    if (isAnyUnverified) {
+      cluster.say(
+          "warning: the node's release can't verify the backup. To have it verified, run this"
+              + " command on the machine that has it");
+    }
+    return intact;
+  }
+
+  /** The {@link #intactBlocks} with their sizes in the cluster's encoding, where that matters. */
+  List<Span> spans(List<BackupBlock> blocks, RetentionCheck retention)
+      throws IOException, InterruptedException {
+    List<Span> spans = new ArrayList<>();
+    blocks.forEach(
+        each -> spans.add(new Span(each.minMs(), each.endMs(), each.facts().sizeBytes())));
+    if (!retention.needsConvertedSizes(spans)) {
+      return spans;
+    }
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BLOCKS, blocks.size())) {
+      progress.step("measuring converted sizes");
+      for (int i = 0; i < blocks.size(); i++) {
+        if (blocks.get(i).encoding() != retention.encoding()) {
+          spans.set(i, spans.get(i).withSize(convertedSize(blocks.get(i), retention)));
+        }
+        progress.add(1);
+      }
+    }
+    return spans;
+  }
+
+  private long convertedSize(BackupBlock block, RetentionCheck retention)
+      throws IOException, InterruptedException {
+    if (!asksNode) {
+      return retention.convertedSize(directory.resolve(block.ulid().toString()));
+    }
+    Request request = request().with("block", block.ulid()).with("encoding", retention.encoding());
+    return request.within(BlockUploader.IMPORT_LIMIT).data().number("sizeBytes");
+  }
+
+  /** The node then reads its own files, which may be another copy under the same path. */
+  private boolean isCompleteOnNode() throws InterruptedException {
+    try {
+      return BackupCatalog.from(request().data()) instanceof BackupCatalog.One there
+          && there.missing().isEmpty()
+          && there.description().shards().equals(chosen.backup().description().shards());
+    } catch (IOException e) {
+      return false; // it can't read the directory, so the blocks are uploaded
+    }
+  }
+
+  private Optional<String> damageOnNode(BackupBlock block, boolean isHere)
+      throws IOException, InterruptedException {
+    JsonObject answer =
+        request().with("block", block.ulid()).within(BlockUploader.IMPORT_LIMIT).data();
+    if (answer.has("damage")) {
+      return Optional.of(answer.text("damage")).filter(why -> !why.isEmpty());
+    }
+    isAnyUnverified |= !isHere;
+    return isHere ? block.damageIn(directory) : Optional.empty();
+  }
+
+  private Request request() {
+    return cluster.request("GET", RestoreCommand.RESTORE).with("dir", directory);
+  }
+}

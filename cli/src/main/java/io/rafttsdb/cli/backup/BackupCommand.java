@@ -1,0 +1,324 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.ShutdownHook;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.client.NodeStatus;
+import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.node.backup.BackupCopies;
+import io.rafttsdb.node.backup.BackupCopies.Turn;
+import io.rafttsdb.node.backup.PiecewiseStream;
+import io.rafttsdb.node.cluster.messages.MembersReport;
+import io.rafttsdb.node.config.BackupEncoding;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code raft-tsdb backup}, with {@code snapshot} as a nested class. */
+@Command(
+    name = "backup",
+    description = {
+      "Copies a backup of the cluster to this machine. A node, if possible one that"
+          + " leads no shard, makes the backup and deletes it afterwards. Blocks that the"
+          + " newest backup in the directory already has are linked instead of copied, and"
+          + " everything is verified. Needs a user with the role admin or, in a cluster without"
+          + " users, nodes with backup.api = true (backups only) or"
+          + " admin-api = true (--web.enable-admin-api)."
+    },
+    footer = "  raft-tsdb backup --to /backup --keep 14 --url http://b1:9090")
+public final class BackupCommand implements Callable<Integer> {
+
+  private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";
+
+  /** A large Head takes long, since it is written at the background I/O rate. */
+  private static final Duration SNAPSHOT_LIMIT = Duration.ofHours(1);
+
+  @Option(
+      names = "--to",
+      required = true,
+      paramLabel = "DIR",
+      description = "Directory for the backups; it must exist.")
+  private Path to;
+
+  @Option(
+      names = "--keep",
+      paramLabel = "NUMBER",
+      description = "Keep only this many complete backups of this cluster (default: all).")
+  private int keep = Integer.MAX_VALUE;
+
+  @Option(
+      names = "--keep-for",
+      paramLabel = "DURATION",
+      description = "Delete backups older than this, except the newest (default: keep all).")
+  private @Nullable Duration keepFor;
+
+  @Option(
+      names = "--encoding",
+      paramLabel = "NAME",
+      description =
+          "prometheus (default) converts dense blocks on this machine, so that Prometheus can open"
+              + " the backup; stored keeps them dense, which is several times smaller.")
+  private BackupEncoding encoding = BackupEncoding.PROMETHEUS;
+
+  @Mixin private ClusterOptions cluster;
+
+  private final InstantSource clock = InstantSource.system();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (keep < 1) {
+      throw cluster.usage("--keep: expected 1 or more backups, got " + keep);
+    }
+    if (!Files.isDirectory(to)) {
+      throw cluster.usage(
+          "--to: expected an existing directory, got " + to + ". Is its volume mounted?");
+    }
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, 0)) {
+      new BackupPull(progress).run();
+      return ExitCode.OK;
+    }
+  }
+
+  /** Has a node make a backup on its own disk, and returns its answer. */
+  static JsonObject snapshot(
+      ClusterOptions cluster, URI node, boolean skipHead, boolean isTemporary)
+      throws IOException, InterruptedException {
+    Request request = cluster.request("POST", SNAPSHOT).to(node).with("skip_head", skipHead);
+    return request.with("temporary", isTemporary).within(SNAPSHOT_LIMIT).data();
+  }
+
+  /** Has a node make a backup, copies the blocks missing here, then deletes it on the node. */
+  private final class BackupPull {
+
+    private static final String FILE = "/api/v1/admin/tsdb/snapshot/file";
+    private static final Duration STATUS_LIMIT = Duration.ofSeconds(5);
+
+    /**
+     * A claim on the directory expires after this long without activity; nodes use the same value.
+     */
+    private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
+
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final int TRIES = 4;
+    private static final Duration KEEP_ALIVE_PERIOD = Duration.ofMinutes(10);
+
+    private final Progress progress;
+    private final BackupCopies copies =
+        new BackupCopies(to, _ -> keepAlive(), SILENCE_MAX, clock, System::nanoTime);
+    private @Nullable Remote copying;
+    private long keptAliveNanos = System.nanoTime();
+
+    BackupPull(Progress progress) {
+      this.progress = progress;
+    }
+
+    /** Copies one backup, then prunes old ones. */
+    void run() throws IOException, InterruptedException {
+      MembersReport members = cluster.members();
+      URI node = choose(members);
+      try (Turn turn = claim(members.clusterId())) {
+        progress.step("creating the backup on a node");
+        String name = snapshot(cluster, node, false, true).text("name");
+        // Ctrl-C must not leave a backup behind to fill the node's disk.
+        try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
+            HttpClient client = cluster.client()) {
+          Path made = copy(turn, new Remote(client, node, name));
+          progress.say(made.toString());
+          progress.note(Humanize.bytes(turn.copiedBytes()) + " of new data copied");
+        } finally {
+          delete(node, name);
+        }
+      }
+      copies.prune(members.clusterId(), keep, keepFor);
+    }
+
+    /** The node deletes a backup that nobody reads, and converting a large block can take hours. */
+    private void keepAlive() {
+      if (copying == null || System.nanoTime() - keptAliveNanos < KEEP_ALIVE_PERIOD.toNanos()) {
+        return;
+      }
+      keptAliveNanos = System.nanoTime();
+      try {
+        var _ = copying.piece(BackupDirectory.DESCRIPTION, Long.MAX_VALUE);
+      } catch (IOException e) {
+        progress.note("warning: " + copying.node + " " + CommandErrors.text(e));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    private Path copy(Turn turn, Remote remote) throws IOException {
+      copying = remote;
+      try (InputStream description = remote.open(BackupDirectory.DESCRIPTION)) {
+        return turn.copy(description.readAllBytes(), remote, encoding);
+      }
+    }
+
+    /**
+     * Prefers a ready node with free disk that leads no shard, then one that leads, then the node
+     * of {@code --url}.
+     */
+    private URI choose(MembersReport members) throws IOException, InterruptedException {
+      URI found = cluster.url();
+      try (RaftTsdbClient client = cluster.connect()) {
+        for (MembersReport.Line line : members.members()) {
+          URI node = cluster.member(line.member().httpAddress());
+          try {
+            NodeStatus status = client.admin().status(node, STATUS_LIMIT);
+            boolean leads =
+                status.shards().stream().anyMatch(shard -> shard.role().equals("leader"));
+            if (status.ready() && status.disk().equals("room")) {
+              found = node;
+              if (!leads) {
+                break;
+              }
+            }
+          } catch (IOException e) {
+            progress.note(line.member().name() + " is skipped: " + CommandErrors.text(e));
+          }
+        }
+      }
+      return found;
+    }
+
+    /** Waits until another writer to the directory has finished or its claim has expired. */
+    private Turn claim(String clusterId) throws IOException, InterruptedException {
+      boolean isReported = false;
+      while (true) {
+        Optional<Turn> turn = copies.claim(clusterId);
+        if (turn.isPresent()) {
+          return turn.get();
+        }
+        if (!isReported) {
+          progress.note(
+              "another backup is being copied to "
+                  + to
+                  + ": waiting until it is done, or has been inactive for "
+                  + SILENCE_MAX.toMinutes()
+                  + " minutes");
+          isReported = true;
+        }
+        Pause.of(PAUSE);
+      }
+    }
+
+    private void giveUp(Turn turn, URI node, String name) {
+      try {
+        turn.close();
+      } catch (IOException e) {
+        progress.note(
+            "failed to clean up the incomplete backup in " + to + ": " + CommandErrors.text(e));
+      }
+      try {
+        delete(node, name);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    private void delete(URI node, String name) throws InterruptedException {
+      try {
+        var _ = cluster.request("DELETE", SNAPSHOT).to(node).with("name", name).data();
+      } catch (IOException e) {
+        progress.note(
+            "failed to delete the temporary backup "
+                + name
+                + " on "
+                + node
+                + ": "
+                + CommandErrors.text(e));
+      }
+    }
+
+    private final class Remote implements BackupSource {
+
+      private final HttpClient client;
+      private final URI node;
+      private final String name;
+      private final Map<String, Long> sizes = new TreeMap<>();
+
+      Remote(HttpClient client, URI node, String name) throws IOException, InterruptedException {
+        this.client = client;
+        this.node = node;
+        this.name = name;
+        JsonObject files =
+            cluster.request("GET", SNAPSHOT).to(node).with("name", name).data().object("files");
+        for (String file : files.texts().keySet()) {
+          sizes.put(file, files.number(file));
+        }
+      }
+
+      @Override
+      public Map<String, Long> files(Ulid block) {
+        progress.step("block " + block);
+        String prefix = block + "/";
+        Map<String, Long> found = new TreeMap<>();
+        sizes.forEach((file, size) -> {
+          if (file.startsWith(prefix)) {
+            found.put(file.substring(prefix.length()), size);
+          }
+        });
+        return found;
+      }
+
+      @Override
+      public InputStream open(Ulid block, String file) throws IOException {
+        return open(block + "/" + file);
+      }
+
+      InputStream open(String file) throws IOException {
+        Long size = sizes.get(file);
+        if (size == null) {
+          throw new IOException(node + " has no " + file + " in backup " + name);
+        }
+        return new PiecewiseStream(
+            file + " on " + node,
+            size,
+            offset -> {
+              byte[] piece = piece(file, offset);
+              progress.add(piece.length);
+              return piece;
+            });
+      }
+
+      private byte[] piece(String file, long offset) throws IOException, InterruptedException {
+        Request request = cluster.request("GET", FILE).to(node).with("name", name);
+        request.with("file", file).with("offset", offset);
+        for (int tries = 1; ; tries++) {
+          try {
+            return request.bytes(client);
+          } catch (ClusterOptions.Refused e) {
+            throw e;
+          } catch (IOException e) {
+            if (tries == TRIES) {
+              throw e;
+            }
+            Pause.of(PAUSE);
+          }
+        }
+      }
+    }
+  }
+}

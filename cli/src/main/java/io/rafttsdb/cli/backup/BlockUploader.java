@@ -1,0 +1,198 @@
+package io.rafttsdb.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.model.Sha256;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Uploads local blocks to a node, resuming partial uploads, and has the cluster import them. */
+public record BlockUploader(ClusterOptions cluster, Progress progress) {
+
+  private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
+  static final String IMPORT = "/api/v1/admin/tsdb/import";
+
+  /** Replicating a large block to a majority can take hours. */
+  static final Duration IMPORT_LIMIT = Duration.ofDays(1);
+
+  private static final int PIECE_BYTES = 8 << 20;
+
+  /** The files of a block; other programs put their own files in the same directory. */
+  private static final Pattern FILE =
+      Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
+
+  /** A block's result as one word, and its samples that lost to other values in the cluster. */
+  record Outcome(String result, long conflicts) {}
+
+  /** Whether the cluster is sure to have all samples of a block, without seeing it. */
+  boolean isKnown(Path block, BlockLabels labels) throws IOException, InterruptedException {
+    Ulid id = ShardFiles.importId(block, labels);
+    return cluster.request("GET", UPLOAD).with("block", id).data().bool("known");
+  }
+
+  /** Names an upload. Two backups may have different files under one ULID. */
+  private record Upload(Ulid block, Ulid content) {
+
+    static Upload of(Ulid name, Path block) throws IOException {
+      MessageDigest digest = Sha256.newDigest();
+      for (Path file : files(block)) {
+        digest.update((nameIn(block, file) + " " + Files.size(file) + "\n").getBytes(UTF_8));
+        try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
+          long _ = in.transferTo(OutputStream.nullOutputStream());
+        }
+      }
+      return new Upload(name, name.derived(digest.digest()));
+    }
+
+    Request addTo(Request request) {
+      return request.with("block", block).with("content", content);
+    }
+  }
+
+  static long sizeOf(Path block) throws IOException {
+    long size = 0;
+    for (Path file : files(block)) {
+      size += Files.size(file);
+    }
+    return size;
+  }
+
+  private static List<Path> files(Path block) throws IOException {
+    try (Stream<Path> all = Files.walk(block)) {
+      return all.filter(file -> FILE.matcher(nameIn(block, file)).matches()).sorted().toList();
+    }
+  }
+
+  private static String nameIn(Path block, Path file) {
+    return block.relativize(file).toString().replace('\\', '/');
+  }
+
+  /** Uploads and imports a block, unless it would exceed the retention by size. */
+  Outcome sendIfItFits(Path block, BlockLabels labels) throws IOException, InterruptedException {
+    return send(block, labels, cluster.request("POST", IMPORT).with("check_size", true));
+  }
+
+  Outcome sendAnyway(Path block, BlockLabels labels) throws IOException, InterruptedException {
+    return send(block, labels, cluster.request("POST", IMPORT));
+  }
+
+  private Outcome send(Path block, BlockLabels labels, Request request)
+      throws IOException, InterruptedException {
+    Ulid name = Ulid.parse(String.valueOf(block.getFileName()));
+    if (isKnown(block, labels)) {
+      progress.add(sizeOf(block));
+      return new Outcome("present", 0);
+    }
+    progress.step("reading " + name);
+    Upload upload = Upload.of(name, block);
+    JsonObject there = upload.addTo(cluster.request("GET", UPLOAD)).data();
+    if (!labels.isEmpty() && !there.has("takesLabels")) {
+      throw new IOException(
+          "runs an older release, which would drop the labels "
+              + labels
+              + " and so merge distinct series: upgrade the cluster first");
+    }
+    progress.step("sending " + name);
+    JsonObject sizes = resumable(there, block);
+    for (Path file : files(block)) {
+      String path = nameIn(block, file);
+      long from = sizes.has(path) ? Math.min(sizes.number(path), Files.size(file)) : 0;
+      progress.add(from);
+      send(upload, path, file, from);
+    }
+    progress.step("importing " + name);
+    labels.extra().forEach((label, value) -> request.with("extra_label", label + "=" + value));
+    return outcome(upload.addTo(request));
+  }
+
+  /**
+   * The sizes from which to go on. A node of an older release may hold another version of the
+   * block, so all of that is overwritten. It can't shorten or remove a file.
+   */
+  public static JsonObject resumable(JsonObject there, Path block) throws IOException {
+    JsonObject sizes = there.object("files");
+    if (there.has("takesContent")) {
+      return sizes;
+    }
+    for (String path : sizes.texts().keySet()) {
+      Path file = block.resolve(path);
+      if (!Files.exists(file) || Files.size(file) < sizes.number(path)) {
+        throw new IOException(
+            "holds an unfinished upload of another version of block "
+                + block.getFileName()
+                + ", which its release can't discard: restart it, or use another node's --url");
+      }
+    }
+    return new JsonObject();
+  }
+
+  /** Sends the request to import a single block, and returns the outcome. */
+  static Outcome outcome(Request request) throws IOException, InterruptedException {
+    JsonObject block = request.within(IMPORT_LIMIT).data().list("blocks", each -> each).getFirst();
+    return new Outcome(
+        block.text("result"), block.has("conflicts") ? block.number("conflicts") : 0);
+  }
+
+  private void send(Upload upload, String path, Path file, long from)
+      throws IOException, InterruptedException {
+    try (FileChannel channel = FileChannel.open(file);
+        InputStream in = Channels.newInputStream(channel.position(from))) {
+      long offset = from;
+      byte[] piece;
+      do {
+        piece = in.readNBytes(PIECE_BYTES);
+        Request request = cluster.request("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
+        var _ = upload.addTo(request).with("file", path).with("offset", offset).data();
+        offset += piece.length;
+        progress.add(piece.length);
+      } while (piece.length == PIECE_BYTES);
+    }
+  }
+
+  /** Counts blocks by outcome. */
+  static final class Totals {
+
+    private final Map<String, Integer> results = new TreeMap<>();
+
+    void add(String result) {
+      results.merge(result, 1, Integer::sum);
+    }
+
+    int count(String result) {
+      return results.getOrDefault(result, 0);
+    }
+
+    /** {@code 3 blocks: 2 imported, 1 present}. */
+    @Override
+    public String toString() {
+      int all = results.values().stream().mapToInt(Integer::intValue).sum();
+      String each =
+          results.entrySet().stream()
+              .map(result -> result.getValue() + " " + result.getKey())
+              .collect(Collectors.joining(", "));
+      return all + (all == 1 ? " block" : " blocks") + (each.isEmpty() ? "" : ": " + each);
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.ProgramName;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "drop-block",
+    description = {
+      "Drops a block that is damaged or missing on every node, so that queries of its time"
+          + " range, snapshots and backups work again. If you have a backup, import it first:"
+          + " that may replace the block.",
+      "Refuses if any node has an intact copy or does not answer. All nodes need"
+          + " admin-api = true (--web.enable-admin-api)."
+    },
+    footer = {
+      "  raft-tsdb drop-block                     lists the lost blocks",
+      "  raft-tsdb drop-block ULID                shows what would be lost",
+      "  raft-tsdb drop-block ULID --accept-loss  drops the block"
+    },
+    exitCodeList = {
+      "0:the block was dropped, or no block is lost",
+      "2:invalid options",
+      "5:nothing was dropped; the output says why"
+    })
+public final class DropBlockCommand implements Callable<Integer> {
+
+  static final String LOST_BLOCKS = "/api/v1/admin/tsdb/lost_blocks";
+  private static final String DROP_BLOCK = "/api/v1/admin/tsdb/drop_block";
+
+  /** Every node reads all its copies of the block. */
+  private static final Duration SEARCH_LIMIT = Duration.ofDays(1);
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "ULID",
+      description = "The block, as named by the failing query.")
+  private @Nullable String block;
+
+  @Option(names = "--accept-loss", description = "Drop the block, and accept the loss of its data.")
+  private boolean acceptLoss;
+
+  @Mixin private ClusterOptions cluster;
+
+  /** A block that no node is known to have. */
+  record LostBlock(
+      String ulid, List<Long> shards, long minMs, long endMs, long series, long samples) {
+
+    static LostBlock of(JsonObject json) throws IOException {
+      return new LostBlock(
+          json.text("ulid"),
+          json.has("shards") ? json.numbers("shards") : List.of(json.number("shard")),
+          json.number("minTimeMs"),
+          json.number("maxTimeMs"),
+          json.number("series"),
+          json.number("samples"));
+    }
+
+    @Override
+    public String toString() {
+      return "block "
+          + ulid
+          + (shards.size() == 1 ? " (shard " : " (shards ")
+          + shards.stream().map(String::valueOf).collect(Collectors.joining(", "))
+          + "): "
+          + Humanize.samples(samples)
+          + " of "
+          + Humanize.count(series)
+          + " series"
+          + " from "
+          + Instant.ofEpochMilli(minMs)
+          + " to "
+          + Instant.ofEpochMilli(endMs);
+    }
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (block == null) {
+      if (acceptLoss) {
+        throw cluster.usage("--accept-loss needs the ULID of a block");
+      }
+      return list();
+    }
+    if (!Ulid.isUlid(block)) {
+      throw cluster.usage("expected the ULID of a block, got " + block);
+    }
+    LostBlock lost = ask(block, "false");
+    cluster.say("No node has an intact copy of " + lost);
+    if (!acceptLoss) {
+      cluster.say(
+          "Nothing was dropped. If you have a backup, import it. To drop the block and"
+              + " lose its data:");
+      cluster.say("  " + ProgramName.calledAs() + " drop-block " + block + " --accept-loss");
+      return ExitCode.NOT_DONE;
+    }
+    var _ = ask(block, "true");
+    cluster.say(
+        "Dropped. Samples of that range are lost unless another block or a backup has them.");
+    return ExitCode.OK;
+  }
+
+  private LostBlock ask(String ulid, String acceptsLoss) throws IOException, InterruptedException {
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+      progress.step("searching the nodes' disks");
+      return LostBlock.of(
+          cluster
+              .request("POST", DROP_BLOCK)
+              .with("block", ulid)
+              .with("accept_loss", acceptsLoss)
+              .within(SEARCH_LIMIT)
+              .data());
+    }
+  }
+
+  private int list() throws IOException, InterruptedException {
+    List<JsonObject> blocks = cluster.request("GET", LOST_BLOCKS).data().list("blocks", b -> b);
+    if (blocks.isEmpty()) {
+      cluster.say(
+          "No block is known to be lost. "
+              + ProgramName.calledAs()
+              + " verify checks every block.");
+      return ExitCode.OK;
+    }
+    for (JsonObject each : blocks) {
+      List<String> silent = each.texts("unanswered");
+      cluster.say(
+          silent.isEmpty()
+              ? "lost: " + LostBlock.of(each)
+              : "lost unless it is on " + String.join(" or ", silent) + ": " + LostBlock.of(each));
+    }
+    return ExitCode.NOT_DONE;
+  }
+}

@@ -1,0 +1,357 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.cli.backup.BackupChoice.Chosen;
+import io.rafttsdb.cli.backup.BlockUploader.Outcome;
+import io.rafttsdb.cli.backup.RetentionCheck.Loss;
+import io.rafttsdb.cli.backup.RetentionCheck.Span;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.settings.RetentionFilterText;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.RetentionFilter;
+import java.io.IOException;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "restore",
+    description = {
+      "Restores a backup into a new cluster of any size: first the settings, then the blocks,"
+          + " then metric metadata and rules. Settings and rules that the new cluster was given"
+          + " are kept. Refuses if a block is damaged, or the retention would drop one.",
+      "The cluster must have no samples from before the end of the backup, and its nodes need"
+          + " admin-api = true (--web.enable-admin-api)."
+          + " Writes can continue where the backup ends. If interrupted,"
+          + " run it again to resume."
+    },
+    footer = {
+      "  raft-tsdb restore --from /backup                  list the backups",
+      "  raft-tsdb restore --from /backup --latest --send-alerts",
+      "  raft-tsdb restore --from /backup/20261125T081500Z-0f3a77c1d2e4b596"
+    },
+    exitCodeList = {
+      "0:the backup was restored",
+      "2:invalid options",
+      "5:nothing or not everything was restored; the output says why"
+    })
+public final class RestoreCommand implements Callable<Integer> {
+
+  static final String RESTORE = "/api/v1/admin/tsdb/restore";
+
+  /** The result of a block that would exceed the retention by size, and of those after it. */
+  private static final String NO_ROOM = "left out";
+
+  /** How a node refuses such a block. Other refusals mention retention_size too. */
+  private static final String OVER_SIZE_LIMIT = "would exceed its share of retention_size";
+
+  private static final String RETENTION_TIME = "retention_time";
+
+  @Option(
+      names = "--from",
+      required = true,
+      paramLabel = "DIR",
+      description =
+          "A backup, or a directory of backups, on this machine or on the node given by --url.")
+  private Path from;
+
+  @Option(
+      names = "--latest",
+      description = "Take the newest complete backup from a directory of backups.")
+  private boolean takesLatest;
+
+  @Option(
+      names = "--send-alerts",
+      description =
+          "Also restore the Alertmanagers, so that the cluster sends alerts. Leave it out in a"
+              + " drill.")
+  private boolean sendsAlerts;
+
+  @Option(names = "--skip-rules", description = "Do not restore recording and alerting rules.")
+  private boolean skipsRules;
+
+  @Option(
+      names = "--accept-loss",
+      description =
+          "Go on even if the retention drops blocks, some are missing or damaged, or samples may"
+              + " come back with other values.")
+  private boolean acceptsLoss;
+
+  @Mixin private ClusterOptions cluster;
+
+  private final InstantSource clock = InstantSource.system();
+
+  /** Samples that lost to another value, though the backup does not record that they should. */
+  private long unexplainedConflicts;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Optional<Chosen> chosen =
+        new BackupChoice(cluster, takesLatest).choose(from.toAbsolutePath().normalize());
+    return chosen.isPresent() && restore(chosen.get()) ? ExitCode.OK : ExitCode.NOT_DONE;
+  }
+
+  private boolean restore(Chosen chosen) throws IOException, InterruptedException {
+    BackupDescription backup = chosen.backup().description();
+    StateRestore state =
+        new StateRestore(cluster, Objects.requireNonNullElse(backup.state(), BackupState.NONE));
+    RetentionCheck retention =
+        RetentionCheck.of(cluster, clock.instant()).withSettings(state.plannedSettings());
+    cluster.say("restoring " + chosen.directory());
+    BackupCheck check = new BackupCheck(cluster, chosen);
+    List<BackupBlock> blocks = check.intactBlocks();
+    List<Span> spans = check.spans(blocks, retention.withStoredFrom(backup.upToMs()));
+    if (!mayGoOn(backup, blocks, spans, retention)) {
+      return false;
+    }
+    // This refuses a cluster that is not new, so it comes before any other change.
+    boolean isOnNode = prepare(chosen.directory(), backup);
+    state.restoreSettings();
+    SizeLimitWatch sizes = new SizeLimitWatch(cluster, retention.settings());
+    BlockUploader.Totals totals = importBlocks(chosen, blocks, isOnNode, sizes);
+    state.restoreMetadata();
+    if (!skipsRules) {
+      state.restoreRules();
+    }
+    state.restoreAlertmanagers(sendsAlerts);
+    if (backup.state() == null) {
+      cluster.say(
+          "this backup is from an earlier release and has no rules, settings or metadata: load the"
+              + " rules and change the settings yourself");
+    }
+    return finish(backup.name() + ": " + totals, state.omissions(), totals.count(NO_ROOM), sizes);
+  }
+
+  /** Prints what would be lost; true if that is nothing, or if the user has accepted it. */
+  private boolean mayGoOn(
+      BackupDescription backup,
+      List<BackupBlock> blocks,
+      List<Span> spans,
+      RetentionCheck retention) {
+    boolean isIntact = blocks.size() == backup.blocks().size();
+    if (!isIntact) {
+      cluster.say(
+          "To get those samples, restore another backup, or import one that has them after this"
+              + " restore");
+      warnOfLostWinners(backup, blocks);
+    }
+    // Earlier blocks are from an interrupted run. Later ones come under the restored retention too.
+    List<Span> all = new ArrayList<>(retention.withStoredFrom(backup.upToMs()).stored());
+    all.addAll(spans);
+    List<Loss> losses = retention.withStoredFrom(Long.MAX_VALUE).losses(all);
+    losses.forEach(loss -> cluster.say(loss.toString()));
+    List<RetentionFilter> filters = retention.filtersReaching(all);
+    filters.forEach(filter -> cluster.say(retention.describe(filter)));
+    boolean filtersLoseMore =
+        filters.stream().anyMatch(filter -> losesMore(filter, backup, retention));
+    if (acceptsLoss || (isIntact && losses.isEmpty() && !filtersLoseMore)) {
+      return true;
+    }
+    if (filtersLoseMore) {
+      cluster.say("To keep those samples, first set longer filters, or none:");
+      cluster.say("  " + StateRestore.settingsCommand(cluster, "retention_filter="));
+    }
+    if (!losses.isEmpty()) {
+      String changes =
+          losses.stream().map(loss -> remedy(loss, backup)).collect(Collectors.joining(" "));
+      cluster.say("To keep them, first raise the retention:");
+      cluster.say("  " + StateRestore.settingsCommand(cluster, changes));
+    }
+    cluster.say(
+        "not done: nothing was changed. To restore without those samples, add --accept-loss");
+    return false;
+  }
+
+  /** Whether a filter deletes more than the backup's cluster had deleted, or was about to. */
+  private static boolean losesMore(
+      RetentionFilter filter, BackupDescription backup, RetentionCheck retention) {
+    BackupState state = Objects.requireNonNullElse(backup.state(), BackupState.NONE);
+    long oneStepAgoMs =
+        retention.now().toEpochMilli() - filter.stepMs(retention.settings().blockRangeMs());
+    return RetentionFilterText.parse(
+            state.settings().getOrDefault(HistorySettings.RETENTION_FILTER, ""))
+        .stream()
+        .filter(saved -> saved.matchers().equals(filter.matchers()))
+        .noneMatch(saved -> saved.keptFromMs(backup.upToMs()) >= filter.keptFromMs(oneStepAgoMs));
+  }
+
+  private void warnOfLostWinners(BackupDescription backup, List<BackupBlock> intact) {
+    for (BackupBlock block : intact) {
+      backup.winnersOver(block).stream()
+          .filter(winner -> !intact.contains(winner))
+          .findFirst()
+          .ifPresent(lost ->
+              cluster.say(
+                  "warning: block "
+                      + block.ulid()
+                      + " overlaps block "
+                      + lost.ulid()
+                      + ", which takes precedence. Without that block it may bring back values that the"
+                      + " old cluster did not serve, and a later import does not replace them"));
+    }
+  }
+
+  /** The least retention time that suffices today drops history tomorrow, unlike the backup's. */
+  private static String remedy(Loss loss, BackupDescription backup) {
+    BackupState state = Objects.requireNonNullElse(backup.state(), BackupState.NONE);
+    String saved = state.settings().get(RETENTION_TIME);
+    String prefix = RETENTION_TIME + "=";
+    if (saved == null || !loss.sufficient().startsWith(prefix)) {
+      return loss.sufficient();
+    }
+    Duration least = PrometheusDuration.parse(loss.sufficient().substring(prefix.length()));
+    boolean isLonger = saved.equals("none") || PrometheusDuration.parse(saved).compareTo(least) > 0;
+    return isLonger ? prefix + saved : loss.sufficient();
+  }
+
+  /** Closes the time before the backup's end, and returns whether the node can read the backup. */
+  private boolean prepare(Path directory, BackupDescription backup)
+      throws IOException, InterruptedException {
+    return cluster
+        .request("POST", RESTORE)
+        .with("dir", directory)
+        .body(BodyPublishers.ofByteArray(backup.withoutState().toBytes()))
+        .within(BlockUploader.IMPORT_LIMIT)
+        .data()
+        .texts()
+        .getOrDefault("here", "true") // the first release reads only its own disk
+        .equals("true");
+  }
+
+  private BlockUploader.Totals importBlocks(
+      Chosen chosen, List<BackupBlock> blocks, boolean isOnNode, SizeLimitWatch sizes)
+      throws IOException, InterruptedException {
+    Path directory = chosen.directory();
+    BlockUploader.Totals totals = new BlockUploader.Totals();
+    // The node also denies having a backup that is there, but incomplete.
+    boolean isSent = !isOnNode && blocks.stream().allMatch(block -> block.isIn(directory));
+    long bytes = blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
+    try (Progress progress =
+        isSent
+            ? Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)
+            : Progress.of(cluster.command(), Progress.Unit.BLOCKS, blocks.size())) {
+      BlockUploader sender = new BlockUploader(cluster, progress);
+      for (int i = 0; i < blocks.size(); i++) {
+        String name = blocks.get(i).ulid().toString();
+        Path block = directory.resolve(name);
+        Outcome outcome =
+            totals.count(NO_ROOM) > 0
+                ? new Outcome(NO_ROOM, 0)
+                : importBlock(block, isSent, sender);
+        String result = outcome.result();
+        progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + name + " " + result);
+        long unexplained = outcome.conflicts();
+        if (unexplained > 0
+            && blocks.containsAll(chosen.backup().description().winnersOver(blocks.get(i)))) {
+          unexplained -= outrankedSamples(chosen, blocks.get(i), isSent);
+        }
+        if (unexplained > 0) {
+          unexplainedConflicts += unexplained;
+          progress.say(
+              "block "
+                  + name
+                  + ": "
+                  + Humanize.samples(unexplained)
+                  + " left out, since"
+                  + " the cluster has other values at the same times");
+        }
+        totals.add(result);
+        sizes.look();
+      }
+    }
+    return totals;
+  }
+
+  /** Counted on the machine that the blocks are read on. */
+  private long outrankedSamples(Chosen chosen, BackupBlock block, boolean isSent)
+      throws IOException, InterruptedException {
+    if (isSent) {
+      return chosen.backup().description().outrankedSamples(block, chosen.directory());
+    }
+    JsonObject answer =
+        cluster
+            .request("GET", RESTORE)
+            .with("dir", chosen.directory())
+            .with("block", block.ulid())
+            .with("outranked", true)
+            .within(BlockUploader.IMPORT_LIMIT)
+            .data();
+    return answer.has("outranked") ? answer.number("outranked") : 0;
+  }
+
+  private Outcome importBlock(Path block, boolean isSent, BlockUploader sender)
+      throws IOException, InterruptedException {
+    try {
+      if (!isSent) {
+        return take(block, sender.progress());
+      }
+      return acceptsLoss
+          ? sender.sendAnyway(block, BlockLabels.NONE)
+          : sender.sendIfItFits(block, BlockLabels.NONE);
+    } catch (ClusterOptions.Refused e) {
+      if (!String.valueOf(e.getMessage()).contains(OVER_SIZE_LIMIT)) {
+        throw e;
+      }
+      return new Outcome(NO_ROOM, 0); // rules and metadata are restored all the same
+    }
+  }
+
+  /** Has the node import a block from its own disk. */
+  private Outcome take(Path block, Progress progress) throws IOException, InterruptedException {
+    progress.step(String.valueOf(block.getFileName()));
+    Request request = cluster.request("POST", BlockUploader.IMPORT);
+    Outcome outcome =
+        BlockUploader.outcome(request.with("dir", block).with("check_size", !acceptsLoss));
+    progress.add(1);
+    return outcome;
+  }
+
+  private boolean finish(
+      String summary, List<String> omissions, int leftOut, SizeLimitWatch sizes) {
+    List<String> lacking = new ArrayList<>(omissions);
+    if (leftOut > 0) {
+      cluster.say(
+          "the blocks take more space in this cluster than in the backup, and the next one would"
+              + " exceed retention_size. Raise it and run the restore again, or add --accept-loss"
+              + " to let the oldest blocks be dropped");
+      lacking.add("the newest " + Humanize.count(leftOut, "block"));
+    }
+    if (unexplainedConflicts > 0 && !acceptsLoss) {
+      cluster.say(
+          "the values that were kept may differ from what the old cluster served. To accept them,"
+              + " run the restore again with --accept-loss. To replace them, delete them and"
+              + " import the backup");
+      lacking.add(Humanize.samples(unexplainedConflicts));
+    }
+    if (sizes.isExceeded() && !acceptsLoss) {
+      cluster.say(
+          "the blocks take more space in this cluster than in the backup, and retention_size drops"
+              + " the oldest. Raise it, then run the restore again");
+      lacking.add("the oldest blocks");
+    }
+    cluster.say(
+        lacking.isEmpty()
+            ? "restored " + summary
+            : "not done: restored " + summary + ", but not " + String.join(", ", lacking));
+    return lacking.isEmpty();
+  }
+}

@@ -1,0 +1,52 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.ProgramName;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.text.JsonObject;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "snapshot",
+    description = {
+      "Makes a backup of the cluster on the node given by --url and prints its name, a"
+          + " directory under backups/ in that node's data directory. Needs a user with the"
+          + " role admin or, without users, backup.api = true (backups only) or"
+          + " admin-api = true (--web.enable-admin-api). See also restore."
+    },
+    footer = "  raft-tsdb snapshot --url http://b1:9090")
+public final class SnapshotCommand implements Callable<Integer> {
+
+  @Option(
+      names = "--skip-head",
+      description =
+          "Leave out samples that are not in blocks yet. This is fast, since blocks are"
+              + " only linked.")
+  private boolean skipHead;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+      JsonObject made = BackupCommand.snapshot(cluster, cluster.url(), skipHead, false);
+      progress.say(made.text("name"));
+      if (made.has("dense")) {
+        progress.note(
+            "It has dense blocks. restore reads them, but Prometheus needs a converted copy:");
+        progress.note(
+            "  "
+                + ProgramName.calledAs()
+                + " convert DATA_DIR/backups/"
+                + made.text("name")
+                + " --to DIR");
+      }
+      return ExitCode.OK;
+    }
+  }
+}

@@ -1,0 +1,303 @@
+package io.rafttsdb.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.ClusterShard;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.ProgramName;
+import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.node.relabel.StoredRelabeling;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.node.settings.SettingsTable;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.wire.Snappy;
+import io.rafttsdb.wire.WriteMessage;
+import java.io.IOException;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores a backup's settings, metric metadata and rules through the ordinary API, and prints each
+ * change. Whatever the new cluster has been given already is kept. Each step is safe to repeat.
+ */
+final class StateRestore {
+
+  private static final String ALERTMANAGERS = "alertmanagers";
+  private static final String BLOCK_RANGE = "block_range";
+  private static final int UNAVAILABLE = 503;
+
+  /** Longer than an election, or than other shards take to adopt the settings. */
+  private static final Duration WAIT_MAX = Duration.ofSeconds(30);
+
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  /** At 16 KiB for the largest family, a request stays below the size of a log entry. */
+  private static final int FAMILIES_PER_REQUEST = 200;
+
+  private final ClusterOptions cluster;
+  private final BackupState state;
+  private final Map<String, String> wanted;
+  private final Map<String, String> present;
+  private final List<String> explicit;
+  private final List<String> omissions = new ArrayList<>();
+
+  /** Reads the cluster's settings, and changes nothing yet. */
+  StateRestore(ClusterOptions cluster, BackupState state) throws IOException, InterruptedException {
+    this.cluster = cluster;
+    this.state = state;
+    this.wanted = new LinkedHashMap<>(state.settingsToSet());
+    JsonObject answer = cluster.request("GET", ClusterOptions.SETTINGS).json();
+    this.present = answer.object("settings").texts();
+    this.explicit = answer.has("explicit") ? answer.texts("explicit") : List.of();
+    // The series of a backup without these settings must go on under the names that they have.
+    if (present.keySet().containsAll(ProtocolSettings.NAMES)) {
+      ProtocolSettings.LEGACY.texts().forEach(wanted::putIfAbsent);
+    }
+  }
+
+  /** The cluster's settings as they will be after {@link #restoreSettings}. */
+  Map<String, String> plannedSettings() {
+    Map<String, String> planned = new LinkedHashMap<>(present);
+    planned.putAll(changes());
+    return planned;
+  }
+
+  private Map<String, String> changes() {
+    Map<String, String> changes = new LinkedHashMap<>(wanted);
+    changes.keySet().removeIf(name -> !differs(name) || !isUntouched(name));
+    changes.remove(BLOCK_RANGE);
+    changes.remove(ALERTMANAGERS);
+    return changes;
+  }
+
+  private boolean differs(String name) {
+    return !Objects.equals(wanted.get(name), present.get(name));
+  }
+
+  /** A value other than the default was set by someone, even if this node has no record of it. */
+  private boolean isUntouched(String name) {
+    Settings first =
+        new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.NEW_CLUSTER);
+    Map<String, String> defaults = new LinkedHashMap<>(SettingsTable.texts(first));
+    defaults.putAll(SettingsTable.texts(RuleSettings.DEFAULT));
+    return present.containsKey(name)
+        && !explicit.contains(name)
+        && Objects.equals(defaults.get(name), present.get(name));
+  }
+
+  /** Restores all settings but the Alertmanagers, and waits until every shard has them. */
+  void restoreSettings() throws IOException, InterruptedException {
+    Map<String, String> changes = changes();
+    set(changes);
+    for (String name : wanted.keySet()) {
+      if (!present.containsKey(name)) {
+        omit("setting " + name, "this cluster's release does not have it");
+      } else if (differs(name) && !changes.containsKey(name) && !name.equals(ALERTMANAGERS)) {
+        sayKept(name);
+      }
+    }
+    for (String name : RuleSettings.RELABELING) {
+      if (changes.containsKey(name)
+          && StoredRelabeling.needsEarlierReader(state.settings().getOrDefault(name, ""))) {
+        cluster.say("setting " + name + ": rewritten to keep the meaning of an earlier release");
+      }
+    }
+    awaitShards();
+  }
+
+  private void sayKept(String name) {
+    cluster.say(
+        "setting "
+            + name
+            + ": kept this cluster's "
+            + shown(present.get(name))
+            + "; the backup has "
+            + shown(wanted.get(name)));
+  }
+
+  private void set(Map<String, String> changes) throws IOException, InterruptedException {
+    if (changes.isEmpty()) {
+      return;
+    }
+    String form =
+        changes.entrySet().stream()
+            .map(each -> each.getKey() + "=" + ClusterOptions.escaped(each.getValue()))
+            .collect(Collectors.joining("&"));
+    send(
+        cluster
+            .request("POST", ClusterOptions.SETTINGS)
+            .contentType("application/x-www-form-urlencoded")
+            .body(BodyPublishers.ofString(form, UTF_8)));
+    changes.forEach((name, value) ->
+        cluster.say(
+            "setting "
+                + name
+                + ": changed from "
+                + shown(present.get(name))
+                + " to "
+                + shown(value)));
+  }
+
+  private static String shown(@Nullable String value) {
+    if (value == null || value.isEmpty()) {
+      return "\"\"";
+    }
+    long lines = value.lines().count();
+    return lines > 1 ? Humanize.count(lines, "line") : value.strip();
+  }
+
+  /** A shard that still had the earlier retention would drop the blocks that it is given. */
+  private void awaitShards() throws IOException, InterruptedException {
+    Settings planned = SettingsTable.ofBlocks(plannedSettings());
+    long deadline = System.nanoTime() + WAIT_MAX.toNanos();
+    while (true) {
+      Map<ClusterShard, Settings> behind = ClusterShard.askAll(cluster, this::settingsOf);
+      behind.values().removeIf(planned::equals);
+      if (behind.isEmpty()) {
+        return;
+      } else if (System.nanoTime() - deadline < 0) {
+        Pause.of(PAUSE);
+      } else {
+        throw new IOException(
+            "timed out waiting for shard "
+                + behind.keySet().iterator().next().number()
+                + " to adopt the settings. Check `"
+                + ProgramName.calledAs()
+                + " status`, then run the restore again");
+      }
+    }
+  }
+
+  private Settings settingsOf(int shard) throws IOException, InterruptedException {
+    Request request = cluster.request("GET", ClusterOptions.SETTINGS).with("shard", shard);
+    JsonObject answer = JsonObject.parse(send(request).getBytes(UTF_8));
+    return SettingsTable.ofBlocks(answer.object("settings").texts());
+  }
+
+  void restoreMetadata() throws IOException, InterruptedException {
+    List<MetricMetadata> missing = missingMetadata();
+    if (missing.isEmpty()) {
+      return;
+    }
+    String refusal = "the cluster's limit on metadata is reached";
+    for (int from = 0; from < missing.size(); from += FAMILIES_PER_REQUEST) {
+      try {
+        write(missing.subList(from, Math.min(missing.size(), from + FAMILIES_PER_REQUEST)));
+      } catch (ClusterOptions.Refused e) {
+        refusal = "the node " + e.getMessage();
+      }
+    }
+    int refused = missingMetadata().size();
+    cluster.say("metadata: added for " + Humanize.count(missing.size() - refused, "metric"));
+    if (refused > 0) {
+      omit("metadata of " + Humanize.count(refused, "metric"), refusal);
+    }
+  }
+
+  private List<MetricMetadata> missingMetadata() throws IOException, InterruptedException {
+    if (state.metadata().isEmpty()) {
+      return List.of();
+    }
+    String answer = send(cluster.request("GET", "/api/v1/metadata"));
+    JsonObject known = JsonObject.parse(answer.getBytes(UTF_8)).object("data");
+    return state.metadata().stream().filter(each -> !known.has(each.family())).toList();
+  }
+
+  private void write(List<MetricMetadata> families) throws IOException, InterruptedException {
+    WriteMessage message = new WriteMessage();
+    families.forEach(
+        each -> message.metadata(each.type().number(), each.family(), each.help(), each.unit()));
+    byte[] plain = message.build();
+    send(
+        cluster
+            .request("POST", "/api/v1/write")
+            .contentType(RemoteWriteRequest.CONTENT_TYPE)
+            .body(BodyPublishers.ofByteArray(new Snappy().compress(plain, plain.length))));
+  }
+
+  /** A namespace that the cluster has stays as it is: its owner may have deleted groups from it. */
+  void restoreRules() throws IOException, InterruptedException {
+    if (state.rules().isEmpty()) {
+      return;
+    }
+    Map<String, List<RuleGroup>> loaded = ClusterRules.present(cluster);
+    for (Map.Entry<String, String> each : state.rules().entrySet()) {
+      String what = "rules " + each.getKey();
+      List<RuleGroup> own = loaded.get(each.getKey());
+      if (own == null) {
+        try {
+          Request put = cluster.request("PUT", ClusterRules.path(each.getKey()));
+          send(put.body(BodyPublishers.ofString(each.getValue(), UTF_8)));
+          cluster.say(what + ": added");
+        } catch (ClusterOptions.Refused e) {
+          omit(what, "the node " + e.getMessage());
+        }
+      } else if (!RuleFile.write(own).equals(each.getValue())) {
+        cluster.say(what + ": kept this cluster's, which differ from the backup's");
+      }
+    }
+  }
+
+  /** Restores the Alertmanagers if asked to, and says in any case where alerts go now. */
+  void restoreAlertmanagers(boolean isWanted) throws IOException, InterruptedException {
+    String saved = wanted.getOrDefault(ALERTMANAGERS, "");
+    String own = present.getOrDefault(ALERTMANAGERS, "");
+    if (!own.isEmpty()) {
+      cluster.say("alerts are sent to " + own + ", as already set in this cluster");
+    } else if (!saved.isEmpty() && isWanted) {
+      set(Map.of(ALERTMANAGERS, saved));
+    } else if (!saved.isEmpty()) {
+      cluster.say("alerts are NOT sent. Unless this is a drill, turn them on with:");
+      cluster.say("  " + settingsCommand(cluster, ALERTMANAGERS + "=" + saved.replace(" ", "")));
+    }
+  }
+
+  static String settingsCommand(ClusterOptions cluster, String changes) {
+    return ProgramName.calledAs() + " settings " + changes + " --url " + cluster.url();
+  }
+
+  private void omit(String what, String why) {
+    cluster.say(what + ": not restored: " + why);
+    omissions.add(what);
+  }
+
+  /** What could not be restored. */
+  List<String> omissions() {
+    return List.copyOf(omissions);
+  }
+
+  /** Retries while the cluster is unavailable, and returns the body of the answer. */
+  private static String send(Request request) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + WAIT_MAX.toNanos();
+    HttpResponse<String> answer = request.send();
+    while (answer.statusCode() == UNAVAILABLE && System.nanoTime() - deadline < 0) {
+      Pause.of(PAUSE);
+      answer = request.send();
+    }
+    String problem = "says: " + answer.body().strip();
+    return switch (answer.statusCode() / 100) {
+      case 2 -> answer.body();
+      case 4 -> throw new ClusterOptions.Refused(problem);
+      default -> throw new IOException(problem);
+    };
+  }
+}

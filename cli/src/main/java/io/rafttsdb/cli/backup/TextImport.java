@@ -1,0 +1,280 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.cli.backup.RetentionCheck.Span;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.TemporaryDirectory;
+import io.rafttsdb.cli.format.ExactText;
+import io.rafttsdb.cli.format.SampleBlocks;
+import io.rafttsdb.cli.format.SampleReader;
+import io.rafttsdb.cli.format.SampleReader.ReadingReport;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
+import io.rafttsdb.promql.ast.Quoting;
+import io.rafttsdb.storage.api.BlockLabels;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * Builds blocks from the samples of a text, one block in memory at a time, and imports them. The
+ * cluster would refuse samples after {@code newest}. The scratch directory needs 20 bytes per
+ * sample, and the blocks take the samples' place there.
+ */
+public record TextImport(
+    ClusterOptions cluster, ImportLosses losses, Instant newest, Path scratchParent) {
+
+  private static final String FAMILIES = "/api/v1/import/prometheus";
+  private static final int FAMILIES_TAKEN = 204;
+
+  /** Returns whether the whole text was imported. A size of 0 means unknown. */
+  public boolean run(InputStream in, long sizeBytes, SampleReader text)
+      throws IOException, InterruptedException {
+    try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
+      SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
+      ReadingReport report = new ReadingReport();
+      long wrongTimes = read(in, sizeBytes, text, blocks, report);
+      long old = blocks.dropBefore(losses.keptFrom().toEpochMilli());
+      List<BuiltBlock> built = build(blocks, scratch.directory("blocks"));
+      List<Span> spans = new ArrayList<>();
+      for (BuiltBlock block : built) {
+        spans.add(ImportLosses.spanOf(block.path()));
+      }
+      long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
+      try (Progress sending = Progress.of(cluster.command(), Progress.Unit.SAMPLES, samples)) {
+        List<Path> paths = built.stream().map(BuiltBlock::path).toList();
+        if (!losses.admits(losses.asStored(paths, spans, sending), sending)) {
+          return false;
+        }
+        send(built, sending);
+        if (old > 0) {
+          losses.leftOut(Humanize.samples(old), sending);
+        }
+        sendFamilies(report.families());
+        return losses.conclude(sending) && report.wrongCount() + wrongTimes == 0;
+      }
+    }
+  }
+
+  /** Returns how many samples were left out for an implausible timestamp. */
+  private long read(
+      InputStream in, long sizeBytes, SampleReader text, SampleBlocks blocks, ReadingReport report)
+      throws IOException {
+    try (Progress reading = Progress.of(cluster.command(), Progress.Unit.BYTES, sizeBytes)) {
+      reading.step("reading");
+      SampleReader.Sink past =
+          (series, timestampMs, bits) -> {
+            report.see(timestampMs, newest.toEpochMilli());
+            if (timestampMs <= newest.toEpochMilli()) {
+              blocks.take(series, timestampMs, bits);
+            }
+          };
+      text.read(new CountedInput(in, reading), past, report);
+      long wrong = report.futureCount();
+      if (report.doubt().isPresent()) {
+        wrong += blocks.dropWithin(report.oldestMs(), report.newestMs());
+      }
+      printReport(reading, report);
+      if (wrong > 0) {
+        reading.say(
+            Humanize.samples(wrong)
+                + " left out: "
+                + wrongTime(report)
+                + ". Set the unit with --time-format");
+      }
+      return wrong;
+    }
+  }
+
+  private String wrongTime(ReadingReport report) {
+    if (report.futureCount() == 0) {
+      return report.doubt().orElseThrow();
+    }
+    return Optional.ofNullable(report.assumedUnit())
+        .flatMap(unit -> unit.doubt(report.firstFutureMs(), newest.toEpochMilli()))
+        .orElse("their timestamps are later than " + newest);
+  }
+
+  private static void printReport(Progress progress, ReadingReport report) {
+    report.notes().forEach(progress::say);
+    report.wrong().forEach(progress::say);
+    if (report.wrongCount() > 0) {
+      progress.say(
+          "invalid lines: "
+              + Humanize.count(report.wrongCount())
+              + "; all others are imported. You can correct them and import the text again");
+    }
+  }
+
+  /** {@code repeated} samples were left out for another value at the same time in the text. */
+  private record BuiltBlock(Path path, long samples, long repeated) {}
+
+  /** All blocks are built before any is sent, since the retention by size depends on their sum. */
+  private List<BuiltBlock> build(SampleBlocks blocks, Path directory)
+      throws IOException, InterruptedException {
+    List<BuiltBlock> built = new ArrayList<>();
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.SAMPLES, blocks.left())) {
+      progress.step("building blocks");
+      blocks.make(block -> {
+        long repeated = block.refused();
+        block
+            .writeTo(directory)
+            .ifPresent(
+                path -> built.add(new BuiltBlock(path, block.samples() - repeated, repeated)));
+        progress.add(block.samples());
+      });
+    }
+    return built;
+  }
+
+  private void send(List<BuiltBlock> built, Progress progress)
+      throws IOException, InterruptedException {
+    BlockUploader.Totals totals = new BlockUploader.Totals();
+    BlockUploader sender = new BlockUploader(cluster, Progress.hidden(cluster.command()));
+    for (BuiltBlock block : built) {
+      progress.step("sending " + block.path().getFileName());
+      totals.add(losses.send(sender, block.path(), BlockLabels.NONE));
+      progress.add(block.samples());
+    }
+    long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
+    progress.say(Humanize.samples(samples) + " in " + totals);
+    long repeated = built.stream().mapToLong(BuiltBlock::repeated).sum();
+    if (repeated > 0) {
+      losses.repeatedInText(repeated, progress);
+    }
+  }
+
+  /** Shows how a text would be imported: its first samples, and what is wrong with it. */
+  record Preview(CommandSpec spec, Instant newest, Path scratchParent, boolean acceptsLoss) {
+
+    private static final int SHOWN_MAX = 10;
+
+    /** Reads the whole text, and returns whether an import would accept all of it. */
+    boolean run(InputStream in, long sizeBytes, SampleReader text)
+        throws IOException, InterruptedException {
+      try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
+        SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
+        boolean isValid = show(in, sizeBytes, text, blocks);
+        long repeated = reportRepeated(blocks);
+        return isValid && (repeated == 0 || acceptsLoss);
+      }
+    }
+
+    /** Builds the blocks in memory, since samples of equal series and time may be far apart. */
+    private long reportRepeated(SampleBlocks blocks) throws IOException, InterruptedException {
+      LongAdder repeated = new LongAdder();
+      try (Progress progress = Progress.of(spec, Progress.Unit.SAMPLES, blocks.left())) {
+        progress.step("comparing samples");
+        blocks.make(block -> {
+          repeated.add(block.refused());
+          progress.add(block.samples());
+        });
+        if (repeated.sum() > 0) {
+          progress.say(
+              Humanize.samples(repeated.sum())
+                  + " would be left out: the text has an earlier value for the same series and time");
+        }
+      }
+      return repeated.sum();
+    }
+
+    private boolean show(InputStream in, long sizeBytes, SampleReader text, SampleBlocks blocks)
+        throws IOException {
+      ReadingReport report = new ReadingReport();
+      LongAdder count = new LongAdder();
+      try (Progress reading = Progress.of(spec, Progress.Unit.BYTES, sizeBytes)) {
+        SampleReader.Sink sink =
+            (series, timestampMs, bits) -> {
+              report.see(timestampMs, newest.toEpochMilli());
+              if (timestampMs <= newest.toEpochMilli()) {
+                blocks.take(series, timestampMs, bits);
+              }
+              count.increment();
+              if (count.sum() <= SHOWN_MAX) {
+                String line =
+                    series + " " + ExactText.ofBits(bits) + " " + Instant.ofEpochMilli(timestampMs);
+                reading.say(ReadingReport.printable(line));
+              }
+            };
+        text.read(new CountedInput(in, reading), sink, report);
+        report.notes().forEach(reading::say);
+        report.wrong().forEach(reading::say);
+        report.doubt().ifPresent(reading::say);
+        reading.say(
+            Humanize.samples(count.sum())
+                + ", nothing was sent"
+                + (report.wrongCount() > 0 ? "; invalid lines: " + report.wrongCount() : "")
+                + (report.futureCount() > 0
+                    ? "; later than " + newest + ": " + report.futureCount()
+                    : ""));
+      }
+      return report.wrongCount() + report.futureCount() == 0 && report.doubt().isEmpty();
+    }
+  }
+
+  private static final class CountedInput extends FilterInputStream {
+
+    private final Progress progress;
+
+    CountedInput(InputStream in, Progress progress) {
+      super(in);
+      this.progress = progress;
+    }
+
+    @Override
+    public int read() throws IOException {
+      int read = super.read();
+      progress.add(read < 0 ? 0 : 1);
+      return read;
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      int read = super.read(bytes, offset, length);
+      progress.add(Math.max(0, read));
+      return read;
+    }
+  }
+
+  /** Sends the metrics' types, units and help texts, which blocks can't hold. */
+  private void sendFamilies(List<Family> families) throws IOException, InterruptedException {
+    if (families.isEmpty()) {
+      return;
+    }
+    HttpResponse<String> answer =
+        cluster
+            .request("POST", FAMILIES)
+            .contentType("application/openmetrics-text")
+            .body(BodyPublishers.ofString(text(families)))
+            .send();
+    if (answer.statusCode() != FAMILIES_TAKEN) {
+      throw new IOException(
+          "stored all samples, but rejected the metric metadata (HELP, TYPE, UNIT); it"
+              + " is safe to import the file again: "
+              + answer.body().strip());
+    }
+  }
+
+  private static String text(List<Family> families) {
+    StringBuilder text = new StringBuilder();
+    for (Family family : families) {
+      String name = " " + Quoting.exposition(family.name()) + " ";
+      text.append("# TYPE").append(name).append(family.type().text()).append('\n');
+      String help = Quoting.expositionEscaped(family.help());
+      text.append("# HELP").append(name).append(help).append('\n');
+      if (!family.unit().isEmpty()) {
+        text.append("# UNIT").append(name).append(family.unit()).append('\n');
+      }
+    }
+    return text.append("# EOF\n").toString();
+  }
+}

@@ -1,0 +1,68 @@
+package io.rafttsdb.cli.cluster;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+    name = "add-node",
+    description = {
+      "Adds a node to the cluster. The node must be running with join = true and an"
+          + " empty data directory. It receives the data first and then becomes a voter. Safe"
+          + " to repeat."
+    },
+    footer = "  raft-tsdb add-node node4 --http b4:9090 --url http://b1:9090")
+public final class AddNodeCommand implements Callable<Integer> {
+
+  @Spec private CommandSpec command;
+
+  @Parameters(paramLabel = "NAME", description = "The node's name, as in its configuration.")
+  private String name;
+
+  @Option(
+      names = "--http",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "HTTP address at which the other nodes reach it.")
+  private String http;
+
+  @Option(
+      names = "--raft",
+      paramLabel = "HOST:PORT",
+      description =
+          "Raft address at which the other nodes reach it (default: the --http address,"
+              + " port + 1000).")
+  private @Nullable String raft;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    int exitCode =
+        cluster
+            .request("POST", ClusterOptions.MEMBERS)
+            .with("http", http)
+            .with("name", name)
+            .with("raft", raft)
+            .change();
+    if (exitCode == ExitCode.OK) {
+      command
+          .commandLine()
+          .getErr()
+          .println(
+              "Set join = true on each node whose configured members lack "
+                  + name
+                  + " (no restart is needed). Otherwise, if all the members it lists lose their data,"
+                  + " they create a second, empty cluster.");
+    }
+    return exitCode;
+  }
+}

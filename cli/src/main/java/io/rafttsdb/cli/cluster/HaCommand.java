@@ -1,0 +1,227 @@
+package io.rafttsdb.cli.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.command.ArgumentTypes;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.ProgramName;
+import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.ha.HaEndpoint;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.model.HaSender;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code raft-tsdb ha}: lists the replicas of HA pairs, and lets an operator prefer one. */
+@Command(
+    name = "ha",
+    description = {
+      "Lists the senders of HA pairs (Prometheus servers that scrape the same targets"
+          + " and write here), and how many series each one writes."
+    },
+    footer = {
+      "  raft-tsdb ha",
+      "  raft-tsdb ha prefer b --cluster eu --for 1h    b writes for an hour",
+      "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
+    },
+    subcommands = HaCommand.Prefer.class)
+public final class HaCommand implements Callable<Integer> {
+
+  private static final String UNKNOWN = "?";
+
+  @Mixin private ClusterOptions cluster;
+
+  @Option(names = "--json", description = "Print the node's JSON response.")
+  private boolean json;
+
+  /** A table row; an operator's preference is printed below the table. */
+  private record Line(HaSender haSender, List<String> cells, String preferredFor) {}
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    PrintWriter out = cluster.out();
+    String body = cluster.get(HaEndpoint.PATH);
+    if (json) {
+      out.print(body);
+      return ExitCode.OK;
+    }
+    List<Line> lines = lines(body);
+    if (lines.isEmpty()) {
+      howToBegin(out);
+      return ExitCode.OK;
+    }
+    TextTable table =
+        new TextTable(
+            List.of(
+                "CLUSTER",
+                "REPLICA",
+                "LAST SEEN",
+                "OWNED SERIES",
+                "SAMPLES LEFT OUT",
+                "TAKE-OVERS"));
+    lines.forEach(line -> table.add(line.cells));
+    table.print(out);
+    for (Line line : lines) {
+      if (!line.preferredFor.isEmpty()) {
+        cluster.say(text(line.haSender) + " is preferred, for " + line.preferredFor);
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private static List<Line> lines(String answer) throws IOException {
+    List<Line> lines = new ArrayList<>();
+    for (JsonObject group : JsonObject.parse(answer.getBytes(UTF_8)).list("clusters", it -> it)) {
+      for (JsonObject each : group.list("replicas", it -> it)) {
+        HaSender haSender = new HaSender(group.text("cluster"), each.text("replica"));
+        lines.add(
+            new Line(
+                haSender,
+                List.of(
+                    haSender.cluster(),
+                    haSender.name(),
+                    each.has("lastSeenMs") ? duration(each, "lastSeenMs") + " ago" : UNKNOWN,
+                    Long.toString(each.number("ownedSeries")),
+                    Long.toString(each.number("deduplicated")),
+                    takeovers(each.object("takeovers"))),
+                each.has("preferredForMs") ? duration(each, "preferredForMs") : ""));
+      }
+    }
+    return lines;
+  }
+
+  private static String duration(JsonObject haSender, String field) throws IOException {
+    return Humanize.duration(Duration.ofMillis(haSender.number(field)));
+  }
+
+  private static String text(HaSender haSender) {
+    return haSender.name() + of(haSender.cluster());
+  }
+
+  private static String of(String cluster) {
+    return cluster.isEmpty() ? "" : " of " + cluster;
+  }
+
+  private static String takeovers(JsonObject counts) {
+    return counts.texts().entrySet().stream()
+        .map(reason -> reason.getValue() + " " + reason.getKey())
+        .collect(Collectors.joining(", "));
+  }
+
+  /** Explains how to set up an HA pair, using the cluster's current label names. */
+  private void howToBegin(PrintWriter out) throws IOException, InterruptedException {
+    Map<String, String> settings = cluster.settings().texts();
+    String label = settings.getOrDefault(IngestSettings.REPLICA_LABEL, "");
+    boolean isOff = label.isEmpty();
+    if (isOff) {
+      label = IngestSettings.REPLICA_LABEL_DEFAULT;
+      out.println("Deduplication of HA pairs is turned off. To turn it on:");
+      out.println();
+      out.println(
+          ProgramName.example("  raft-tsdb settings " + IngestSettings.REPLICA_LABEL + "=" + label)
+              + " --url "
+              + cluster.url());
+      out.println();
+      out.println("Then let two Prometheus servers with the same targets write here, one with");
+    } else {
+      out.println(
+          "No HA pair writes here. To set one up, let two Prometheus servers with the same");
+      out.println("targets write here, one with");
+    }
+    out.println();
+    out.println("  global:");
+    out.println(
+        "    external_labels: {"
+            + settings.getOrDefault(IngestSettings.CLUSTER_LABEL, "cluster")
+            + ": eu, "
+            + label
+            + ": a}");
+    out.println();
+    out.println("and the other one with b in place of a.");
+  }
+
+  @Command(
+      name = "prefer",
+      description = {
+        "Makes one sender the writer of all series that it sends, even if the others are"
+            + " on time. Use it while another sender can't reach some targets, or before"
+            + " stopping one."
+      },
+      footer = {
+        "  raft-tsdb ha prefer b --cluster eu --for 1h",
+        "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
+      })
+  static final class Prefer implements Callable<Integer> {
+
+    @Parameters(
+        paramLabel = "REPLICA",
+        description = "The value of the sender's replica label, as `raft-tsdb ha` shows it.")
+    private String haSender;
+
+    @Option(
+        names = "--cluster",
+        paramLabel = "C",
+        description = "The sender's cluster; omit it if `raft-tsdb ha` shows none.",
+        defaultValue = "")
+    private String group;
+
+    @Option(
+        names = "--for",
+        required = true,
+        paramLabel = "TIME",
+        description = "How long to prefer it, at most 7d; 0s ends the preference.",
+        converter = ArgumentTypes.DurationConverter.class)
+    private Duration length;
+
+    @Mixin private ClusterOptions cluster;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+      if (!cluster.command().parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
+        throw cluster.usage("expected all options after prefer");
+      }
+      HaSender preferred = new HaSender(group, haSender);
+      if (!length.isZero()) {
+        List<HaSender> known =
+            lines(cluster.get(HaEndpoint.PATH)).stream().map(Line::haSender).toList();
+        if (!known.contains(preferred)) {
+          throw new ClusterOptions.Refused(
+              "has no HA sender " + text(preferred) + ", expected one of " + texts(known));
+        }
+      }
+      String time = PrometheusDuration.format(length);
+      String _ =
+          cluster
+              .request("POST", HaEndpoint.PATH)
+              .with("cluster", group)
+              .with("for", time)
+              .with("replica", haSender)
+              .text();
+      cluster.say(
+          length.isZero()
+              ? "no sender" + of(group) + " is preferred any more"
+              : text(preferred) + " writes all series that it sends, for " + time);
+      return ExitCode.OK;
+    }
+
+    private static String texts(List<HaSender> haSenders) {
+      return haSenders.isEmpty()
+          ? "those that `" + ProgramName.calledAs() + " ha` shows: there are none"
+          : haSenders.stream().map(HaCommand::text).collect(Collectors.joining(", "));
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.rafttsdb.cli.cluster;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
+import io.rafttsdb.node.text.JsonObject;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code raft-tsdb placement}. */
+@Command(
+    name = "placement",
+    description = {
+      "Shows which nodes have which shards, splits and moves in progress, and missing copies. Works without a majority.",
+      "The exit code is 0 if every shard has a leader and all its copies, otherwise 5."
+    },
+    footer = "  raft-tsdb placement --url http://b1:9090")
+public final class PlacementCommand implements Callable<Integer> {
+
+  @Option(names = "--json", description = "Print the API's answer instead of tables.")
+  private boolean isJson;
+
+  @Mixin private ClusterOptions cluster;
+
+  static JsonObject details(ClusterOptions cluster) throws IOException, InterruptedException {
+    return cluster
+        .request("GET", PlacementEndpoint.PATH)
+        .with("details", true)
+        .with("fresh", true)
+        .json();
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    JsonObject details = details(cluster);
+    PlacementOutput output = new PlacementOutput(details);
+    if (isJson) {
+      cluster.out().println(details.toLine());
+    } else {
+      output.print(cluster.out());
+    }
+    return output.isHealthy() ? ExitCode.OK : ExitCode.NOT_DONE;
+  }
+}

@@ -1,0 +1,142 @@
+package io.rafttsdb.cli.cluster;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Terminal;
+import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.cluster.recovery.RecoverShardEndpoint;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.ReplicaConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code raft-tsdb recover-shard}. The cluster does the work; this asks for it, and watches. */
+@Command(
+    name = "recover-shard",
+    description = {
+      "Rebuilds a shard that has lost its majority for good, or elects no leader, from a surviving replica.",
+      "Remove the lost nodes first, with remove-node --force. The cluster carries on if this command is"
+          + " interrupted. Repeat it to watch again."
+    },
+    footer = "  raft-tsdb recover-shard 4")
+public final class RecoverShardCommand implements Callable<Integer> {
+
+  private static final Duration POLL_PAUSE = Duration.ofMillis(500);
+
+  @Parameters(paramLabel = "SHARD", description = "The shard's number.")
+  private int shard;
+
+  @Option(
+      names = "--from",
+      paramLabel = "NODE",
+      description = "The survivor to use (default: the one with the newest log).")
+  private @Nullable String from;
+
+  @Option(
+      names = "--accept-loss",
+      description = "Go on if the survivor's files are damaged, or if there is no survivor.")
+  private boolean acceptsLoss;
+
+  @Option(names = "--yes", description = "Start without asking.")
+  private boolean isConfirmed;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (shard < 0 || shard >= ReplicaConfig.SHARD_NUMBERS) {
+      throw cluster.usage("expected a shard number below " + ReplicaConfig.SHARD_NUMBERS);
+    }
+    JsonObject state = ask("GET");
+    if (is(state, "done")) {
+      cluster.say("nothing to do: " + state.text("text"));
+      return ExitCode.OK;
+    }
+    if (!is(state, "recovering") || from != null || acceptsLoss) {
+      cluster.say(state.text("text"));
+      if (is(state, "lost")) {
+        showLosses(state);
+      }
+      if (!isConfirmed && !Terminal.confirms("Continue?", cluster::say)) {
+        return ExitCode.NOT_DONE;
+      }
+      state = ask("POST");
+    }
+    return watch(state);
+  }
+
+  private void showLosses(JsonObject plan) throws IOException {
+    String survivor = plan.text("from");
+    if (survivor.isEmpty()) {
+      cluster.say(
+          "No replica has survived. An empty shard takes its place: all its samples are lost.");
+    } else {
+      TextTable table = new TextTable(List.of("SURVIVOR", "LOG INDEX", "SERIES", "MISSING BLOCKS"));
+      plan.list("survivors", RecoverShardCommand::cells).forEach(table::add);
+      cluster.say("");
+      table.print(cluster.out());
+      cluster.say("");
+      cluster.say("A new shard is built from the replica on " + survivor + ", with its whole log.");
+      cluster.say(
+          "Samples and deletes that had not reached "
+              + survivor
+              + " are lost, even if they were acknowledged.");
+    }
+    cluster.say(
+        "The removed nodes must never start on their old directories. This can't be undone.");
+  }
+
+  private static List<String> cells(JsonObject survivor) throws IOException {
+    return survivor.number("appliedIndex") < 0
+        ? List.of(survivor.text("node"), "not running", "-", "-")
+        : List.of(
+            survivor.text("node"),
+            Long.toString(
+                survivor.number(survivor.has("lastIndex") ? "lastIndex" : "appliedIndex")),
+            Long.toString(survivor.number("series")),
+            Long.toString(survivor.number("missingBlocks")));
+  }
+
+  private int watch(JsonObject first) throws IOException, InterruptedException {
+    JsonObject state = first;
+    String said = "";
+    while (is(state, "recovering")) {
+      if (!said.equals(state.text("text"))) { // a survivor with a newer log may take over
+        said = state.text("text");
+        cluster.say(said);
+      }
+      Pause.of(POLL_PAUSE);
+      state = ask("GET");
+    }
+    if (!is(state, "done")) {
+      cluster.say("not done: " + state.text("text"));
+      cluster.say("The old replicas are kept. Repeat the command to try again.");
+      return ExitCode.NOT_DONE;
+    }
+    cluster.say("done: " + state.text("text"));
+    cluster.say(
+        "The cluster now restores the other copies; raft-tsdb placement shows how far it is.");
+    return ExitCode.OK;
+  }
+
+  private JsonObject ask(String method) throws IOException, InterruptedException {
+    return cluster
+        .request(method, RecoverShardEndpoint.PATH)
+        .with("shard", shard)
+        .with("from", from)
+        .with("accept_loss", acceptsLoss)
+        .json();
+  }
+
+  private static boolean is(JsonObject state, String name) throws IOException {
+    return state.text("state").equals(name);
+  }
+}

@@ -1,0 +1,39 @@
+package io.rafttsdb.cli.cluster;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "remove-node",
+    description = {
+      "Permanently removes a member, running or not. A running node stops taking part"
+          + " and reports that; its data directory is kept. After a scale-out, its replicas"
+          + " are first moved to the other nodes and deleted."
+    })
+public final class RemoveNodeCommand implements Callable<Integer> {
+
+  @Parameters(paramLabel = "NAME", description = "The member's name.")
+  private String name;
+
+  @Option(
+      names = "--force",
+      description =
+          "Remove it even if no majority of the remaining members is running; writes then stop."
+              + " Also if its replicas have nowhere to go, or it may have the last copy of a block.")
+  private boolean force;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    return cluster
+        .request("DELETE", ClusterOptions.memberPath(name))
+        .with("force", force ? "true" : null)
+        .change();
+  }
+}

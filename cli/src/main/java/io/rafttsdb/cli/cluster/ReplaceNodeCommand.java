@@ -1,0 +1,58 @@
+package io.rafttsdb.cli.cluster;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "replace-node",
+    description = {
+      "Replaces a member whose data is lost. The new node must be running under the"
+          + " same name with an empty data directory, at the same or another address. Safe to"
+          + " repeat."
+    },
+    footer = {
+      "  raft-tsdb replace-node node3                  at the same addresses",
+      "  raft-tsdb replace-node node3 --http b9:9090   at new addresses"
+    })
+public final class ReplaceNodeCommand implements Callable<Integer> {
+
+  @Parameters(paramLabel = "NAME", description = "The name of the lost member and the new node.")
+  private String name;
+
+  @Option(
+      names = "--http",
+      paramLabel = "HOST:PORT",
+      description =
+          "HTTP address at which the other nodes reach the new node (default: unchanged).")
+  private @Nullable String http;
+
+  @Option(
+      names = "--raft",
+      paramLabel = "HOST:PORT",
+      description =
+          "Raft address at which they reach it (default: unchanged, or the --http address,"
+              + " port + 1000).")
+  private @Nullable String raft;
+
+  @Option(names = "--force", description = "Give up data that only the lost member may have.")
+  private boolean force;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    String path = ClusterOptions.memberPath(name) + "/replace";
+    return cluster
+        .request("POST", path)
+        .with("http", http)
+        .with("raft", raft)
+        .with("force", force ? "true" : null)
+        .change();
+  }
+}

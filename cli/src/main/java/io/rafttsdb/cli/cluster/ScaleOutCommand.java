@@ -1,0 +1,257 @@
+package io.rafttsdb.cli.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.cli.terminal.Terminal;
+import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.text.JsonObject;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code raft-tsdb scale-out}. The cluster does the work; this asks for it, and watches. */
+@Command(
+    name = "scale-out",
+    description = {
+      "Splits the shards of a running cluster. Writes pause while a shard is split; queries and"
+          + " alerts continue. Shards can't be merged again. See docs/scaling.md.",
+      "The cluster carries on if this command is interrupted. Repeat it to watch again."
+    },
+    footer = "  raft-tsdb scale-out --shards 6")
+public final class ScaleOutCommand implements Callable<Integer> {
+
+  private static final Duration POLL_PAUSE = Duration.ofMillis(500);
+
+  /** Enough for an election, a restart, or the cluster version to rise after an upgrade. */
+  private static final Duration UNAVAILABLE_MAX = Duration.ofMinutes(1);
+
+  @Option(
+      names = "--shards",
+      paramLabel = "N",
+      description = "The new number of shards, a multiple of the present one.")
+  private @Nullable Integer shards;
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "N",
+      description = "Copies of each shard: 3, 5 or all (default: unchanged).")
+  private @Nullable String replicas;
+
+  @Option(
+      names = "--pause-max",
+      paramLabel = "DURATION",
+      description = "Undo a split and stop if it pauses writes for longer (default: 5m).")
+  private @Nullable String pauseMax;
+
+  @Option(names = "--yes", description = "Start without asking.")
+  private boolean isConfirmed;
+
+  @Option(
+      names = "--force",
+      description = "Split even if a node's Head would then be too full for new series.")
+  private boolean isForced;
+
+  @Option(
+      names = "--accept-loss",
+      description =
+          "Split even if the blocks may outgrow retention_size, which deletes the oldest.")
+  private boolean acceptsLoss;
+
+  @Option(names = "--cancel", description = "Stop the scale-out in progress.")
+  private boolean cancels;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (cancels == (shards != null)) {
+      throw cluster.usage("expected either --shards N or --cancel");
+    }
+    if (cancels) {
+      return cluster.request("DELETE", ScaleOutEndpoint.PATH).change();
+    }
+    JsonObject plan = whenAvailable(start().with("dry_run", true));
+    JsonObject after = plan.object("after");
+    if (!plan.bool("inProgress")) {
+      if (plan.object("before").texts().equals(after.texts())) {
+        cluster.say("nothing to do: the cluster has " + shape(after));
+        return ExitCode.OK;
+      }
+      show(plan);
+      if (!isConfirmed && !Terminal.confirms("Continue?", cluster::say)) {
+        return ExitCode.NOT_DONE;
+      }
+      var _ = whenAvailable(start());
+    }
+    JsonObject end = watch();
+    if (!end.text("failure").isEmpty()) {
+      cluster.say("not done: " + end.text("failure"));
+      cluster.say(
+          "No data was lost. The cluster has "
+              + Humanize.count(end.number("shards"), "shard")
+              + "; repeat the command to try again.");
+      return ExitCode.NOT_DONE;
+    }
+    cluster.say("done: the cluster has " + shape(after));
+    return ExitCode.OK;
+  }
+
+  private Request start() {
+    return cluster
+        .request("POST", ScaleOutEndpoint.PATH)
+        .with("shards", shards)
+        .with("replicas", replicas)
+        .with("pause_max", pauseMax);
+  }
+
+  private static String shape(JsonObject shape) throws IOException {
+    return Humanize.count(shape.number("shards"), "shard")
+        + ", with a copy on "
+        + shape.text("replicas")
+        + " nodes";
+  }
+
+  private void show(JsonObject plan) throws IOException {
+    cluster.say("nodes   " + plan.number("nodes"));
+    cluster.say("before  " + shape(plan.object("before")));
+    cluster.say("after   " + shape(plan.object("after")));
+    List<JsonObject> splits = plan.list("splits", each -> each);
+    if (splits.isEmpty()) {
+      return;
+    }
+    TextTable table =
+        new TextTable(List.of("SHARD", "SERIES", "SPLIT INTO", "WRITES PAUSE", "EXTRA DISK"));
+    for (JsonObject split : splits) {
+      table.add(
+          List.of(
+              Long.toString(split.number("shard")),
+              Long.toString(split.number("series")),
+              Long.toString(split.number("children")),
+              "about " + Humanize.duration(Duration.ofSeconds(split.number("pauseSeconds"))),
+              Humanize.bytes(split.number("diskBytes"))));
+    }
+    cluster.say("");
+    table.print(cluster.out());
+    cluster.say("");
+    if (plan.has("forecast")) {
+      showForecast(plan.list("forecast", each -> each));
+    }
+    if (plan.has("retention") && !plan.object("retention").text("warning").isEmpty()) {
+      cluster.say("Warning: " + plan.object("retention").text("warning") + ".");
+    }
+    cluster.say("During a pause senders get 503 and retry. Queries and alerts continue.");
+    cluster.say("Shards can't be merged again.");
+  }
+
+  private void showForecast(List<JsonObject> nodes) throws IOException {
+    TextTable table =
+        new TextTable(List.of("NODE", "HEAD NOW", "HEAD AFTER", "EXTRA DISK", "SPARE DISK"));
+    for (JsonObject node : nodes) {
+      String least = Humanize.bytes(node.number("diskBytes"));
+      String most = Humanize.bytes(node.number("diskBytesMax"));
+      table.add(
+          List.of(
+              node.text("node"),
+              head(node, "headBytes"),
+              head(node, "headBytesAfter"),
+              least.equals(most) ? least : least + " to " + most,
+              Humanize.bytes(Math.max(0, node.number("spareDiskBytes")))));
+    }
+    table.print(cluster.out());
+    cluster.say("");
+    for (JsonObject node : nodes) {
+      if (node.bool("closesHead")) {
+        cluster.say("The Head of " + node.text("node") + " will be too full for new series.");
+      }
+    }
+  }
+
+  private static String head(JsonObject node, String field) throws IOException {
+    long bytes = node.number(field);
+    double percent = 100.0 * bytes / node.number("headBytesMax");
+    return String.format(Locale.ROOT, "%s (%.1f%%)", Humanize.bytes(bytes), percent);
+  }
+
+  /** Retries while the cluster answers that it can't begin yet. */
+  private JsonObject whenAvailable(Request request) throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + UNAVAILABLE_MAX.toNanos();
+    String printed = "";
+    while (true) {
+      HttpResponse<String> answer = request.send();
+      // Only on demand, since a node of release 0.2 rejects the parameter.
+      if (isForced && answer.statusCode() == 409 && answer.body().contains("force=true")) {
+        answer = request.with("force", true).send();
+      }
+      if (acceptsLoss && answer.statusCode() == 409 && answer.body().contains("accept_loss=true")) {
+        answer = request.with("accept_loss", true).send();
+      }
+      String text = answer.body().strip();
+      switch (answer.statusCode()) {
+        case 200 -> {
+          return JsonObject.parse(text.getBytes(UTF_8));
+        }
+        case 400 -> throw cluster.usage(text);
+        case 404 -> throw new IOException("can't split shards: upgrade all nodes first");
+        default -> {
+          if (answer.statusCode() != 503 || System.nanoTime() - deadlineNanos >= 0) {
+            throw new IOException("says: " + text);
+          }
+        }
+      }
+      if (!text.equals(printed)) {
+        cluster.say("waiting: " + text);
+        printed = text;
+      }
+      Pause.of(POLL_PAUSE);
+    }
+  }
+
+  private JsonObject watch() throws IOException, InterruptedException {
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+      String printed = "";
+      while (true) {
+        JsonObject state = state(progress);
+        if (!state.bool("inProgress")) {
+          return state;
+        }
+        progress.step(state.number("shards") + " of " + shards + " shards");
+        if (!state.text("step").equals(printed)) {
+          printed = state.text("step");
+          progress.say(printed);
+        }
+        Pause.of(POLL_PAUSE);
+      }
+    }
+  }
+
+  private JsonObject state(Progress progress) throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + UNAVAILABLE_MAX.toNanos();
+    while (true) {
+      try {
+        return cluster.request("GET", ScaleOutEndpoint.PATH).json();
+      } catch (IOException e) {
+        if (System.nanoTime() - deadlineNanos >= 0) {
+          progress.note(
+              "The scale-out is not cancelled. Repeat the command on any node to watch it.");
+          throw e;
+        }
+        progress.step("the node is unavailable; retrying");
+        Pause.of(POLL_PAUSE);
+      }
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package io.rafttsdb.cli.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterOptions.Request;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.node.settings.Setting;
+import io.rafttsdb.node.settings.SettingsTable;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.HistorySettings;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.IModelTransformer;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "settings",
+    description = {
+      "Shows the cluster-wide settings, or changes some of them on all nodes. See docs/settings.md.",
+      "Give retention_filter once for each filter. A call replaces the whole list, and an empty value clears it."
+    },
+    modelTransformer = SettingsCommand.ListedNames.class,
+    footer = {
+      "  raft-tsdb settings",
+      "  raft-tsdb settings retention_time=30d retention_size=none",
+      "  raft-tsdb settings retention_filter='{env=\"dev\"}:7d'"
+    })
+public final class SettingsCommand implements Callable<Integer> {
+
+  @Mixin private ClusterOptions cluster;
+
+  @Option(names = "--json", description = "Print the node's JSON response.")
+  private boolean json;
+
+  @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Settings to change.")
+  private List<String> assignments = new ArrayList<>();
+
+  @Option(names = "--yes", description = "Change retention_filter without asking.")
+  private boolean isConfirmed;
+
+  /** Adds the names to the help only when it is shown, so that other commands start no slower. */
+  static final class ListedNames implements IModelTransformer {
+    @Override
+    public CommandSpec transform(CommandSpec command) {
+      command
+          .usageMessage()
+          .sectionMap()
+          .put(UsageMessageSpec.SECTION_KEY_DESCRIPTION, ListedNames::describe);
+      return command;
+    }
+
+    private static String describe(Help help) {
+      StringBuilder text = new StringBuilder(help.description());
+      for (Setting.Topic topic : Setting.Topic.values()) {
+        text.append(
+            help.createHeading(
+                "%s: %s.%n", topic.title(), String.join(", ", SettingsTable.names(topic))));
+      }
+      return text.toString();
+    }
+  }
+
+  /** Repeated filters add up; any other setting may be given once. */
+  private Map<String, String> changes() {
+    Map<String, String> changes = new TreeMap<>();
+    for (String assignment : assignments) {
+      String[] parts = assignment.split("=", 2);
+      if (parts.length < 2) {
+        throw cluster.usage("expected NAME=VALUE, got '" + assignment + "'");
+      }
+      if (parts[0].isBlank()) {
+        throw cluster.usage("expected NAME=VALUE, got " + assignment);
+      }
+      if (changes.containsKey(parts[0]) && !parts[0].equals(HistorySettings.RETENTION_FILTER)) {
+        throw cluster.usage(parts[0] + " is given twice, the second time in " + assignment);
+      }
+      changes.merge(parts[0], parts[1], (first, next) -> first + ", " + next);
+    }
+    return changes;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    PrintWriter out = cluster.out();
+    Map<String, String> changes = changes();
+    String filters = changes.get(HistorySettings.RETENTION_FILTER);
+    if (filters != null
+        && !isConfirmed
+        && !new FilterConfirmation(cluster, InstantSource.system().instant()).confirms(filters)) {
+      return ExitCode.NOT_DONE;
+    }
+    Request request = cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
+    changes.forEach(request::with);
+    Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.settings().texts();
+    String answer = request.text();
+    Map<String, String> settings =
+        JsonObject.parse(answer.getBytes(UTF_8), body -> body.object("settings").texts());
+    SettingsTable.differences(changes.keySet(), before, settings)
+        .forEach(cluster.command().commandLine().getErr()::println);
+    if (json) {
+      out.print(answer);
+    } else {
+      int width = settings.keySet().stream().mapToInt(String::length).max().orElse(0);
+      settings.forEach(
+          (name, value) -> out.println(name + " ".repeat(width + 1 - name.length()) + value));
+      if (changes.containsKey(HistorySettings.BLOCK_ENCODING)) {
+        out.print(effectOf(BlockEncoding.parse(changes.get(HistorySettings.BLOCK_ENCODING))));
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private static String effectOf(BlockEncoding encoding) {
+    return switch (encoding) {
+      case DENSE ->
+          """
+
+          Merged and imported blocks are now dense, and existing ones are converted in the background.
+          No sample changes. Prometheus and promtool can't open dense blocks, so run `raft-tsdb convert`
+          on a snapshot first; scheduled and pulled backups are converted by default.
+          Changing this setting back converts nothing. See docs/history.md.
+          """;
+      case PROMETHEUS ->
+          """
+
+          New blocks are in Prometheus's encoding. Any dense blocks stay dense, and so does whatever is
+          merged with them. See "Going back" in docs/history.md.
+          """;
+    };
+  }
+}

@@ -1,0 +1,108 @@
+package io.rafttsdb.cli.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.KeyValue;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * A shard that owns series, as the node of {@code --url} knows it. Shard numbers have gaps after a
+ * split.
+ *
+ * @param pieces it has one of this many equal parts of the series, and of the retention size
+ * @param holders names of the nodes that may have it; empty if all members do
+ */
+public record ClusterShard(int number, int pieces, List<String> holders) {
+
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  /** How often to ask for a shard that a split has just made, and that may still be starting. */
+  private static final int TRIES = 15;
+
+  @FunctionalInterface
+  public interface Question<T> {
+    T ask(int shard) throws IOException, InterruptedException;
+  }
+
+  public static List<ClusterShard> all(ClusterOptions cluster)
+      throws IOException, InterruptedException {
+    Optional<List<ClusterShard>> placed = placed(cluster);
+    if (placed.isPresent()) {
+      return placed.get();
+    }
+    int count = cluster.request("GET", ClusterOptions.STATUS).json().texts("shards").size();
+    if (count == 0) {
+      throw notStarted();
+    }
+    return IntStream.range(0, count)
+        .mapToObj(shard -> new ClusterShard(shard, count, List.of()))
+        .toList();
+  }
+
+  /** Empty if the cluster has never scaled out, or runs a release that can't. */
+  private static Optional<List<ClusterShard>> placed(ClusterOptions cluster)
+      throws IOException, InterruptedException {
+    ClusterOptions.Request request = cluster.request("GET", PlacementEndpoint.PATH);
+    HttpResponse<String> answer = request.send();
+    // For a route that it does not know, an older release demands the role admin.
+    if (answer.statusCode() == 404 || answer.statusCode() == 403) {
+      return Optional.empty();
+    }
+    if (answer.statusCode() == 503) {
+      throw notStarted();
+    }
+    JsonObject table =
+        answer.statusCode() == 200
+            ? JsonObject.parse(answer.body().getBytes(UTF_8))
+            : request.json();
+    return table.number("revision") == KeyValue.ABSENT
+        ? Optional.empty()
+        : Optional.of(table.list("shards", ClusterShard::of));
+  }
+
+  private static IOException notStarted() {
+    return new IOException("has not started its shards yet; run the command again");
+  }
+
+  private static ClusterShard of(JsonObject row) throws IOException {
+    return new ClusterShard(
+        (int) row.number("shard"), (int) row.number("of"), row.texts("holders"));
+  }
+
+  /** Asks about every shard, and starts again if one was split meanwhile. */
+  public static <T> Map<ClusterShard, T> askAll(ClusterOptions cluster, Question<T> question)
+      throws IOException, InterruptedException {
+    for (int tries = 1; ; tries++) {
+      List<ClusterShard> shards = all(cluster);
+      try {
+        Map<ClusterShard, T> answers = new LinkedHashMap<>();
+        for (ClusterShard shard : shards) {
+          answers.put(shard, question.ask(shard.number));
+        }
+        if (!shards.equals(all(cluster))) {
+          throw new IOException("keeps changing its shards; run the command again");
+        }
+        return answers;
+      } catch (IOException e) {
+        if (tries == TRIES || placed(cluster).isEmpty()) {
+          throw e;
+        }
+      }
+      Pause.of(PAUSE);
+    }
+  }
+
+  public boolean isOn(String node) {
+    return holders.isEmpty() || holders.contains(node);
+  }
+}

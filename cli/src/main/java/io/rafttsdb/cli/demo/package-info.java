@@ -1,0 +1,5 @@
+/** Three local nodes with live data. */
+@NullMarked
+package io.rafttsdb.cli.demo;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,95 @@
+package io.rafttsdb.cli.rules;
+
+import io.rafttsdb.cli.backup.BackupChoice;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.node.backup.BackupCatalog;
+import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.file.RuleFiles;
+import io.rafttsdb.node.rules.state.RuleNamespaces;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "export",
+    description =
+        "Writes the rules of the cluster, or of a backup, as one Prometheus rule file per"
+            + " namespace. `rules sync` loads them again.",
+    footer = {
+      "  raft-tsdb rules export rules/",
+      "  raft-tsdb rules export rules/ --from /backup/20261125T081500Z-0f3a77c1d2e4b596"
+    })
+final class RulesExportCommand implements Callable<Integer> {
+
+  @Parameters(
+      paramLabel = "DIR",
+      description =
+          "Directory for the files. It is created if needed, and must have no rule files.")
+  private Path directory;
+
+  @Option(
+      names = "--from",
+      paramLabel = "BACKUP",
+      description = "Read this backup on this machine instead of the cluster.")
+  private @Nullable Path backup;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (RuleFiles.areIn(directory)) {
+      throw cluster.usage(
+          directory + " already has rule files. Delete them, or name another directory");
+    }
+    List<String> unreadable = new ArrayList<>();
+    SortedMap<String, String> files = backup == null ? ofCluster(unreadable) : ofBackup(backup);
+    RuleFiles.write(directory, files).forEach(file -> cluster.say(file.toString()));
+    for (String namespace : unreadable) {
+      cluster.say(
+          "not done: the cluster can't read its stored rules of namespace "
+              + namespace
+              + ". To see their text, make a backup and export --from it");
+    }
+    if (files.isEmpty() && unreadable.isEmpty()) {
+      cluster.say("there are no rules to export");
+    }
+    return unreadable.isEmpty() ? ExitCode.OK : ExitCode.NOT_DONE;
+  }
+
+  private SortedMap<String, String> ofCluster(List<String> unreadable)
+      throws IOException, InterruptedException {
+    SortedMap<String, String> files = new TreeMap<>();
+    ClusterRules.present(cluster)
+        .forEach((namespace, groups) -> {
+          if (RuleNamespaces.isUnreadable(groups)) {
+            unreadable.add(namespace);
+          } else {
+            files.put(namespace, RuleFile.write(groups));
+          }
+        });
+    return files;
+  }
+
+  private SortedMap<String, String> ofBackup(Path from) throws IOException {
+    if (!(BackupChoice.lookHere(from) instanceof BackupCatalog.One one)) {
+      throw cluster.usage("--from: " + from + " is not a backup: it has no raft-tsdb.json");
+    }
+    BackupState state = one.description().state();
+    if (state == null) {
+      throw cluster.usage("--from: " + from + " is from an earlier release, which saved no rules");
+    }
+    return state.rules();
+  }
+}

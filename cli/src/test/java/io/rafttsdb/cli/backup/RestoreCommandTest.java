@@ -1,0 +1,492 @@
+package io.rafttsdb.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.cli.Program;
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ClusterRules;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.client.MetricMetadata;
+import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.backup.BackupCatalog;
+import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.testing.Slow;
+import io.rafttsdb.wire.Snappy;
+import io.rafttsdb.wire.WriteMessage;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One backup with history, rules, settings and metadata, restored into several new clusters. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
+final class RestoreCommandTest {
+
+  private static final long NOW_MS = System.currentTimeMillis();
+  private static final String METADATA = "/api/v1/metadata";
+  private static final String RULES = "/config/v1/rules";
+
+  private final List<NodesInProcess> clusters = new ArrayList<>();
+  private Path directory;
+  private NodesInProcess old;
+  private Path backups;
+  private Path backup;
+
+  /** The old cluster's own address; its only alerting rule never fires. */
+  private String alertmanager;
+
+  @BeforeAll
+  void backUp(@TempDir Path temporary) throws Exception {
+    directory = temporary;
+    old = start("");
+    clusters.remove(old);
+    alertmanager = old.uri(0, "").toString();
+    ran(
+        old,
+        "settings",
+        "retention_time=1y",
+        "max_global_series_per_user=5000",
+        "ha_replica_label=",
+        "receive_relabel_configs=- action: labeldrop\n  regex: \"a&b=ü\"\n",
+        "promote_resource_attributes=host.name, os.type",
+        "start_time_zeros=false",
+        "external_labels=site=a",
+        "rule_lookback_delta=15m",
+        "alertmanagers=" + alertmanager);
+    StringBuilder history = new StringBuilder();
+    for (int days : List.of(200, 100, 1)) {
+      history.append("m ").append(days).append(' ');
+      history.append(NOW_MS - Duration.ofDays(days).toMillis()).append('\n');
+    }
+    ran(old, "import", Files.writeString(directory.resolve("m.prom"), history).toString());
+    load(old, "shop", "- {name: a, rules: [{alert: Down, expr: up == 0}]}");
+    load(old, "team", "- {name: b, rules: [{record: r, expr: nothing}]}");
+    describe(old, "m", "Say \"ü\"\nand more");
+    describe(old, "n", "From the backup");
+    backups = Files.createDirectory(directory.resolve("backups"));
+    backup = Path.of(ran(old, "backup", "--to", backups.toString()).strip());
+  }
+
+  @AfterAll
+  void stopOld() {
+    old.close();
+  }
+
+  @AfterEach
+  void stopNew() {
+    clusters.forEach(NodesInProcess::close);
+    clusters.clear();
+  }
+
+  private NodesInProcess start(String more) throws Exception {
+    Path home = Files.createTempDirectory(directory, "cluster");
+    NodesInProcess cluster =
+        new NodesInProcess(home, 1, "admin-api = true, storage.free-bytes-margin = 1MiB\n" + more);
+    clusters.add(cluster);
+    cluster.startAll();
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() ->
+            cluster.get(0, "/-/ready").statusCode() == 200
+                && json(cluster, ClusterOptions.STATUS).number("clusterVersion")
+                    == ClusterVersions.KNOWN);
+    return cluster;
+  }
+
+  private static String run(NodesInProcess cluster, int exitCode, String... words) {
+    String url = "--url=" + cluster.uri(0, "");
+    Program.Run run =
+        Program.run(Stream.concat(Stream.of(words), Stream.of(url)).toArray(String[]::new));
+    assertThat(run.exitCode()).as(run.out() + run.err()).isEqualTo(exitCode);
+    return run.out();
+  }
+
+  private static String ran(NodesInProcess cluster, String... words) {
+    return run(cluster, ExitCode.OK, words);
+  }
+
+  private static String refused(NodesInProcess cluster, String... words) {
+    return run(cluster, ExitCode.NOT_DONE, words);
+  }
+
+  private void load(NodesInProcess cluster, String namespace, String groups) throws IOException {
+    Path file = Files.writeString(directory.resolve(namespace + ".yml"), "groups:\n" + groups);
+    ran(cluster, "rules", "load", file.toString());
+  }
+
+  private static void describe(NodesInProcess cluster, String family, String help)
+      throws Exception {
+    MetricMetadata metadata = new MetricMetadata(family, MetricMetadata.Type.GAUGE, help, "volts");
+    byte[] body = RemoteWriteRequest.describing(List.of(metadata)).body();
+    assertThat(cluster.post(0, "/api/v1/write", body).statusCode()).isEqualTo(204);
+  }
+
+  private static JsonObject json(NodesInProcess cluster, String path) throws Exception {
+    return JsonObject.parse(cluster.get(0, path).body().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static Map<String, String> settings(NodesInProcess cluster) throws Exception {
+    return json(cluster, ClusterOptions.SETTINGS).object("settings").texts();
+  }
+
+  private static String samples(NodesInProcess cluster) {
+    return ran(cluster, "export", "m");
+  }
+
+  private Path copy(Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(backup)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(backup.relativize(file)));
+      }
+    }
+    return to;
+  }
+
+  private static BackupCatalog.One read(Path backup) throws IOException {
+    return (BackupCatalog.One) BackupCatalog.of(backup);
+  }
+
+  @Test
+  void everythingComesBackInOrderAndAlertsOnlyOnRequest() throws Exception {
+    NodesInProcess fresh = start("shards = 2");
+
+    assertThat(ran(fresh, "restore", "--from", backup.toString()))
+        .containsSubsequence(
+            "setting retention_time: changed from 15d to 365d",
+            "setting receive_relabel_configs: changed from \"\" to 2 lines",
+            "block 3 of 3",
+            "metadata: added for 2 metrics",
+            "rules shop: added",
+            "alerts are NOT sent",
+            "settings alertmanagers=" + alertmanager,
+            "restored " + backup.getFileName());
+    assertThat(samples(fresh)).hasLineCount(4).isEqualTo(samples(old));
+    assertThat(fresh.get(0, RULES).body()).contains("Down").isEqualTo(old.get(0, RULES).body());
+    assertThat(fresh.get(0, METADATA).body()).isEqualTo(old.get(0, METADATA).body());
+    assertThat(settings(fresh)).containsEntry("alertmanagers", "");
+
+    assertThat(ran(fresh, "restore", "--from", backup.toString(), "--send-alerts"))
+        .doesNotContain("added", "kept", "retention_time", "NOT");
+    assertThat(settings(fresh)).isEqualTo(settings(old));
+  }
+
+  @Test
+  void whatTheNewOperatorHasSetIsKeptEvenIfItIsTheDefault() throws Exception {
+    NodesInProcess fresh = start("storage.retention-time = 15d");
+    ran(fresh, "settings", "max_global_series_per_user=none", "external_labels=site=b");
+    load(fresh, "shop", "- {name: new, rules: [{record: s, expr: nothing}]}");
+    describe(fresh, "n", "From a sender");
+    Map<String, String> before = settings(fresh);
+
+    assertThat(refused(fresh, "restore", "--from", backup.toString()))
+        .contains(
+            "retention_time=15d would drop samples of 2 blocks", "settings retention_time=365d");
+    assertThat(settings(fresh)).isEqualTo(before);
+    assertThat(json(fresh, ClusterOptions.STATUS).number("blocks")).isZero();
+
+    ran(fresh, "settings", "retention_time=201d");
+    assertThat(ran(fresh, "restore", "--from", backup.toString()))
+        .contains(
+            "setting retention_time: kept this cluster's 201d; the backup has 365d",
+            "setting max_global_series_per_user: kept this cluster's none",
+            "rules shop: kept",
+            "rules team: added");
+    assertThat(samples(fresh)).isEqualTo(samples(old));
+    assertThat(settings(fresh))
+        .containsEntry("max_global_series_per_user", "none")
+        .containsEntry("external_labels", "site=b")
+        .containsEntry("ha_replica_label", "");
+    assertThat(fresh.get(0, RULES).body()).contains("name: new", "team").doesNotContain("Down");
+    assertThat(fresh.get(0, METADATA).body())
+        .contains("From a sender", "and more")
+        .doesNotContain("From the backup");
+  }
+
+  @Test
+  void anOlderBackupIsCheckedAgainstBothRetentions() throws Exception {
+    Path older = copy(directory.resolve("older"));
+    Files.write(
+        older.resolve("raft-tsdb.json"), read(older).description().withoutState().toBytes());
+    NodesInProcess fresh = start("");
+    assertThat(refused(fresh, "restore", "--from", older.toString()))
+        .contains("retention_time=15d would drop");
+
+    long oneBlock = read(older).description().blocks().getLast().facts().sizeBytes();
+    ran(fresh, "settings", "retention_time=none", "retention_size=" + (oneBlock + 50) + "B");
+    assertThat(refused(fresh, "restore", "--from", older.toString()))
+        .contains("B would drop samples of 2 blocks", "settings retention_size=1MB");
+    assertThat(json(fresh, ClusterOptions.STATUS).number("blocks")).isZero();
+
+    assertThat(ran(fresh, "restore", "--from", older.toString(), "--accept-loss"))
+        .contains("would drop samples of 2 blocks", "has no rules, settings or metadata");
+    assertThat(samples(fresh)).contains("m 1 ");
+    assertThat(settings(fresh)).containsAllEntriesOf(ProtocolSettings.LEGACY.texts());
+  }
+
+  @Test
+  void aReplacedStartZeroStaysReplacedWhenItsSenderGoesOn() throws Exception {
+    NodesInProcess source = start("");
+    long startMs = NOW_MS - 600_000;
+    sendCounter(source, startMs, startMs + 1000, 501);
+    sendCounter(source, startMs, startMs, 500);
+    Path to = Files.createDirectory(directory.resolve("replaced"));
+    String made = ran(source, "backup", "--to", to.toString()).strip();
+
+    NodesInProcess fresh = start("");
+    ran(fresh, "restore", "--from", made);
+    sendCounter(fresh, startMs, startMs + 2000, 502);
+    ran(fresh, "settings", "start_time_zeros=false");
+    sendCounter(fresh, startMs + 3000, startMs + 4000, 1);
+    assertThat(samples(fresh))
+        .containsSubsequence("m 500 ", "m 501 ", "m 502 ", "m 1 ")
+        .doesNotContain("m 0 ");
+  }
+
+  private static void sendCounter(NodesInProcess cluster, long startMs, long timeMs, double value)
+      throws Exception {
+    WriteMessage message = new WriteMessage();
+    message.beginSeries();
+    message.label("__name__", "m");
+    message.sample(startMs, timeMs, Double.doubleToRawLongBits(value));
+    message.endSeries();
+    byte[] plain = message.build();
+    byte[] body = new Snappy().compress(plain, plain.length);
+    assertThat(cluster.post(0, "/api/v1/write", body).statusCode()).isEqualTo(204);
+  }
+
+  /** In-order samples win over an import, and an import over later out-of-order samples. */
+  @Test
+  void overlappingBlocksComeBackWithTheValuesThatWereServed() throws Exception {
+    NodesInProcess source = start("");
+    ran(source, "settings", "out_of_order_window=1h");
+    long fromMs = NOW_MS - 600_000;
+    String text = "m 2 %d\nm 2 %d\nm 2 %d\n".formatted(fromMs, fromMs + 1000, fromMs + 2000);
+    ran(source, "import", Files.writeString(directory.resolve("two.prom"), text).toString());
+    var _ = source.write(0, "m", fromMs + 2000, 1, NodesInProcess.LIMIT);
+    var _ = source.write(0, "m", fromMs + 4000, 1, NodesInProcess.LIMIT);
+    var _ = source.write(0, "m", fromMs + 1000, 3, NodesInProcess.LIMIT);
+    var _ = source.write(0, "m", fromMs + 3000, 3, NodesInProcess.LIMIT);
+    var _ = source.write(0, "other", fromMs + 4000, 1, NodesInProcess.LIMIT);
+    String served = samples(source);
+    assertThat(served).containsSubsequence("m 2 ", "m 2 ", "m 1 ", "m 3 ", "m 1 ");
+    Path to = Files.createDirectory(directory.resolve("overlapping"));
+    Path made = Path.of(ran(source, "backup", "--to", to.toString()).strip());
+
+    NodesInProcess fresh = start("");
+    ran(fresh, "restore", "--from", made.toString());
+    assertThat(samples(fresh)).isEqualTo(served);
+
+    BackupDescription described = read(made).description();
+    ShardBackup shard = described.shards().getFirst();
+    ShardBackup unranked =
+        new ShardBackup(
+            1, 1, shard.settings(), shard.upToMs(), shard.newestMs(), shard.blocks(), List.of());
+    Files.write(
+        made.resolve("raft-tsdb.json"),
+        new BackupDescription(described.name(), "old", "a", List.of(unranked), null).toBytes());
+    assertThat(refused(fresh, "restore", "--from", made.toString()))
+        .contains("may differ from what the old cluster served", "--accept-loss");
+    ran(fresh, "restore", "--from", made.toString(), "--accept-loss");
+  }
+
+  @Test
+  void aDamagedBlockIsTreatedLikeAMissingOne() throws Exception {
+    Path damaged = copy(directory.resolve("damaged"));
+    List<BackupBlock> blocks = read(damaged).description().blocks();
+    Path meta = damaged.resolve(blocks.get(0).ulid() + "/meta.json");
+    String end = "\"maxTime\": " + blocks.get(0).endMs();
+    Files.writeString(meta, Files.readString(meta).replace(end, end.replace(": 1", ": 2")));
+    Path chunks = damaged.resolve(blocks.get(1).ulid() + "/chunks/000001");
+    byte[] bytes = Files.readAllBytes(chunks);
+    bytes[bytes.length - 6] ^= 1;
+    Files.write(chunks, bytes);
+    String[] named =
+        blocks.stream()
+            .limit(2)
+            .map(block ->
+                (block.ulid() + " is damaged, with samples from ")
+                    + Instant.ofEpochMilli(block.minMs()))
+            .toArray(String[]::new);
+    NodesInProcess fresh = start("");
+
+    assertThat(refused(fresh, "restore", "--from", damaged.toString()))
+        .contains(named)
+        .contains("another backup", "nothing was changed", "--accept-loss");
+    assertThat(json(fresh, ClusterOptions.STATUS).number("blocks")).isZero();
+
+    // The node does not read an incomplete backup, so now the command verifies it.
+    Path tombstones = damaged.resolve(blocks.get(1).ulid() + "/tombstones");
+    Path aside = Files.move(tombstones, directory.resolve("tombstones"));
+    assertThat(refused(fresh, "restore", "--from", damaged.toString())).contains(named[0]);
+    Files.move(aside, tombstones);
+
+    assertThat(ran(fresh, "restore", "--from", damaged.toString(), "--accept-loss"))
+        .contains(named)
+        .contains("1 block: 1 imported", "rules shop: added");
+    assertThat(refused(fresh, "import", damaged.toString()))
+        .contains("it is damaged: its checksum differs", "2 refused");
+    ran(fresh, "import", backup.toString());
+    assertThat(samples(fresh)).isEqualTo(samples(old));
+  }
+
+  /** Each shard gets half of the limit, and the only series is in one of them. */
+  @Test
+  void aShardThatOverflowsItsShareFailsTheRestore() throws Exception {
+    long bytes =
+        read(backup).description().blocks().stream()
+            .mapToLong(block -> block.facts().sizeBytes())
+            .sum();
+    NodesInProcess fresh = start("shards = 2, storage.retention-size = " + (bytes + 50) + "B");
+    assertThat(refused(fresh, "restore", "--from", backup.toString()))
+        .contains("would exceed retention_size", "rules shop: added")
+        .doesNotContain("drops the oldest");
+
+    ran(fresh, "settings", "retention_size=none");
+    ran(fresh, "restore", "--from", backup.toString());
+    assertThat(samples(fresh)).isEqualTo(samples(old));
+  }
+
+  @Test
+  void aFirstBlockThatAloneExceedsItsShardsShareFailsTheRestore() throws Exception {
+    long oneBlock = read(backup).description().blocks().getFirst().facts().sizeBytes();
+    NodesInProcess fresh =
+        start("shards = 4, storage.retention-size = " + (3 * oneBlock + 50) + "B");
+    assertThat(refused(fresh, "restore", "--from", backup.toString()))
+        .contains("3 blocks: 3 left out", "exceed retention_size", "rules shop: added");
+  }
+
+  @Test
+  void aDirectoryOfBackupsIsListedAndTheNewestCompleteOneOfAnotherClusterIsTaken()
+      throws Exception {
+    Path many = Files.createDirectory(directory.resolve("many"));
+    copy(many.resolve("20200101T000000Z-0000000000000001"));
+    Path wanted = copy(many.resolve("20200102T000000Z-0000000000000002"));
+    Path incomplete = copy(many.resolve("20200103T000000Z-0000000000000003"));
+    String lost = read(backup).description().blocks().getFirst().ulid().toString();
+    Files.delete(incomplete.resolve(lost).resolve("tombstones"));
+    NodesInProcess fresh = start("");
+    Path own = Path.of(ran(fresh, "backup", "--to", many.toString()).strip());
+
+    assertThat(refused(fresh, "restore", "--from", many.toString()))
+        .containsSubsequence(
+            own.getFileName().toString(), "1 of its blocks missing", "20200102", "--latest");
+    assertThat(
+            BackupCatalog.from(json(fresh, RestoreCommand.RESTORE + "?dir=" + many).object("data")))
+        .isEqualTo(BackupCatalog.of(many));
+    assertThat(
+            BackupCatalog.from(
+                json(fresh, RestoreCommand.RESTORE + "?dir=" + incomplete).object("data")))
+        .isEqualTo(read(incomplete));
+    assertThat(refused(fresh, "restore", "--from", many + "/none")).contains("is not a backup");
+    assertThat(refused(fresh, "restore", "--from", incomplete.toString()))
+        .contains("block " + lost + " is missing");
+    assertThat(
+            ran(fresh, "restore", "--from", incomplete.toString(), "--accept-loss", "--skip-rules"))
+        .contains("2 blocks: 2 imported")
+        .doesNotContain("rules shop");
+
+    assertThat(ran(fresh, "restore", "--from", many.toString(), "--latest"))
+        .contains("skipping the newer backup 20200103", "restoring " + wanted);
+    assertThat(samples(fresh)).isEqualTo(samples(old));
+
+    assertThat(refused(start(""), "restore", "--from", many.toString(), "--latest"))
+        .contains("backups of 2 clusters");
+  }
+
+  @Test
+  void aClusterThatIsNotNewKeepsItsSettingsAndRules() throws Exception {
+    NodesInProcess used = start("");
+    Path text =
+        Files.writeString(directory.resolve("used.prom"), "u 1 " + (NOW_MS - 3_600_000) + "\n");
+    ran(used, "import", text.toString());
+    Map<String, String> before = settings(used);
+
+    assertThat(refused(used, "restore", "--from", backup.toString()))
+        .contains("already has imported blocks");
+    assertThat(settings(used)).isEqualTo(before);
+    assertThat(used.get(0, RULES).body()).doesNotContain("Down");
+  }
+
+  @Test
+  void rulesAreExportedFromTheClusterOrABackupAndSyncBack() throws Exception {
+    NodesInProcess other = start("");
+    for (String namespace :
+        List.of("a/b", "a_b", "A_B", "../up", "größe", "v1.2", "x".repeat(300))) {
+      byte[] group =
+          "{name: g, rules: [{record: r, expr: nothing}]}".getBytes(StandardCharsets.UTF_8);
+      assertThat(other.post(0, ClusterRules.path(namespace), group).statusCode()).isEqualTo(202);
+    }
+    Path odd = directory.resolve("odd");
+    assertThat(ran(other, "rules", "export", odd.toString()).lines())
+        .hasSize(7)
+        .allMatch(file -> odd.equals(Path.of(file).getParent()));
+    assertThat(ran(other, "rules", "diff", odd.toString())).contains("no difference");
+    run(other, ExitCode.USAGE, "rules", "export", odd.toString());
+
+    Path saved = directory.resolve("saved");
+    ran(other, "rules", "export", saved.toString(), "--from", backup.toString());
+    assertThat(saved.resolve("shop.yml")).content().startsWith("groups:");
+    assertThat(ran(old, "rules", "diff", saved.toString())).contains("no difference");
+  }
+
+  @Test
+  void retentionFiltersAreConfirmedAppliedToOldBlocksAndRestored() throws Exception {
+    NodesInProcess first = start("shards = 2");
+    ran(first, "settings", "--yes", "retention_filter=m{}:150d", "retention_filter={a=\"b\"}:300d");
+    assertThat(refused(first, "restore", "--from", backup.toString()))
+        .contains("m{}:150d will delete any matching samples", "settings retention_filter= ")
+        .doesNotContain("300d");
+    ran(first, "restore", "--from", backup.toString(), "--accept-loss");
+    await().atMost(NodesInProcess.LIMIT).until(() -> !samples(first).contains("m 200"));
+
+    String line = "m 250 " + (NOW_MS - Duration.ofDays(250).toMillis()) + "\n";
+    assertThat(
+            ran(first, "import", Files.writeString(directory.resolve("old.prom"), line).toString()))
+        .contains("m{}:150d will delete");
+    await().atMost(NodesInProcess.LIMIT).until(() -> !samples(first).contains("m 250"));
+    assertThat(samples(first)).contains("m 100").hasLineCount(3);
+
+    Program.Run asked =
+        Program.run(
+            "settings", "--url=" + first.uri(0, ""), "retention_filter={__name__!~\".+:.+\"}:30d");
+    assertThat(asked.exitCode()).isEqualTo(ExitCode.NOT_DONE);
+    assertThat(asked.err())
+        .containsSubsequence("remove m{}:150d", "series; 1 with samples before", "add --yes");
+    assertThat(refused(first, "settings", "--yes", "retention_filter=m{}:1h"))
+        .contains("400", "at least the block range");
+
+    String saved =
+        ran(
+                first,
+                "backup",
+                "--to",
+                Files.createDirectory(directory.resolve("filtered")).toString())
+            .strip();
+    NodesInProcess second = start("");
+    ran(second, "restore", "--from", saved);
+    assertThat(samples(second)).isEqualTo(samples(first));
+    assertThat(settings(second)).containsEntry("retention_filter", "m{}:150d, {a=\"b\"}:300d");
+    ran(second, "settings", "--yes", "retention_filter=");
+    assertThat(settings(second)).containsEntry("retention_filter", "");
+  }
+}

@@ -1,0 +1,222 @@
+package io.rafttsdb.node.cluster.bootstrap;
+
+import io.rafttsdb.node.cluster.identity.Identity;
+import io.rafttsdb.node.cluster.identity.RollbackDetector;
+import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
+import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.identity.StartsFile;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.cluster.messages.PeerMessage;
+import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
+import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.PeerName;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.FatalHandler;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.Refusal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Exchanges start histories with the other members, before and while the node takes part in Raft.
+ * See {@link RollbackDetector}.
+ */
+public final class StartExchange implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(StartExchange.class);
+
+  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration PERIOD = Duration.ofSeconds(1);
+
+  /** A copy of a running node's disk is detected when it is older than this. */
+  private static final Duration BEAT_PERIOD = Duration.ofMinutes(10);
+
+  /**
+   * After this long a node starts without hearing from a majority: either Raft has no majority
+   * either, or it works although HTTP doesn't.
+   */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
+
+  private final RollbackDetector detector;
+  private final Bootstrap bootstrap;
+  private final ShardTable table;
+  private final RandomGenerator random;
+  private final PeerClient peers;
+  private final Rounds thread = new Rounds("starts", this::round);
+
+  /** Released for each incoming message, whose sender is evidently up and can be asked at once. */
+  private final Semaphore messages = new Semaphore(0);
+
+  private boolean started; // owned by the join thread
+
+  // owned by the thread
+  private final Map<String, StartMark> sentTo = new HashMap<>();
+  private long beatNanos = System.nanoTime();
+
+  public StartExchange(
+      Path directory,
+      Bootstrap bootstrap,
+      ShardTable table,
+      RandomGenerator random,
+      PeerClient peers,
+      FatalHandler fatal)
+      throws IOException, StartRefused {
+    this.detector = new RollbackDetector(directory, bootstrap.name(), fatal);
+    this.bootstrap = bootstrap;
+    this.table = table;
+    this.random = random;
+    this.peers = peers;
+  }
+
+  public void register(Router.Builder router) {
+    router.post(PeerPaths.STARTS, Access.ADMIN, this::answer);
+  }
+
+  private HttpReply answer(HttpRequest request) {
+    StartMessage message;
+    try {
+      message = JsonObject.parse(PeerMessage.body(request), PeerJson::startMessage);
+    } catch (IOException e) {
+      return HttpReply.text(400, "invalid start history message: " + e.getMessage());
+    }
+    if (!(bootstrap.identity() instanceof Identity.Joined self)) {
+      return HttpReply.text(409, "this node belongs to no cluster");
+    }
+    detector.receive(message);
+    messages.release();
+    return HttpReply.json(PeerJson.of(detector.message(self, message.from())));
+  }
+
+  /**
+   * Waits for a majority, at most {@link #SILENCE_MAX}. Returns why this node must not take part,
+   * if it must not.
+   */
+  public Optional<Refusal> awaitOthers(Identity.Joined self) throws InterruptedException {
+    if (!started) {
+      started = true;
+      detector.start(random);
+    }
+    List<StartsFile.Voter> others = others(self);
+    int needed = (others.size() + 1) / 2;
+    long begunNanos = System.nanoTime();
+    while (detector.refusal().isEmpty() && send(self, others) < needed) {
+      if (System.nanoTime() - begunNanos > SILENCE_MAX.toNanos()) {
+        log.warn(
+            "starting without checking whether this disk was rolled back to an older"
+                + " copy: fewer than {} other members answered",
+            needed);
+        break;
+      }
+      var _ = messages.tryAcquire(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+    }
+    detector.takePart();
+    return detector.refusal();
+  }
+
+  /** Whether this node's log has ever named another voter. */
+  public boolean hasSeenOthers() {
+    return !detector.others().isEmpty();
+  }
+
+  /** Makes the copies of this disk that exist now detectable, without waiting for the next beat. */
+  public void beat() {
+    detector.beat();
+  }
+
+  /** The other voters as last seen in the log, or else those from the bootstrap. */
+  private List<StartsFile.Voter> others(Identity.Joined self) {
+    if (!detector.others().isEmpty()) {
+      return detector.others();
+    }
+    return self.members().stream()
+        .filter(member -> !member.name().equals(self.name()))
+        .map(member ->
+            new StartsFile.Voter(
+                member.name() + "-" + member.incarnation(), member.address().http().toString()))
+        .toList();
+  }
+
+  /** Sends to all at once, and returns how many have answered. */
+  private long send(Identity.Joined self, List<StartsFile.Voter> members)
+      throws InterruptedException {
+    return PeerClient.askAll(members, member -> send(self, member)).values().stream()
+        .filter(hasAnswered -> hasAnswered)
+        .count();
+  }
+
+  /** Whether the member received the message, or runs an earlier version without this endpoint. */
+  private boolean send(Identity.Joined self, StartsFile.Voter member) throws InterruptedException {
+    try {
+      peers
+          .exchangeStarts(
+              new PeerAddress(member.http(), name(self, member)),
+              detector.message(self, member.id()))
+          .ifPresent(detector::receive);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static PeerName name(Identity.Joined self, StartsFile.Voter member) {
+    int end = member.id().lastIndexOf('-');
+    return new PeerName(
+        self.clusterId().toString(), member.id().substring(0, end), member.id().substring(end + 1));
+  }
+
+  public void start(LoopFailures failures) {
+    thread.startAfter(PERIOD, failures);
+  }
+
+  private Duration round() throws InterruptedException {
+    Membership members = table.members().orElse(null);
+    if (members != null && bootstrap.identity() instanceof Identity.Joined self) {
+      round(self, members);
+    }
+    return PERIOD;
+  }
+
+  private void round(Identity.Joined self, Membership present) throws InterruptedException {
+    if (present.index() != Membership.NO_ENTRY && present.settled()) {
+      detector.others(
+          present.voters().stream()
+              .filter(voter -> !voter.name().equals(self.name()))
+              .map(voter -> new StartsFile.Voter(voter.id(), voter.httpAddress()))
+              .toList());
+    }
+    if (System.nanoTime() - beatNanos > BEAT_PERIOD.toNanos()) {
+      beatNanos = System.nanoTime();
+      detector.beat();
+    }
+    StartMark newest = detector.newest();
+    for (StartsFile.Voter member : others(self)) {
+      if (newest != null && !newest.equals(sentTo.get(member.id())) && send(self, member)) {
+        sentTo.put(member.id(), newest);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

@@ -1,0 +1,59 @@
+package io.rafttsdb.node.cluster.health;
+
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.raft.ReplicaStatus;
+import io.rafttsdb.raft.ShardReplica;
+import java.util.Set;
+
+/**
+ * {@code /-/healthy} is 200 while a restart would not help: a node that waits is healthy. {@code
+ * /-/ready} is 200 while it can serve, else 503 with the reason.
+ */
+public record HealthEndpoints(ShardTable table) {
+
+  /** States that a Ratis division never leaves. */
+  private static final Set<String> DEAD = Set.of("CLOSING", "CLOSED", "EXCEPTION");
+
+  /** Prometheus's header for why it is not ready. */
+  private static final String STOPPING_HEADER = "X-Prometheus-Stopping";
+
+  public void register(Router.Builder router) {
+    router
+        .get("/-/healthy", Access.ANYONE, request -> healthy())
+        .get("/-/ready", Access.ANYONE, request -> ready());
+  }
+
+  private HttpReply healthy() {
+    return table.localReplicas().stream()
+        .filter(HealthEndpoints::isDead)
+        .map(ShardReplica::status)
+        .findFirst()
+        .map(HealthEndpoints::unhealthy)
+        .orElseGet(() -> HttpReply.text(200, "raft-tsdb is Healthy."));
+  }
+
+  /**
+   * Ratis also closes a replica that has left its group; the node goes on unless it is shard 0's.
+   */
+  private static boolean isDead(ShardReplica replica) {
+    ReplicaStatus status = replica.status();
+    return status.logFailed()
+        || (replica.shard() == Placement.HOME_SHARD && DEAD.contains(status.lifecycle()));
+  }
+
+  private static HttpReply unhealthy(ReplicaStatus status) {
+    return HttpReply.text(503, "raft-tsdb is not healthy: " + status.reason());
+  }
+
+  private HttpReply ready() {
+    String reason = table.notReadyReason();
+    return reason.isEmpty()
+        ? HttpReply.text(200, "raft-tsdb is Ready.")
+        : HttpReply.text(503, "raft-tsdb is not ready: " + reason)
+            .withHeader(STOPPING_HEADER, Boolean.toString(table.isStopping()));
+  }
+}

@@ -1,0 +1,154 @@
+package io.rafttsdb.node.cluster.leaders;
+
+import static java.util.Objects.requireNonNull;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.cluster.messages.NodeState;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.RaftGroupAdmin.Contact;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ReplicaFailure.NotLeader;
+import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.raft.ShardReplica;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Transfers leadership to a voter that has applied all committed entries, so that it can serve at
+ * once.
+ */
+public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
+
+  private static final Logger log = LoggerFactory.getLogger(LeadershipTransfer.class);
+  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration TRANSFER_LIMIT = Duration.ofSeconds(3);
+
+  /** A voter that has missed heartbeats for so long would only let a question time out. */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
+
+  private static final Comparator<NodeState> BY_FITNESS =
+      Comparator.comparing(NodeState::hasRoom).thenComparingInt(NodeState::priority);
+
+  /** The other voters, or only the one that has this name. */
+  public List<Member> others(@Nullable String name) {
+    return replica.membership().present().voters().stream()
+        .filter(voter -> !voter.id().equals(replica.self().id()))
+        .filter(voter -> name == null || voter.name().equals(name))
+        .toList();
+  }
+
+  /** Transfers to the first candidate that is ready; empty if none was within the limit. */
+  public Optional<Member> handOver(List<Member> candidates, Duration limit)
+      throws NotLeader, Unavailable, InterruptedException {
+    long committed = replica.status().commitIndex();
+    Deadline deadline = Deadline.after(limit);
+    while (!deadline.isOver()) {
+      Optional<Member> best = best(candidates, committed);
+      if (best.isPresent()) {
+        try {
+          replica.membership().transfer(best.get(), TRANSFER_LIMIT);
+          return best;
+        } catch (Unavailable e) { // e.g. while a membership change completes
+          if (deadline.left().compareTo(TRANSFER_LIMIT) < 0 || !replica.isLeader()) {
+            throw e;
+          }
+        }
+      }
+      Pause.of(PAUSE);
+    }
+    return Optional.empty();
+  }
+
+  /** {@link #handOver} for background jobs: only logs the outcome. */
+  public void tryHandOver(List<Member> candidates, Duration limit) throws InterruptedException {
+    try {
+      Optional<Member> leader = handOver(candidates, limit);
+      log.info(
+          "shard {}: {}",
+          replica.shard(),
+          leader
+              .map(m -> m.name() + " leads now")
+              .orElse("leadership was not transferred: no other voter was ready"));
+    } catch (ReplicaFailure e) {
+      log.info(
+          "transferring the leadership of shard {} failed: {}", replica.shard(), e.getMessage());
+    }
+  }
+
+  /**
+   * For a node that stops. Returns once another node leads, or no other voter is ready; the caller
+   * limits the time by an interrupt.
+   */
+  void resign() throws InterruptedException {
+    long committed = replica.status().commitIndex();
+    Map<String, Contact> contacts = replica.membership().contacts();
+    List<Member> candidates = new ArrayList<>(others(null));
+    candidates.removeIf(each -> {
+      Contact contact = contacts.get(each.id());
+      return contact == null || contact.silentMs() > SILENCE_MAX.toMillis();
+    });
+    Collections.rotate(candidates, replica.shard()); // spreads the shards over equal voters
+    while (replica.isLeader()) {
+      Map<Member, NodeState> states =
+          peers.states(replica.clusterId(), candidates, replica.shard(), _ -> {});
+      states.values().removeIf(state -> !state.isReady() || !state.runs());
+      candidates.retainAll(states.keySet());
+      if (candidates.isEmpty()) {
+        return;
+      }
+      states.values().removeIf(state -> state.appliedIndex() < committed);
+      Optional<Member> best =
+          candidates.stream()
+              .filter(states::containsKey)
+              .max(Comparator.comparing(each -> requireNonNull(states.get(each)), BY_FITNESS));
+      if (best.isPresent()) {
+        try {
+          replica.membership().transfer(best.get(), TRANSFER_LIMIT);
+          log.info("shard {}: {} leads now", replica.shard(), best.get().name());
+          return;
+        } catch (ReplicaFailure e) {
+          log.info("shard {}: {}", replica.shard(), e.getMessage());
+          Collections.rotate(candidates, 1);
+        }
+      }
+      Pause.of(PAUSE);
+    }
+  }
+
+  /**
+   * A voter of the first shard may still be a listener in this one, and Ratis would refuse it every
+   * time.
+   */
+  public static List<Member> electable(List<Member> candidates, Membership now) {
+    return candidates.stream().filter(now::isVoter).toList();
+  }
+
+  private Optional<Member> best(List<Member> candidates, long committed)
+      throws InterruptedException {
+    Member best = null;
+    long bestApplied = committed - 1;
+    for (Member candidate : electable(candidates, replica.membership().present())) {
+      long applied =
+          peers
+              .state(replica.clusterId(), candidate, replica.shard())
+              .map(NodeState::appliedIndex)
+              .orElse(-1L);
+      if (applied > bestApplied) {
+        best = candidate;
+        bestApplied = applied;
+      }
+    }
+    return Optional.ofNullable(best);
+  }
+}

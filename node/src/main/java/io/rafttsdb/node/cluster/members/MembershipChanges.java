@@ -1,0 +1,482 @@
+package io.rafttsdb.node.cluster.members;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.cluster.identity.Identity;
+import io.rafttsdb.node.cluster.leaders.LeadershipTransfer;
+import io.rafttsdb.node.cluster.members.JoinJob.JoinGoal;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.placement.GroupGoal;
+import io.rafttsdb.node.placement.GroupStep;
+import io.rafttsdb.node.placement.GroupView;
+import io.rafttsdb.node.placement.MembershipLag;
+import io.rafttsdb.node.placement.VoterRules;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.ReplicaFailure.NotLeader;
+import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.Refusal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs membership changes on the leader, one at a time. Thread-safe; a {@link JoinJob} gets its own
+ * thread.
+ */
+final class MembershipChanges implements AutoCloseable {
+
+  sealed interface ChangeResult {
+    /** The result in words, for the operator. */
+    String text();
+
+    /** The requested state is reached, or already was. */
+    record Done(String text) implements ChangeResult {}
+
+    /** Still in progress; repeating the request reports how far it is. */
+    record Underway(String text) implements ChangeResult {}
+
+    /** Refused in the cluster's current state. */
+    record Refused(String text) implements ChangeResult {}
+
+    /** No member has that name. */
+    record NoMember(String text) implements ChangeResult {}
+
+    /** Not possible now, or the outcome is unknown; the request may be retried. */
+    record NotNow(String text) implements ChangeResult {}
+
+    /** This node is not the leader. */
+    record LeaderElsewhere() implements ChangeResult {
+      @Override
+      public String text() {
+        return "this node is not the leader";
+      }
+    }
+  }
+
+  private static final Logger log = LoggerFactory.getLogger(MembershipChanges.class);
+
+  private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
+  private static final Duration FOLLOW_PAUSE = Duration.ofMillis(100);
+  private static final Duration POLL_PAUSE = Duration.ofMillis(500);
+  private static final String REPLACED_NO_MORE =
+      " is no longer being replaced; the lost voter is still a member";
+
+  private final PeerClient peers;
+  private final ShardTable table;
+  private final ReplicaMoves moves;
+  private @Nullable Running running;
+
+  private record Running(JoinJob job, Thread thread, CompletableFuture<ChangeResult> result) {}
+
+  MembershipChanges(ShardTable table, PeerClient peers, ReplicaMoves moves) {
+    this.table = table;
+    this.moves = moves;
+    this.peers = peers;
+  }
+
+  private synchronized Optional<Running> underway() {
+    return Optional.ofNullable(running).filter(present -> !present.result.isDone());
+  }
+
+  String text() {
+    return underway().map(present -> present.job.text()).orElse("");
+  }
+
+  /** Starts making a node a voter, or waits for the job that is already doing so. */
+  ChangeResult join(
+      JoinGoal goal, boolean forced, Identity.Joined cluster, ShardMap shards, Duration wait)
+      throws InterruptedException {
+    Deadline deadline = Deadline.after(wait);
+    Running mine;
+    synchronized (this) {
+      Running present = running;
+      if (present == null || present.result.isDone()) {
+        JoinJob job = new JoinJob(goal, cluster, shards, table, peers);
+        job.force(forced);
+        present = start(job);
+        running = present;
+      } else if (!present.job.goal().equals(goal)) {
+        return new ChangeResult.Refused(
+            "another membership change is in progress: " + present.job.text());
+      }
+      present.job.force(forced);
+      mine = present;
+    }
+    try {
+      ChangeResult result = mine.result.get(wait.toMillis(), TimeUnit.MILLISECONDS);
+      Member node = mine.job.newcomer();
+      return result instanceof ChangeResult.Done
+              && node != null
+              && table.current().hasStoredPlacement()
+          ? moves.fill(node, result.text(), mine.job.losses(), deadline)
+          : result;
+    } catch (TimeoutException e) {
+      return new ChangeResult.Underway(mine.job.text());
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(mine.job.text(), e.getCause());
+    }
+  }
+
+  private static Running start(JoinJob job) {
+    CompletableFuture<ChangeResult> result = new CompletableFuture<>();
+    Thread thread =
+        Thread.ofVirtual()
+            .name("join-job")
+            .start(() -> {
+              try {
+                ChangeResult end = job.run();
+                log.info("{}: {}", job.goal().text(), end.text());
+                result.complete(end);
+              } catch (InterruptedException e) {
+                result.complete(new ChangeResult.NotNow(job.goal().text() + " was interrupted"));
+              } catch (RuntimeException | Error e) {
+                log.error("{} failed", job.text(), e);
+                result.completeExceptionally(e);
+              }
+            });
+    return new Running(job, thread, result);
+  }
+
+  /**
+   * Removes a member, or cancels the addition or replacement of that name. After a cancellation the
+   * lost voter stays a member.
+   */
+  ChangeResult remove(String name, boolean forced, ShardMap shards) throws InterruptedException {
+    Optional<Running> underway = underway();
+    try {
+      if (underway.isEmpty()) {
+        return removeMember(name, forced, shards);
+      }
+      JoinJob job = underway.get().job;
+      return job.goal().node().name().equals(name)
+          ? cancel(underway.get(), forced, shards)
+          : new ChangeResult.Refused("another membership change is in progress: " + job.text());
+    } catch (NotLeader e) {
+      return new ChangeResult.LeaderElsewhere();
+    } catch (Unavailable e) {
+      return new ChangeResult.NotNow("removing " + name + ": " + e.getMessage());
+    }
+  }
+
+  private ChangeResult removeMember(String name, boolean forced, ShardMap shards)
+      throws NotLeader, Unavailable, InterruptedException {
+    ShardReplica replica = shards.home();
+    Membership now = replica.membership().present();
+    List<Member> named = now.named(name);
+    boolean isPlaced = shards.hasStoredPlacement();
+    boolean isFollowing =
+        isPlaced
+            ? ReplicaMoves.heldByFormer(name, shards).isPresent()
+            : !MembershipLag.areSettled(shards);
+    if (named.isEmpty() && isFollowing) { // a retry
+      return awaitShards(name, forced, shards, deadline(), name + " is no longer a member");
+    }
+    if (named.isEmpty()) {
+      return new ChangeResult.NoMember("the cluster has no member " + name);
+    }
+    Member leaving = named.getLast();
+    if (named.size() > 1) {
+      return dropNamesake(leaving, forced, shards, name + REPLACED_NO_MORE);
+    }
+    Deadline deadline = deadline();
+    if (isPlaced) {
+      ChangeResult vacated = vacate(leaving, forced, shards, deadline);
+      if (!(vacated instanceof ChangeResult.Done)) {
+        return vacated;
+      }
+    }
+    ChangeResult dropped = drop(leaving, forced, shards, _ -> Optional.empty());
+    return dropped instanceof ChangeResult.Done(String losses)
+        ? awaitShards(name, forced, shards, deadline, name + " is no longer a member" + losses)
+        : dropped;
+  }
+
+  /**
+   * Removes a listener that has the name of another member. The answer is never one that clients
+   * repeat, since the next request would remove that member. The other shards follow by themselves,
+   * and none needs the listener's vote.
+   */
+  private ChangeResult dropNamesake(Member listener, boolean forced, ShardMap shards, String done)
+      throws InterruptedException {
+    String failure;
+    try {
+      ChangeResult result = drop(listener, forced, shards, from -> promotedRefusal(from, listener));
+      if (result instanceof ChangeResult.Done(String losses)) {
+        return new ChangeResult.Done(done + losses);
+      }
+      if (result instanceof ChangeResult.Refused) {
+        return result;
+      }
+      failure = result.text();
+    } catch (NotLeader | Unavailable e) {
+      failure = String.valueOf(e.getMessage());
+    }
+    return new ChangeResult.Refused(
+        "removing the new "
+            + listener.name()
+            + " may have failed: "
+            + failure
+            + "; repeat the request only if the list of members still has that name twice");
+  }
+
+  private static Optional<Refusal> promotedRefusal(Membership now, Member newcomer) {
+    return now.isVoter(newcomer)
+        ? Refusal.because(
+            newcomer.name() + " has already become a voter; repeat the request to remove it")
+        : Optional.empty();
+  }
+
+  /** Moves a member's replicas away, or cancels that. */
+  ChangeResult drain(String name, boolean isCancelled, ShardMap shards, Duration wait)
+      throws InterruptedException {
+    List<Member> named = shards.members().named(name);
+    if (named.isEmpty()) {
+      return new ChangeResult.NoMember("the cluster has no member " + name);
+    }
+    Deadline deadline = Deadline.after(wait);
+    return isCancelled
+        ? moves.cancelDrain(named.getFirst(), deadline)
+        : moves.empty(named.getFirst(), shards, deadline);
+  }
+
+  /** Done when the member has only shard 0 left, and a listener has taken over its vote there. */
+  private ChangeResult vacate(Member leaving, boolean forced, ShardMap shards, Deadline deadline)
+      throws InterruptedException {
+    ShardReplica replica = shards.home();
+    VoterChange preview = new VoterChange(replica, peers);
+    GroupView view = preview.look(shards, List.of());
+    GroupStep step = GroupGoal.removing(preview.group(), leaving, forced).next(view);
+    Optional<String> refusal = refusalIn(step, view);
+    if (refusal.isEmpty() && !forced && view.state(leaving.id()) == GroupView.State.SILENT) {
+      refusal =
+          GroupPoll.by(replica, shards, peers)
+              .blocksOnlyOn(leaving.id())
+              .map(blocks -> VoterRules.lastCopyAdvice(leaving.id(), blocks));
+    }
+    if (refusal.isEmpty()) {
+      refusal = moves.drainRefusal(shards, leaving, forced).map(Refusal::reason);
+    }
+    if (!replica.isLeader()) { // a deposed leader hears from nobody
+      return new ChangeResult.LeaderElsewhere();
+    }
+    if (refusal.isPresent()) {
+      return new ChangeResult.Refused(refusal.get());
+    }
+    if (leaving.id().equals(replica.self().id())) {
+      ChangeResult moved = moveLeader(null, replica, CHANGE_LIMIT);
+      return moved instanceof ChangeResult.Done ? new ChangeResult.LeaderElsewhere() : moved;
+    }
+    return moves.drain("removing ", leaving, forced, deadline);
+  }
+
+  private static Optional<String> refusalIn(GroupStep step, GroupView view) {
+    if (!(step instanceof GroupStep.Wait wait)) {
+      return Optional.empty();
+    }
+    return switch (wait.obstacle()) {
+      case IN_PROGRESS -> Optional.empty();
+      case NO_MAJORITY ->
+          Optional.of(
+              wait.reason()
+                  + (view.voters().size() > 1 ? ", or override this check with --force" : ""));
+      case LAST_COPY -> Optional.of(wait.reason());
+    };
+  }
+
+  /** Cancels a job and removes its node if that is already a listener. */
+  private ChangeResult cancel(Running running, boolean forced, ShardMap shards)
+      throws NotLeader, Unavailable, InterruptedException {
+    running.thread.interrupt();
+    running.thread.join();
+    ShardReplica replica = shards.home();
+    JoinGoal goal = running.job.goal();
+    Member newcomer = running.job.newcomer();
+    String name = goal.node().name();
+    String done =
+        name + (goal.kind() == JoinGoal.Kind.ADD ? " is no longer being added" : REPLACED_NO_MORE);
+    Membership now = replica.membership().present();
+    if (now.named(name).stream()
+        .anyMatch(each -> newcomer == null || !each.id().equals(newcomer.id()))) {
+      log.info("{} was cancelled", goal.text());
+      return newcomer == null
+          ? new ChangeResult.Done(done)
+          : dropNamesake(newcomer, forced, shards, done);
+    }
+    Deadline deadline = deadline();
+    if (newcomer != null) {
+      Optional<Refusal> promoted = promotedRefusal(now, newcomer);
+      if (promoted.isPresent()) {
+        return new ChangeResult.Refused(promoted.get().reason());
+      }
+      if (goal.kind() == JoinGoal.Kind.REPLACE) {
+        return new ChangeResult.Refused(
+            "the lost "
+                + name
+                + " has already been removed. Finish with replace-node, or repeat the request to remove the new one too");
+      }
+      if (!shards.placement().isOnAllNodes()
+          && shards.members().named(newcomer.name()).equals(List.of(newcomer))) {
+        return removeMember(newcomer.name(), forced, shards); // it may have replicas already
+      }
+      ChangeResult dropped =
+          drop(newcomer, forced, shards, from -> promotedRefusal(from, newcomer));
+      if (!(dropped instanceof ChangeResult.Done)) {
+        return dropped;
+      }
+    }
+    log.info("{} was cancelled", goal.text());
+    return awaitShards(name, forced, shards, deadline, done);
+  }
+
+  private static Deadline deadline() {
+    return Deadline.after(CHANGE_LIMIT);
+  }
+
+  /** Waits until the other shards have followed the removal of this name. */
+  private ChangeResult awaitShards(
+      String name, boolean forced, ShardMap shards, Deadline deadline, String done)
+      throws InterruptedException {
+    if (table.current().hasStoredPlacement()) {
+      return moves.awaitDropped(name, forced, done, deadline);
+    }
+    while (true) {
+      Optional<Integer> lagging = MembershipLag.lagging(shards);
+      if (lagging.isEmpty()) {
+        return new ChangeResult.Done(done);
+      }
+      if (deadline.isOver()) {
+        return new ChangeResult.Underway(
+            done + "; shard " + lagging.get() + " is still applying the membership change");
+      }
+      Pause.of(FOLLOW_PAUSE);
+    }
+  }
+
+  /**
+   * Takes a member out of shard 0. Once it is done, the text names any blocks that were given up.
+   *
+   * @param check a further condition on the members, for each attempt
+   */
+  private ChangeResult drop(
+      Member leaving,
+      boolean forced,
+      ShardMap shards,
+      Function<Membership, Optional<Refusal>> check)
+      throws NotLeader, Unavailable, InterruptedException {
+    Deadline deadline = deadline();
+    String losses =
+        forced
+            ? GroupPoll.by(shards.home(), shards, peers)
+                .blocksOnlyOn(leaving.id())
+                .map(MembershipChanges::givenUp)
+                .orElse("")
+            : "";
+    while (true) {
+      VoterChange change = new VoterChange(shards.home(), peers);
+      Optional<Refusal> unwanted = check.apply(change.group());
+      if (unwanted.isPresent()) {
+        return new ChangeResult.Refused(unwanted.get().reason());
+      }
+      GroupView view = change.look(shards, List.of());
+      GroupStep step;
+      try {
+        step = change.take(GroupGoal.removing(change.group(), leaving, forced), view, _ -> false);
+      } catch (NotLeader | Unavailable e) {
+        if (!shards.home().isLeader() && shards.members().equals(change.group())) {
+          throw e;
+        }
+        // Ratis says "not the leader" even of a change that is in the log.
+        if (!shards.home().isLeader() || deadline.isOver()) {
+          return new ChangeResult.NotNow(
+              "the removal of "
+                  + leaving.name()
+                  + " may still take effect: "
+                  + e.getMessage()
+                  + losses);
+        }
+        step = new GroupStep.Wait(String.valueOf(e.getMessage())); // another change came first
+      }
+      if (step instanceof GroupStep.Change || step instanceof GroupStep.Rest) {
+        log.info("removed {}{}", leaving.name(), losses);
+        return new ChangeResult.Done(losses);
+      }
+      Optional<String> refusal = refusalIn(step, view);
+      if (refusal.isPresent()) {
+        return new ChangeResult.Refused(refusal.get());
+      }
+      if (!shards.home().isLeader()) {
+        return new ChangeResult.LeaderElsewhere();
+      }
+      if (deadline.isOver()) {
+        return step instanceof GroupStep.Wait wait
+            ? new ChangeResult.Underway("removing " + leaving.name() + ": " + wait.reason())
+            : new ChangeResult.NotNow(
+                leaving.name() + " is the leader, and no other voter is ready to take over");
+      }
+      Pause.of(POLL_PAUSE);
+    }
+  }
+
+  static String givenUp(String blocks) {
+    return "; --force gives up "
+        + blocks
+        + ", which no other running node has (see raft-tsdb drop-block and recover-shard)";
+  }
+
+  /** Transfers leadership to the named voter, or to the best one if {@code name} is null. */
+  ChangeResult moveLeader(@Nullable String name, ShardReplica replica, Duration limit)
+      throws InterruptedException {
+    String self = replica.self().name();
+    LeadershipTransfer choice = new LeadershipTransfer(replica, peers);
+    if (self.equals(name)) {
+      return new ChangeResult.Done(name + " leads");
+    }
+    List<Member> candidates = choice.others(name);
+    if (candidates.isEmpty()) {
+      return name == null
+          ? new ChangeResult.Refused(self + " leads, and there is no other voter")
+          : new ChangeResult.NoMember("the cluster has no voter " + name);
+    }
+    try {
+      Optional<Member> leader = choice.handOver(candidates, limit);
+      return leader.isPresent()
+          ? new ChangeResult.Done(leader.get().name() + " leads now")
+          : new ChangeResult.NotNow(self + " is still the leader: " + notReady(candidates));
+    } catch (NotLeader e) {
+      return new ChangeResult.LeaderElsewhere();
+    } catch (Unavailable e) {
+      if (replica.isLeader()) {
+        return new ChangeResult.NotNow(String.valueOf(e.getMessage()));
+      }
+      // A CPU-starved leader may be deposed during the transfer; the next leader continues.
+      return name == null
+          ? new ChangeResult.Done(self + " is no longer the leader")
+          : new ChangeResult.LeaderElsewhere();
+    }
+  }
+
+  private static String notReady(List<Member> candidates) {
+    return candidates.stream().map(Member::name).toList()
+        + " has not caught up with the log, or does not answer";
+  }
+
+  @Override
+  public synchronized void close() {
+    Running present = running;
+    if (present != null) {
+      present.thread.interrupt();
+    }
+  }
+}

@@ -1,0 +1,366 @@
+package io.rafttsdb.node.cluster.members;
+
+import static java.util.Objects.requireNonNull;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.cluster.health.PeerMonitor;
+import io.rafttsdb.node.cluster.members.MembershipChanges.ChangeResult;
+import io.rafttsdb.node.placement.CopyHealth;
+import io.rafttsdb.node.placement.HomeVoters;
+import io.rafttsdb.node.placement.MoveForecast;
+import io.rafttsdb.node.placement.Planner;
+import io.rafttsdb.node.placement.Survey;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.Refusal;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The part of a membership change that concerns the stored placement table: filling a node after it
+ * has joined shard 0, and draining it before it leaves. The planner and the shards' leaders do the
+ * work, so a long copy holds up no other change of members. For shard 0's leader; thread-safe.
+ */
+record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
+  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(5);
+  private static final Duration PAUSE = Duration.ofMillis(500);
+
+  @FunctionalInterface
+  private interface Obstacle {
+    /** What is left to wait for; empty if nothing. */
+    Optional<String> in(ShardMap shards) throws Hopeless, StoreUnavailable, InterruptedException;
+  }
+
+  /**
+   * Waiting is of no use. If the opposite change was requested, clients must stop repeating this
+   * one, or each would undo the other.
+   */
+  private static final class Hopeless extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    Hopeless(String message) {
+      super(message);
+    }
+  }
+
+  /** A split needs the members that it was planned with. It ends by itself, even if one is dead. */
+  static Optional<String> splitIn(ShardMap shards) {
+    return Optional.ofNullable(shards.hasStoredPlacement() ? shards.placement().split() : null)
+        .map(split -> "waiting for the split of shard " + split.parent().shard() + " to end");
+  }
+
+  /**
+   * Waits until a member votes in all shards that it is to get. Cancels its drain, if there is one.
+   */
+  ChangeResult fill(Member node, String done, String losses, Deadline deadline)
+      throws InterruptedException {
+    ChangeResult unmarked = setDraining(node, false, deadline);
+    if (!(unmarked instanceof ChangeResult.Done)) {
+      return unmarked;
+    }
+    return waitFor(
+        node.name() + " has joined" + losses,
+        done,
+        deadline,
+        shards -> {
+          Placement table = shards.placement();
+          if (table.draining().contains(node.id()) || !shards.members().contains(node.id())) {
+            throw new Hopeless(
+                "adding " + node.name() + " was cancelled by remove-node or drain-node");
+          }
+          Survey survey = survey(shards);
+          Optional<String> left =
+              unfilled(survey, node)
+                  .or(() -> heldByFormer(node.name(), shards))
+                  .map(step -> step + leaderless(survey));
+          return left.isPresent() ? left : untaken(survey, node);
+        });
+  }
+
+  private static String leaderless(Survey survey) {
+    return survey.table().rows().stream()
+        .filter(row -> !survey.hasLeader(row))
+        .findFirst()
+        .map(row ->
+            "; shard "
+                + row.shard()
+                + " has no leader, and needs recover-shard if its majority is lost")
+        .orElse("");
+  }
+
+  /** The first shard that lacks a copy which the node could provide, although nothing moves. */
+  private static Optional<String> untaken(Survey survey, Member node) throws Hopeless {
+    for (ShardRow row : survey.table().rows()) {
+      if (survey.table().isOnAllNodes()
+          || row.wanted().contains(node.id())
+          || row.wanted().size() >= survey.table().replicas()
+          || !survey.hasLeader(row)) {
+        continue;
+      }
+      if (survey.table().split() != null || survey.replica(node.id(), row.shard()).isPresent()) {
+        return Optional.of("it is waiting to receive shard " + row.shard());
+      }
+      throw new Hopeless(
+          node.name()
+              + " has joined, but shard "
+              + row.shard()
+              + " has only "
+              + row.wanted().size()
+              + " of "
+              + survey.table().replicas()
+              + " copies, since no node has room for it (disk, Head, or "
+              + Planner.SHARDS_PER_NODE_MAX
+              + " shards). Give "
+              + node.name()
+              + " more disk or heap, or add another node");
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> unfilled(Survey survey, Member node) {
+    if (!survey.reports().containsKey(node.id())) {
+      return Optional.of("it does not answer");
+    }
+    if (!survey.members().settled()) {
+      return Optional.of("the voters of shard 0 are changing"); // and nothing is planned meanwhile
+    }
+    for (ShardRow row : survey.table().rowsWithHome(survey.members())) {
+      if (survey.isFaulty(node.id(), row.shard())) {
+        return Optional.of(
+            "in shard "
+                + row.shard()
+                + " it "
+                + requireNonNull(CopyHealth.of(row, survey.reports()).get(node.id())).phrase());
+      }
+    }
+    Placement next = Planner.next(survey);
+    for (ShardRow row : next.rows()) {
+      if ((next.isOnAllNodes() || row.wanted().contains(node.id()))
+          && !survey.votes(node.id(), row.shard())) {
+        String problem = survey.problem(node.id(), row.shard());
+        return Optional.of(
+            "it is receiving shard "
+                + row.shard()
+                + (problem.isEmpty() ? "" : ": " + problem)
+                + "; "
+                + MoveForecast.ofFill(
+                        new Survey(next, survey.members(), survey.reports(), Map.of()), node.id())
+                    .text());
+      }
+    }
+    // The end of one move may free the next shard for this node.
+    return next.rows().stream()
+        .filter(row -> !next.isOnAllNodes() && survey.isMoving(row))
+        .findFirst()
+        .map(row -> "shard " + row.shard() + " is still moving");
+  }
+
+  /** Why a member can't be drained; empty if it can, or is draining already. */
+  Optional<Refusal> drainRefusal(ShardMap shards, Member leaving, boolean forced)
+      throws InterruptedException {
+    Survey survey = survey(shards);
+    if (survey.eligible().equals(List.of(leaving.id()))) {
+      return Refusal.because(
+          "all other nodes are being removed, so " + leaving.name() + " must stay");
+    }
+    return forced || survey.table().draining().contains(leaving.id())
+        ? Optional.empty()
+        : Planner.drainRefusal(survey, leaving)
+            .flatMap(refusal ->
+                Refusal.because(
+                    refusal.reason() + ", or accept fewer copies with remove-node --force"));
+  }
+
+  /** Empties a member that stays one. The first answer comes at once, to tell how long it takes. */
+  ChangeResult empty(Member node, ShardMap shards, Deadline deadline) throws InterruptedException {
+    if (shards.placement().isOnAllNodes()) {
+      return new ChangeResult.Refused(
+          "the replicas of "
+              + node.name()
+              + " have nowhere to go, since every node has every shard. Use remove-node, or first scale-out --replicas 3");
+    }
+    Optional<Refusal> refusal = drainRefusal(shards, node, false);
+    if (refusal.isPresent()) {
+      return new ChangeResult.Refused(refusal.get().reason());
+    }
+    boolean isRepeated = shards.placement().draining().contains(node.id());
+    ChangeResult result =
+        drain("draining ", node, false, isRepeated ? deadline : Deadline.after(Duration.ZERO));
+    return result instanceof ChangeResult.Done
+        ? new ChangeResult.Done(
+            node.name() + " is drained, and gets no replicas until drain-node --cancel")
+        : result;
+  }
+
+  ChangeResult cancelDrain(Member node, Deadline deadline) throws InterruptedException {
+    ChangeResult result = setDraining(node, false, deadline);
+    return result instanceof ChangeResult.Done
+        ? new ChangeResult.Done(node.name() + " is not draining, and may be given replicas")
+        : result;
+  }
+
+  /** The mark also keeps new splits away from the member's shards. */
+  private ChangeResult setDraining(Member node, boolean drains, Deadline deadline)
+      throws InterruptedException {
+    return waitFor(
+        node.name(),
+        "",
+        deadline,
+        shards -> {
+          Set<String> draining = new HashSet<>(shards.placement().draining());
+          boolean changes = drains ? draining.add(node.id()) : draining.remove(node.id());
+          return !changes || store.update(shards.placement().withDraining(List.copyOf(draining)))
+              ? Optional.empty()
+              : Optional.of("updating the placement table");
+        });
+  }
+
+  /**
+   * Done when the member may leave shard 0. If forced, it does not wait for a member that is down
+   * or whose replicas have nowhere to go; the shards drop it afterwards.
+   */
+  ChangeResult drain(String verb, Member leaving, boolean forced, Deadline deadline)
+      throws InterruptedException {
+    ChangeResult marked = setDraining(leaving, true, deadline);
+    if (!(marked instanceof ChangeResult.Done)) {
+      return marked;
+    }
+    return waitFor(
+        verb + leaving.name(),
+        "",
+        deadline,
+        shards -> {
+          if (!shards.placement().draining().contains(leaving.id())
+              && shards.members().contains(leaving.id())) {
+            throw new Hopeless(
+                verb + leaving.name() + " was cancelled by add-node or drain-node --cancel");
+          }
+          if (forced && splitIn(shards).isPresent() && strandsSplit(survey(shards), leaving)) {
+            return Optional.empty();
+          }
+          List<Integer> held = shardsOf(leaving.id()::equals, shards);
+          if (held.isEmpty() && !forced && HomeVoters.isGivingUpVote(survey(shards), leaving)) {
+            return splitIn(shards).or(() -> Optional.of("giving up its vote in shard 0"));
+          }
+          return held.isEmpty()
+                  || splitIn(shards).isPresent()
+                  || (forced && isHopeless(survey(shards), leaving))
+              ? splitIn(shards)
+              : Optional.of(
+                  "moving its replicas of shards "
+                      + held
+                      + " away"
+                      + (deadline.isOver() ? "; " + outlook(survey(shards), leaving) : ""));
+        });
+  }
+
+  /** How long a drain will take, or why it is stuck. It asks all nodes, so only answers use it. */
+  private static String outlook(Survey survey, Member leaving) {
+    return survey.table().rows().stream()
+        .filter(row -> row.holders().contains(leaving.id()) && !survey.hasLeader(row))
+        .findFirst()
+        .map(row -> "shard " + row.shard() + " has no leader")
+        .or(() -> Planner.drainRefusal(survey, leaving).map(Refusal::reason))
+        .orElseGet(() -> MoveForecast.ofDrain(survey, leaving.id()).text());
+  }
+
+  /**
+   * A split whose children have lost their majority ends only by recover-shard, after this removal.
+   */
+  private static boolean strandsSplit(Survey survey, Member leaving) {
+    ShardSplit split = survey.table().split();
+    return split != null
+        && !survey.reports().containsKey(leaving.id())
+        && survey.table().rows().stream()
+            .anyMatch(row -> split.children().contains(row.shard()) && !survey.hasLeader(row));
+  }
+
+  private static boolean isHopeless(Survey survey, Member leaving) {
+    return !survey.reports().containsKey(leaving.id())
+        || Planner.drainRefusal(survey, leaving).isPresent();
+  }
+
+  /**
+   * Waits until no shard counts on a removed member. If forced, not for shards that have no leader.
+   */
+  ChangeResult awaitDropped(String name, boolean forced, String done, Deadline deadline)
+      throws InterruptedException {
+    ChangeResult result = waitFor(done, done, deadline, shards -> heldByFormer(name, shards));
+    ShardMap shards = store.table().current();
+    if (forced && result instanceof ChangeResult.Underway && shards.hasStoredPlacement()) {
+      Survey survey = survey(shards);
+      List<Integer> held = shardsOf(id -> isFormer(id, name, shards), shards);
+      if (!held.isEmpty()
+          && survey.table().rows().stream()
+              .filter(row -> held.contains(row.shard()))
+              .noneMatch(survey::hasLeader)) {
+        return new ChangeResult.Done(
+            done
+                + "; shards "
+                + held
+                + " have no leader, and count it as a voter until they have one");
+      }
+    }
+    return result;
+  }
+
+  /**
+   * Names the shards that still count on an incarnation of this name that is no longer a member.
+   */
+  static Optional<String> heldByFormer(String name, ShardMap shards) {
+    List<Integer> held = shardsOf(id -> isFormer(id, name, shards), shards);
+    return held.isEmpty()
+        ? Optional.empty()
+        : Optional.of("shards " + held + " are still applying the membership change");
+  }
+
+  private static boolean isFormer(String id, String name, ShardMap shards) {
+    return Member.nameOf(id).equals(name) && !shards.members().contains(id);
+  }
+
+  private static List<Integer> shardsOf(Predicate<String> holder, ShardMap shards) {
+    return shards.placement().rows().stream()
+        .filter(
+            row -> row.shard() != Placement.HOME_SHARD && row.holders().stream().anyMatch(holder))
+        .map(ShardRow::shard)
+        .sorted()
+        .toList();
+  }
+
+  private Survey survey(ShardMap shards) throws InterruptedException {
+    return monitor.survey(shards, _ -> true);
+  }
+
+  private ChangeResult waitFor(String doing, String done, Deadline deadline, Obstacle obstacle)
+      throws InterruptedException {
+    while (true) {
+      ChangeResult unfinished;
+      try {
+        Optional<String> left = obstacle.in(store.table().confirmed(BARRIER_LIMIT));
+        if (left.isEmpty()) {
+          return new ChangeResult.Done(done);
+        }
+        unfinished = new ChangeResult.Underway(doing + ": " + left.get());
+      } catch (Hopeless e) {
+        return new ChangeResult.Refused(String.valueOf(e.getMessage()));
+      } catch (StoreUnavailable e) { // as while this node gives up its vote
+        unfinished = new ChangeResult.NotNow(doing + ": " + e.getMessage());
+      }
+      if (deadline.isOver()) {
+        return unfinished;
+      }
+      Pause.of(PAUSE);
+    }
+  }
+}

@@ -1,0 +1,236 @@
+package io.rafttsdb.node.cluster.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.command.Stamp;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.PeerReports;
+import io.rafttsdb.raft.SnapshotSource;
+import io.rafttsdb.raft.check.ConsistencyReport;
+import io.rafttsdb.raft.check.DigestReport;
+import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URLEncoder;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Fetches reports, snapshots and blocks from a shard's other replicas. The caller verifies them.
+ */
+public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int foundersVersion)
+    implements PeerReports, SnapshotSource {
+
+  private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
+  private static final int REPORT_BYTES_MAX = 4 << 20;
+  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
+
+  /** A file transfer is aborted when the peer sends nothing for this long. */
+  private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
+
+  @Override
+  public Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException, InterruptedException {
+    return ask(peer, PeerPaths.BUILT, REPORT_LIMIT, PeerMessage.BUILT_BLOCKS);
+  }
+
+  @Override
+  public int knownVersion(Member peer) throws IOException, InterruptedException {
+    return PeerClient.knownVersion(ask(peer, PeerPaths.BUILT, REPORT_LIMIT));
+  }
+
+  @Override
+  public ConsistencyReport checkReport(Member peer) throws IOException, InterruptedException {
+    return ask(peer, PeerPaths.CHECK, REPORT_LIMIT, PeerMessage.CONSISTENCY);
+  }
+
+  @Override
+  public DigestReport digestReport(Member peer, Stamp own)
+      throws IOException, InterruptedException {
+    String path = PeerPaths.DIGEST + "?index=" + own.index() + "&digest=" + own.digest();
+    PeerReply reply =
+        transport.call(
+            PeerRequest.get(PeerAddress.of(cluster, peer), path + "&" + ofShard(), REPORT_LIMIT));
+    requireStatus(peer, path, reply.status(), HttpURLConnection.HTTP_OK);
+    return JsonObject.parse(reply.body(), ShardPeers::digestReport);
+  }
+
+  @Override
+  public RemoteShard of(Member peer) {
+    return new RemoteShard() {
+      @Override
+      public String name() {
+        return peer.name();
+      }
+
+      @Override
+      public byte[] snapshotManifest() throws IOException {
+        return manifest(peer, PeerPaths.SNAPSHOT + "?" + ofShard());
+      }
+
+      @Override
+      public byte[] pinSnapshot() throws IOException {
+        return manifest(peer, PeerPaths.SNAPSHOT + "?pin=true&" + ofShard());
+      }
+
+      @Override
+      public InputStream openSnapshotFile(String snapshot, String path, long offset)
+          throws IOException {
+        String parameters =
+            "?snapshot=" + encoded(snapshot) + "&path=" + encoded(path) + "&" + ofShard();
+        return range(peer, PeerPaths.SNAPSHOT_FILE + parameters, offset);
+      }
+
+      @Override
+      public List<BlockFile> blockFiles(Ulid ulid) throws IOException, InterruptedException {
+        return ask(peer, blockPath(PeerPaths.BLOCK, ulid), STALL_LIMIT, PeerMessage.BLOCK_FILES);
+      }
+
+      @Override
+      public boolean hasLost(Ulid ulid) throws IOException, InterruptedException {
+        return new PeerClient(transport)
+            .blocks(cluster, peer, shard)
+            .missing()
+            .contains(ulid.toString());
+      }
+
+      @Override
+      public InputStream openBlockFile(Ulid ulid, String name, long offset) throws IOException {
+        String path = blockPath(PeerPaths.BLOCK_FILE, ulid);
+        return range(peer, path + "?name=" + encoded(name) + "&" + ofShard(), offset);
+      }
+    };
+  }
+
+  static DigestReport digestReport(JsonObject json) throws IOException {
+    return new DigestReport(
+        json.number("appliedIndex"),
+        json.has("digest") ? OptionalLong.of(json.number("digest")) : OptionalLong.empty(),
+        json.bool("verified"));
+  }
+
+  private String ofShard() {
+    return ShardTable.SHARD_PARAMETER + "=" + shard;
+  }
+
+  private static String blockPath(String pattern, Ulid ulid) {
+    return pattern.replace("{ulid}", ulid.toString());
+  }
+
+  private <T> T ask(Member peer, String path, Duration limit, PeerMessage<T> kind)
+      throws IOException, InterruptedException {
+    HttpResponse<byte[]> response = ask(peer, path, limit);
+    try {
+      return kind.read(response.headers().firstValue("Content-Type").orElse(null), response.body());
+    } catch (IOException e) {
+      throw new IOException("invalid response from " + peer.name() + ": " + e.getMessage(), e);
+    }
+  }
+
+  private HttpResponse<byte[]> ask(Member peer, String path, Duration limit)
+      throws IOException, InterruptedException {
+    HttpRequest request =
+        transport
+            .request(
+                PeerAddress.of(cluster, peer), path + (path.contains("?") ? "&" : "?") + ofShard())
+            .header("Accept", HttpReply.JSON)
+            .timeout(limit)
+            .build();
+    HttpResponse<byte[]> response =
+        transport.send(
+            request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), REPORT_BYTES_MAX));
+    requireStatus(peer, path, response.statusCode(), HttpURLConnection.HTTP_OK);
+    return response;
+  }
+
+  private byte[] manifest(Member peer, String path) throws IOException {
+    HttpURLConnection connection = connect(peer, path, asked -> {});
+    try {
+      requireStatus(peer, path, connection.getResponseCode(), HttpURLConnection.HTTP_OK);
+      byte[] bytes = connection.getInputStream().readNBytes(RemoteShard.MANIFEST_BYTES_MAX + 1);
+      if (bytes.length > RemoteShard.MANIFEST_BYTES_MAX) {
+        throw new IOException(
+            peer.name()
+                + " answers "
+                + path
+                + " with more than "
+                + RemoteShard.MANIFEST_BYTES_MAX
+                + " bytes");
+      }
+      return bytes;
+    } finally {
+      connection.disconnect();
+    }
+  }
+
+  private static String encoded(String text) {
+    return URLEncoder.encode(text, UTF_8);
+  }
+
+  private InputStream range(Member peer, String path, long offset) throws IOException {
+    HttpURLConnection connection =
+        connect(peer, path, asked -> asked.setRequestProperty("Range", "bytes=" + offset + "-"));
+    try {
+      requireStatus(peer, path, connection.getResponseCode(), HttpURLConnection.HTTP_PARTIAL);
+      String range = connection.getHeaderField("Content-Range");
+      if (range == null || !range.startsWith("bytes " + offset + "-")) {
+        throw new IOException(
+            peer.name()
+                + " sent the wrong byte range of "
+                + path
+                + ": expected one from offset "
+                + offset
+                + ", got "
+                + range);
+      }
+      return new FilterInputStream(connection.getInputStream()) {
+        @Override
+        public void close() {
+          connection.disconnect(); // avoids draining the rest, which may be gigabytes
+        }
+      };
+    } catch (IOException e) {
+      connection.disconnect();
+      throw e;
+    }
+  }
+
+  private HttpURLConnection connect(Member peer, String path, Consumer<HttpURLConnection> more)
+      throws IOException {
+    return transport.open(
+        PeerAddress.of(cluster, peer),
+        path,
+        connection -> {
+          connection.setConnectTimeout((int) CONNECT_LIMIT.toMillis());
+          connection.setReadTimeout((int) STALL_LIMIT.toMillis());
+          connection.setUseCaches(false);
+          more.accept(connection);
+        });
+  }
+
+  private static void requireStatus(Member peer, String path, int status, int expected)
+      throws IOException {
+    if (status != expected) {
+      throw new IOException(
+          peer.name() + " answers " + path + " with " + status + ", expected " + expected);
+    }
+  }
+}

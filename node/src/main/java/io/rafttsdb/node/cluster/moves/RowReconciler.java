@@ -1,0 +1,158 @@
+package io.rafttsdb.node.cluster.moves;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.cluster.health.PeerMonitor;
+import io.rafttsdb.node.cluster.members.VoterChange;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.placement.GroupGoal;
+import io.rafttsdb.node.placement.GroupStep;
+import io.rafttsdb.node.placement.GroupView;
+import io.rafttsdb.node.placement.MembershipLag;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.NodeReport;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the groups that this node leads match their rows of the stored placement table, one {@link
+ * GroupStep} per shard and round. At rest it sends no request. Not thread-safe.
+ */
+final class RowReconciler {
+  private static final Logger log = LoggerFactory.getLogger(RowReconciler.class);
+  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
+
+  /** After a slow step, the other shards wait for new reports. */
+  private static final Duration REPORTS_MAX_AGE = Duration.ofSeconds(2);
+
+  private final ClusterStore store;
+  private final PeerClient peers;
+  private final PeerMonitor monitor;
+  private final Map<Integer, Seen> seen = new HashMap<>();
+  private final WaitLog waits = new WaitLog();
+
+  /** Rotates the order of the shards, so that one whose steps time out does not starve the rest. */
+  private int rounds;
+
+  /** The first table in which this leader saw a row as it is now. */
+  private record Seen(ShardRow row, long term, long revision) {}
+
+  RowReconciler(ClusterStore store, PeerClient peers, PeerMonitor monitor) {
+    this.store = store;
+    this.peers = peers;
+    this.monitor = monitor;
+  }
+
+  void round(ShardMap applied, List<ShardReplica> led) throws InterruptedException {
+    List<VoterChange> due = new ArrayList<>();
+    led.stream()
+        .filter(replica -> isDue(applied.placement(), replica))
+        .map(replica -> new VoterChange(replica, peers))
+        .forEach(due::add);
+    if (due.isEmpty()) {
+      return;
+    }
+    Collections.rotate(due, rounds++);
+
+    try {
+      ShardMap shards = store.table().confirmed(BARRIER_LIMIT);
+      Map<String, NodeReport> reports =
+          monitor
+              .survey(
+                  shards,
+                  id ->
+                      due.stream()
+                          .anyMatch(
+                              each -> shards.placement().isHolder(id, each.replica().shard())))
+              .reports();
+      Deadline deadline = Deadline.after(REPORTS_MAX_AGE);
+      for (VoterChange each : due) {
+        if (!deadline.isOver() && each.isCommittedAndUnchanged()) {
+          advance(shards, each, reports);
+        }
+      }
+    } catch (StoreUnavailable e) {
+      log.info("moving replicas needs the placement table; retrying: {}", e.getMessage());
+    }
+  }
+
+  private static Optional<ShardRow> movableRow(Placement table, int shard) {
+    ShardSplit split = table.split();
+    return split != null && split.involves(shard) ? Optional.empty() : table.row(shard);
+  }
+
+  private boolean isDue(Placement table, ShardReplica replica) {
+    Membership group = replica.membership().present();
+    return movableRow(table, replica.shard())
+        .filter(row ->
+            !MembershipLag.matches(row, group)
+                || group.voters().stream().anyMatch(voter -> monitor.lacks(voter, row.shard())))
+        .isPresent();
+  }
+
+  private void advance(ShardMap shards, VoterChange led, Map<String, NodeReport> reports)
+      throws StoreUnavailable, InterruptedException {
+    int shard = led.replica().shard();
+    ShardRow row = movableRow(shards.placement(), shard).orElse(null);
+    if (row == null) {
+      return;
+    }
+    Seen first = seen.get(shard);
+    if (first == null || first.term != led.term() || !first.row.equals(row)) {
+      first = new Seen(row, led.term(), shards.placement().revision());
+      seen.put(shard, first);
+    }
+    GroupView view = led.look(shards, List.of()).with(reports, first.revision);
+    GroupGoal goal = GroupGoal.of(row, shards.members(), view);
+    List<String> holders = goal.neededHolders(row, view);
+    try {
+      if (holders.equals(row.holders())) {
+        waits.note(shard, led.take(goal, view, node -> isWanted(node, shard)));
+      } else {
+        shrink(led, row, holders);
+      }
+    } catch (ReplicaFailure e) {
+      log.info("updating the members of shard {} failed; retrying: {}", shard, e.getMessage());
+    }
+  }
+
+  private boolean isWanted(Member member, int shard) {
+    ShardMap shards = store.table().current();
+    return !shards.hasStoredPlacement() // while shard 0 restarts
+        || shards
+            .placement()
+            .row(shard)
+            .filter(row -> row.wanted().contains(member.id()))
+            .isPresent();
+  }
+
+  /**
+   * This makes nodes delete data. The barrier proves that no later leader had changed the group
+   * when the row was read, and the conditional update that none has acted on another row since.
+   */
+  private void shrink(VoterChange led, ShardRow row, List<String> holders)
+      throws ReplicaFailure, StoreUnavailable, InterruptedException {
+    Placement table = store.table().confirmed(BARRIER_LIMIT).placement();
+    led.replica().awaitMembers(BARRIER_LIMIT);
+    if (movableRow(table, row.shard()).equals(Optional.of(row))
+        && led.isCommittedAndUnchanged()
+        && store.update(table.withRow(row.withNodes(row.wanted(), holders)))) {
+      log.info("shard {} is now held only by {}", row.shard(), holders);
+    }
+  }
+}

@@ -1,0 +1,336 @@
+package io.rafttsdb.node.cluster.recovery;
+
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.identity.Identity;
+import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.identity.Identity.ClusterShape;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.identity.StartsFile;
+import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.ShardCounts;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.PlacementFormat;
+import io.rafttsdb.node.shard.SeriesRoutes;
+import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.raft.CheckedShard;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.raft.log.DirectoryLock;
+import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
+import io.rafttsdb.raft.offline.ReplicaRecovery;
+import io.rafttsdb.raft.offline.ReplicaRepair.StoppedNode;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Seal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Works on the data directory of a stopped node: repairs it, or creates a one-node cluster from it.
+ * An interrupted recovery leaves no usable data directory.
+ */
+public final class Recovery {
+
+  private Recovery() {}
+
+  public record Recovered(UUID oldClusterId, UUID clusterId, List<ReplicaRecovery.Report> shards) {
+    public Recovered {
+      shards = List.copyOf(shards);
+    }
+  }
+
+  /** No process may be using the old directories. Only their lock files are touched. */
+  public static Recovered run(
+      List<Path> from,
+      NodeConfig config,
+      boolean acceptLoss,
+      RandomGenerator random,
+      Consumer<String> progress)
+      throws IOException, StartRefused, DirectoryRefused {
+    OldMember old = OldMember.of(from, config);
+    Map<Integer, List<Path>> found = new TreeMap<>();
+    for (Path each : from) {
+      shardsOf(each)
+          .forEach((shard, path) -> found.computeIfAbsent(shard, _ -> new ArrayList<>()).add(path));
+    }
+    boolean hasScaledOut = from.stream().anyMatch(old::hasScaledOut);
+    for (int shard = 0; shard < (hasScaledOut ? 1 : old.shards()); shard++) {
+      if (!found.containsKey(shard)) {
+        throw new StartRefused(
+            DataDirectory.shard(from.getFirst(), shard).toAbsolutePath()
+                + " does not exist; check the path of the old data directory");
+      }
+    }
+    if (old.isShapeKnown()) {
+      requireShards(config, old.shards(), hasScaledOut);
+    }
+    List<DirectoryLock> locks = new ArrayList<>();
+    try {
+      for (Path each : from) {
+        locks.add(DirectoryLock.take(each));
+      }
+      return recover(old, found, hasScaledOut, config, acceptLoss, random, progress);
+    } finally {
+      for (DirectoryLock lock : locks) {
+        lock.close();
+      }
+    }
+  }
+
+  private static void requireShards(NodeConfig config, int initialShards, boolean hasScaledOut)
+      throws StartRefused {
+    Integer asked = config.shards();
+    if (asked != null && (hasScaledOut ? asked < initialShards : asked != initialShards)) {
+      throw new StartRefused(
+          "shards is "
+              + asked
+              + " in the configuration, the lost cluster had "
+              + initialShards
+              + ": a recovered cluster must have the same number");
+    }
+  }
+
+  private static Recovered recover(
+      OldMember old,
+      Map<Integer, List<Path>> found,
+      boolean hasScaledOut,
+      NodeConfig config,
+      boolean acceptLoss,
+      RandomGenerator random,
+      Consumer<String> progress)
+      throws IOException, StartRefused, DirectoryRefused {
+    try (DataDirectory directory = DataDirectory.open(config.storagePath(), config.name())) {
+      if (!(directory.load() instanceof Identity.Empty)) {
+        throw new StartRefused(
+            "data directory "
+                + config.storagePath().toAbsolutePath()
+                + " already belongs to a node; use an empty one (--storage.tsdb.path)");
+      }
+      UUID clusterId = Identity.newClusterId(random);
+      ClusterMember self = new ClusterMember(config.self(), Identity.newIncarnation(random));
+      ReplicaRecovery.NewNode node =
+          new ReplicaRecovery.NewNode(
+              clusterId,
+              shard -> DataDirectory.shard(directory.path(), shard),
+              self.inRaft(),
+              config.firstSettings(old.blockRangeMs()));
+      int initialShards;
+      List<ReplicaRecovery.Report> reports;
+      try (ReplicaRecovery replicas = new ReplicaRecovery(old.clusterId(), found, node, progress)) {
+        initialShards =
+            old.isShapeKnown()
+                ? old.shards()
+                : initialShards(replicas, found.keySet(), old, config);
+        requireShards(config, initialShards, hasScaledOut);
+        reports =
+            replicas.finish(choose(replicas, found.keySet(), initialShards, node), acceptLoss);
+      }
+      directory.save(
+          new Identity.Joined(
+              clusterId,
+              self.name(),
+              new ClusterShape(reports.getFirst().settings().blockRangeMs(), initialShards),
+              List.of(self)));
+      return new Recovered(old.clusterId(), clusterId, reports);
+    }
+  }
+
+  /** Has the shards kept, and returns the new placement table; null if none is needed. */
+  private static @Nullable String choose(
+      ReplicaRecovery replicas, Set<Integer> found, int initialShards, ReplicaRecovery.NewNode node)
+      throws IOException, DirectoryRefused {
+    Placement table = tableIn(replicas.read(Placement.HOME_SHARD), initialShards);
+    if (table.isStored() || !found.equals(Set.copyOf(SeriesRoutes.of(table).shards()))) {
+      return PlacementFormat.write(
+          new SplitRecovery(replicas, found, initialShards, table)
+              .run(node.clusterId(), node.self()));
+    }
+    for (int shard : found) {
+      replicas.keep(shard);
+    }
+    return null;
+  }
+
+  /** The stored table, or else the shards of the bootstrap, without cluster and holders. */
+  private static Placement tableIn(ShardReader home, int initialShards) {
+    Membership nobody = new Membership(Membership.NO_ENTRY, true, List.of(), List.of());
+    return home.keyValues(KeyValue.PLACEMENT_KEY).stream()
+        .filter(each -> each.key().equals(KeyValue.PLACEMENT_KEY))
+        .findFirst()
+        .map(PlacementFormat::read)
+        .orElseGet(() -> Placement.initial(new UUID(0, 0), initialShards, nobody));
+  }
+
+  /**
+   * Without an identity, the shards of the bootstrap show their number; they name no piece. Once
+   * all of them are split it no longer matters, as long as no child counts as one.
+   */
+  private static int initialShards(
+      ReplicaRecovery replicas, Set<Integer> found, OldMember old, NodeConfig config)
+      throws IOException, DirectoryRefused {
+    Placement table = tableIn(replicas.read(Placement.HOME_SHARD), 1);
+    int last = 0;
+    for (int shard : found) {
+      ShardReader state = replicas.read(shard);
+      if (state.manifest().piece().isPresent()) {
+        ShardCounts counts = config.firstCounts();
+        int configured =
+            counts.isOnAllNodes() ? Math.min(counts.shards(), ReplicaConfig.SHARDS_MAX) : 1;
+        return Math.clamp(configured, last + 1, shard);
+      }
+      if (state.settings() != null) {
+        Optional<Piece> piece =
+            state
+                .seal()
+                .map(Seal::piece)
+                .or(() -> table.row(shard).filter(_ -> table.isStored()).map(ShardRow::piece));
+        if (piece.isPresent()) {
+          return piece.get().count();
+        }
+        last = shard;
+      }
+    }
+    return table.isStored() ? last + 1 : Math.max(last + 1, old.shards());
+  }
+
+  private static SortedMap<Integer, Path> shardsOf(Path directory) {
+    SortedMap<Integer, Path> shards = new TreeMap<>();
+    DataDirectory.shardNumbers(directory)
+        .forEach(shard -> shards.put(shard, DataDirectory.shard(directory, shard)));
+
+    return shards;
+  }
+
+  /**
+   * A repair does not rewrite the table. With one that lacks a split, the node would go back to the
+   * parent, and delete the children with their samples.
+   */
+  private static Map<Integer, Piece> checkLayout(
+      Placement table, Set<Integer> found, int initialShards, List<String> damage)
+      throws LossNotAccepted {
+    List<String> problems = new ArrayList<>();
+    if (table.split() == null) {
+      table.rows().stream()
+          .filter(row -> !found.contains(row.shard()))
+          .forEach(row -> problems.add("shard-" + row.shard() + " is missing"));
+    } else if (!damage.isEmpty()) {
+      problems.add("the readable log of shard 0 ends during a split");
+    }
+    found.stream()
+        .filter(shard -> shard >= table.nextShard())
+        .forEach(shard ->
+            problems.add("the readable log of shard 0 ends before shard " + shard + " was made"));
+    if (!problems.isEmpty()) {
+      problems.addAll(damage);
+      throw new LossNotAccepted(
+          "This can't be repaired in place, since the list of shards has to be rewritten. raft-tsdb recover makes a new data directory of what is intact. Damaged",
+          problems);
+    }
+    return table.rows().stream()
+        .filter(row -> row.shard() >= initialShards)
+        .collect(Collectors.toMap(ShardRow::shard, ShardRow::piece));
+  }
+
+  /** Identifies the configured node for a repair. */
+  public static StoppedNode stoppedNode(NodeConfig config) throws IOException, StartRefused {
+    Path directory = config.storagePath();
+    Identity identity = DataDirectory.identityOf(directory).orElse(null);
+    OldMember member = OldMember.of(directory, identity, config);
+    Identity.Joined joined = identity instanceof Identity.Joined found ? found : null;
+    if (joined != null) {
+      var _ = StartsFile.read(directory); // refuses as a start does
+    }
+    SortedMap<Integer, Path> shards = shardsOf(directory);
+    shards.values().removeIf(CheckedShard::isBlank); // a start takes these for missing
+    for (int shard = 0; shard < (member.hasScaledOut(directory) ? 1 : member.shards()); shard++) {
+      shards.put(shard, DataDirectory.shard(directory, shard));
+    }
+    return new StoppedNode(
+        member.clusterId(),
+        shards,
+        joined == null ? null : joined.self().inRaft(),
+        joined != null
+            && joined.origin() == Identity.Origin.FOUNDED
+            && joined.members().size() == 1,
+        config.firstSettings(member.blockRangeMs()),
+        (home, damage) ->
+            checkLayout(tableIn(home, member.shards()), shards.keySet(), member.shards(), damage));
+  }
+
+  /** {@code shards} is the number at the bootstrap; a guess unless {@code isShapeKnown}. */
+  private record OldMember(UUID clusterId, int shards, long blockRangeMs, boolean isShapeKnown) {
+
+    boolean hasScaledOut(Path directory) {
+      return Files.exists(directory.resolve(DataDirectory.REPLICAS_FILE))
+          || DataDirectory.shardNumbers(directory).stream().anyMatch(shard -> shard >= shards);
+    }
+
+    static OldMember of(List<Path> directories, NodeConfig config)
+        throws IOException, StartRefused {
+      OldMember best = of(directories.getFirst(), config);
+      for (Path directory : directories) {
+        OldMember other = of(directory, config);
+        if (!other.clusterId.equals(best.clusterId)) {
+          throw new StartRefused(
+              directory.toAbsolutePath()
+                  + " belongs to cluster "
+                  + other.clusterId
+                  + ", but "
+                  + directories.getFirst().toAbsolutePath()
+                  + " to "
+                  + best.clusterId
+                  + "; give only directories of one cluster");
+        }
+        best = other.isShapeKnown ? other : best;
+      }
+      return best;
+    }
+
+    /** Reads the directory without changing it. A recovery can do without the identity file. */
+    static OldMember of(Path directory, NodeConfig config) throws IOException, StartRefused {
+      try {
+        return of(directory, DataDirectory.identityOf(directory).orElse(null), config);
+      } catch (StartRefused e) {
+        UUID clusterId =
+            ReplicaRecovery.groupIn(DataDirectory.shard(directory, 0)).orElseThrow(() -> e);
+        return new OldMember(
+            clusterId, DataDirectory.shardsIn(directory), config.firstBlockRangeMs(), false);
+      }
+    }
+
+    static OldMember of(Path directory, @Nullable Identity identity, NodeConfig config)
+        throws StartRefused {
+      return switch (identity) {
+        case Identity.Joined joined ->
+            new OldMember(
+                joined.clusterId(), joined.shape().shards(), joined.shape().blockRangeMs(), true);
+        case Identity.Removed removed ->
+            new OldMember(
+                removed.clusterId(),
+                Math.max(1, DataDirectory.shardsIn(directory)),
+                config.firstBlockRangeMs(),
+                false);
+        case null, default ->
+            throw new StartRefused(
+                directory.toAbsolutePath()
+                    + " is not the data directory of a member of a cluster: its identity file is"
+                    + " missing or names no cluster");
+      };
+    }
+  }
+}

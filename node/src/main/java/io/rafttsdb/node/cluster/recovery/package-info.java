@@ -1,0 +1,5 @@
+/** Brings back a shard or a cluster that has lost its majority. */
+@NullMarked
+package io.rafttsdb.node.cluster.recovery;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,109 @@
+package io.rafttsdb.node.cluster.replica;
+
+import io.rafttsdb.node.cluster.identity.Identity;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.cluster.messages.ShardPeers;
+import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.raft.ReplicaLimits;
+import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.KeyValue;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Configures the replicas of a member.
+ *
+ * @param limits for all of them together
+ */
+public record ReplicaSetups(
+    NodeConfig config,
+    ReplicaLimits limits,
+    Identity.Joined joined,
+    PeerTransport transport,
+    DiskRoom disk,
+    BackgroundWork background) {
+
+  /**
+   * The replicas with which the node starts. It needs neither a majority nor the placement table.
+   *
+   * @param hasSeenOthers whether this node is known to have run in a group with other voters
+   */
+  public List<ShardSetup> atStart(ReplicaDirectories directories, boolean hasSeenOthers)
+      throws StartRefused, InterruptedException {
+    List<Integer> shards = directories.runnable();
+    if (directories.isNew() && !hasSeenOthers) {
+      shards = IntStream.range(0, joinsScaledCluster() ? 1 : initialShards()).boxed().toList();
+    } else if (!shards.contains(Placement.HOME_SHARD)) {
+      throw new StartRefused(
+          directories.of(Placement.HOME_SHARD).toAbsolutePath()
+              + " is missing or empty, so this node has forgotten its votes and what it acknowledged."
+              + " Put the directory back; or empty the data directory, start the node, and have it"
+              + " replaced: raft-tsdb replace-node "
+              + joined.name());
+    }
+    return shards.stream().map(shard -> of(directories, shard)).toList();
+  }
+
+  /** A wrong "no" is harmless: a new member has nothing to forget, so it may start empty. */
+  private boolean joinsScaledCluster() throws InterruptedException {
+    return !isFounder()
+        && initialShards() > 1
+        && new PeerClient(transport)
+            .reports(joined.clusterId(), firstMembers()).values().stream()
+                .anyMatch(report -> report.revision() != KeyValue.ABSENT);
+  }
+
+  ShardSetup of(ReplicaDirectories directories, int shard) {
+    List<Member> voters =
+        directories
+            .origin(shard)
+            .map(ReplicaOrigin::voters)
+            .orElseGet(() -> isFounder() ? firstMembers() : List.of());
+    return of(shard, directories.of(shard), voters);
+  }
+
+  /** Without first voters, the replica is a listener until its log says otherwise. */
+  ShardSetup of(int shard, Path directory, List<Member> voters) {
+    ShardPeers peers =
+        new ShardPeers(transport, joined.clusterId(), shard, joined.foundersVersion());
+    ReplicaConfig replica =
+        new ReplicaConfig(
+            joined.clusterId(),
+            shard,
+            self(),
+            config.raftBind().toString(),
+            voters.isEmpty() ? List.of(self()) : voters,
+            directory,
+            config.firstSettings(joined.shape().blockRangeMs()),
+            config.settings(),
+            config.blockPolicy().ofOne(initialShards()),
+            limits.ofOne(initialShards()),
+            voters.isEmpty() ? FirstRole.LISTENER : FirstRole.VOTER);
+    return new ShardSetup(replica, peers, peers, disk, background);
+  }
+
+  Member self() {
+    return joined.self().inRaft();
+  }
+
+  int initialShards() {
+    return joined.shape().shards();
+  }
+
+  private boolean isFounder() {
+    return joined.origin() == Identity.Origin.FOUNDED;
+  }
+
+  private List<Member> firstMembers() {
+    return joined.members().stream().map(Identity.ClusterMember::inRaft).toList();
+  }
+}

@@ -1,0 +1,136 @@
+package io.rafttsdb.node.peer;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodySubscriber;
+import java.net.http.HttpTimeoutException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow.Subscription;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The body of a reply, read as it arrives. A read fails when the peer stays silent or the thread is
+ * interrupted. Closing it early drops the connection. For one reader at a time.
+ */
+public final class PeerStream extends InputStream {
+
+  /** Some buffers, or the end of the body. */
+  private record Arrival(List<ByteBuffer> buffers, boolean isLast, @Nullable Throwable failure) {}
+
+  private final Duration silenceMax;
+
+  /** Only one list of buffers is requested at a time, and the end may follow it unasked. */
+  private final BlockingQueue<Arrival> arrivals = new ArrayBlockingQueue<>(2);
+
+  private final CompletableFuture<Subscription> subscription = new CompletableFuture<>();
+  private volatile int status;
+  private Iterator<ByteBuffer> buffers = Collections.emptyIterator();
+  private ByteBuffer current = ByteBuffer.allocate(0);
+  private boolean hasEnded;
+
+  PeerStream(Duration silenceMax) {
+    this.silenceMax = silenceMax;
+  }
+
+  public int status() {
+    return status;
+  }
+
+  BodySubscriber<PeerStream> subscriber(HttpResponse.ResponseInfo response) {
+    status = response.statusCode();
+    return new Receiver();
+  }
+
+  @Override
+  public int read() throws IOException {
+    return hasMore() ? current.get() & 0xff : -1;
+  }
+
+  @Override
+  public int read(byte[] bytes, int offset, int length) throws IOException {
+    if (length > 0 && !hasMore()) {
+      return -1;
+    }
+    int part = Math.min(length, current.remaining());
+    current.get(bytes, offset, part);
+    return part;
+  }
+
+  private boolean hasMore() throws IOException {
+    while (!current.hasRemaining() && !hasEnded) {
+      if (buffers.hasNext()) {
+        current = buffers.next();
+      } else {
+        receive();
+      }
+    }
+    return !hasEnded;
+  }
+
+  private void receive() throws IOException {
+    Arrival next;
+    try {
+      next = arrivals.poll(silenceMax.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while reading the response");
+    }
+    if (next == null) {
+      throw new HttpTimeoutException("the node sent nothing for " + silenceMax.toMillis() + " ms");
+    }
+    if (next.failure != null) {
+      throw new IOException("the connection broke: " + next.failure.getMessage(), next.failure);
+    }
+    buffers = next.buffers.iterator();
+    hasEnded = next.isLast;
+    if (!hasEnded) {
+      subscription.join().request(1);
+    }
+  }
+
+  @Override
+  public void close() {
+    if (!hasEnded) {
+      var _ = subscription.thenAccept(Subscription::cancel);
+    }
+  }
+
+  private final class Receiver implements BodySubscriber<PeerStream> {
+    @Override
+    public CompletionStage<PeerStream> getBody() {
+      return CompletableFuture.completedFuture(PeerStream.this);
+    }
+
+    @Override
+    public void onSubscribe(Subscription given) {
+      subscription.complete(given);
+      given.request(1);
+    }
+
+    @Override
+    public void onNext(List<ByteBuffer> received) {
+      arrivals.add(new Arrival(received, false, null));
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      arrivals.add(new Arrival(List.of(), true, failure));
+    }
+
+    @Override
+    public void onComplete() {
+      arrivals.add(new Arrival(List.of(), true, null));
+    }
+  }
+}

@@ -1,5 +1,0 @@
-/** Starts, forks, copies and deletes this node's replicas, as the placement table says. */
-@NullMarked
-package io.rafttsdb.node.replica;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,191 @@
+package io.rafttsdb.node.rules.file;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.rules.file.RuleFile.RuleError;
+import io.rafttsdb.node.text.TextInput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Local rule files; each holds the groups of one namespace. */
+public final class RuleFiles {
+
+  /** The longest file allowed, at three bytes per character. */
+  private static final int BYTES_MAX = 3 * RuleFile.LENGTH_MAX;
+
+  private static final String OF_A_DIRECTORY = "*.{yml,yaml}";
+
+  /** Namespaces that every file system and shell takes as a file's name. */
+  private static final Pattern FILE_NAME = Pattern.compile("\\w[\\w .-]{0,199}");
+
+  /** A first line that gives the namespace, URL-encoded, where the file's name can't. */
+  private static final String NAMESPACE_LINE = "# raft-tsdb namespace: ";
+
+  private static final int STEM_LENGTH_MAX = 100;
+
+  private RuleFiles() {}
+
+  /**
+   * Reads the groups by namespace, which is the file name without its extension unless the first
+   * line gives another.
+   *
+   * @param places files; directories, for their {@code .yml} and {@code .yaml} files; or globs such
+   *     as {@code rules/*.yml}
+   * @throws ConfigError with all faults of the first invalid file; also if a directory or glob has
+   *     no file, or two files map to the same namespace
+   */
+  public static SortedMap<String, List<RuleGroup>> read(List<String> places)
+      throws IOException, ConfigError {
+    SortedMap<String, Path> files = new TreeMap<>();
+    for (String place : places) {
+      for (Path file : files(place)) {
+        String namespace = namespace(file);
+        Path other = files.put(namespace, file);
+        if (other != null && !other.equals(file)) {
+          throw new ConfigError(
+              "expected files with different names, got "
+                  + other
+                  + " and "
+                  + file
+                  + ": both map to the namespace "
+                  + namespace);
+        }
+      }
+    }
+    SortedMap<String, List<RuleGroup>> groups = new TreeMap<>();
+    for (var each : files.entrySet()) {
+      groups.put(each.getKey(), read(each.getValue()));
+    }
+    return groups;
+  }
+
+  /** Reads a file as UTF-8, or as UTF-16 if it has that byte order mark. */
+  public static String text(Path file) throws IOException {
+    try (InputStream in = TextInput.of(Files.newInputStream(file), null)) {
+      byte[] bytes = in.readNBytes(BYTES_MAX + 1);
+      if (bytes.length > BYTES_MAX) {
+        throw new IOException(file + ": expected at most " + BYTES_MAX + " bytes, got more");
+      }
+      return TextInput.decode(bytes, 0, bytes.length);
+    }
+  }
+
+  private static List<RuleGroup> read(Path file) throws IOException, ConfigError {
+    try {
+      return RuleFile.parse(text(file));
+    } catch (RuleError e) {
+      throw new ConfigError(
+          e.faults().stream().map(fault -> file + ":" + fault).collect(Collectors.joining("\n")),
+          e);
+    }
+  }
+
+  /** Expands a directory or glob. A name is a glob only if no file has that name. */
+  public static List<Path> files(String place) throws IOException, ConfigError {
+    Path path = Path.of(place);
+    if (Files.isDirectory(path)) {
+      return files(path, OF_A_DIRECTORY, place);
+    }
+    Path name = path.getFileName();
+    boolean isPattern = name != null && name.toString().matches(".*[*?\\[{].*");
+    if (!isPattern || Files.exists(path)) {
+      return List.of(path);
+    }
+    Path parent = path.getParent();
+    return files(parent == null ? Path.of("") : parent, name.toString(), place);
+  }
+
+  private static List<Path> files(Path directory, String pattern, String place)
+      throws IOException, ConfigError {
+    List<Path> files = new ArrayList<>();
+    try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, pattern)) {
+      found.forEach(files::add);
+    }
+    if (files.isEmpty()) {
+      throw new ConfigError("expected rule files, found none: " + place);
+    }
+    files.sort(null);
+    return files;
+  }
+
+  /** Whether this is a directory with rule files. */
+  public static boolean areIn(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return false;
+    }
+    try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, OF_A_DIRECTORY)) {
+      return found.iterator().hasNext();
+    }
+  }
+
+  /**
+   * Writes each namespace's text to a new file from which {@link #read} gets the same namespace.
+   * Writes all or none, since syncing a part of the files would delete the other rules.
+   */
+  public static List<Path> write(Path directory, SortedMap<String, String> texts)
+      throws IOException {
+    Files.createDirectories(directory);
+    Set<String> taken = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    List<Path> written = new ArrayList<>();
+    try {
+      for (Map.Entry<String, String> each : texts.entrySet()) {
+        String namespace = each.getKey();
+        String stem = stem(namespace);
+        String name = stem;
+        for (int number = 2; !taken.add(name); number++) {
+          name = stem + "-" + number;
+        }
+        String header =
+            name.equals(namespace)
+                ? ""
+                : NAMESPACE_LINE + URLEncoder.encode(namespace, UTF_8) + "\n";
+        written.add(Files.createFile(directory.resolve(name + ".yml")));
+        Files.writeString(written.getLast(), header + each.getValue(), UTF_8);
+      }
+    } catch (IOException e) {
+      for (Path file : written) {
+        Files.deleteIfExists(file);
+      }
+      throw e;
+    }
+    return written;
+  }
+
+  private static String stem(String namespace) {
+    if (FILE_NAME.matcher(namespace).matches()) {
+      return namespace;
+    }
+    String plain = namespace.replaceAll("\\W+", "_");
+    return plain.substring(0, Math.min(plain.length(), STEM_LENGTH_MAX));
+  }
+
+  private static String namespace(Path file) throws IOException, ConfigError {
+    // A pipe can be read only once.
+    String first = Files.isRegularFile(file) ? text(file).lines().findFirst().orElse("") : "";
+    if (first.startsWith(NAMESPACE_LINE)) {
+      try {
+        return URLDecoder.decode(first.substring(NAMESPACE_LINE.length()).strip(), UTF_8);
+      } catch (IllegalArgumentException e) {
+        throw new ConfigError(file + ":1: the namespace is not URL-encoded", e);
+      }
+    }
+    String name = String.valueOf(file.getFileName());
+    int dot = name.lastIndexOf('.');
+    return dot <= 0 ? name : name.substring(0, dot);
+  }
+}

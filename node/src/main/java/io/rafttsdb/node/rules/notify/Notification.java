@@ -1,0 +1,81 @@
+package io.rafttsdb.node.rules.notify;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.text.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.net.URLEncoder;
+import java.time.Instant;
+import java.util.SortedMap;
+
+/**
+ * An alert that waits to be sent, shared by the queues of all Alertmanagers. It is kept as JSON,
+ * which is much smaller than its maps and strings. The link is added only when it is sent, since it
+ * repeats the rule's whole expression in each alert. Immutable.
+ */
+final class Notification {
+
+  /** This object, its arrays' headers, its key and its entry in a queue. */
+  private static final int OVERHEAD_BYTES = 200;
+
+  private final byte[] labels;
+  private final byte[] fields;
+  private final String url;
+  private final String expr;
+  private final long validMs;
+
+  /**
+   * Encodes the alert.
+   *
+   * @param labels identify the alert to an Alertmanager
+   * @param url the base of the link
+   * @param validMs when a firing alert expires; it is not sent after that
+   */
+  Notification(
+      SortedMap<String, String> labels, Alert alert, String url, String expr, long validMs) {
+    this.labels = Alert.object(labels).toLine().getBytes(UTF_8);
+    this.fields =
+        new JsonObject()
+            .with("annotations", Alert.object(alert.annotations()))
+            .with("startsAt", Instant.ofEpochMilli(alert.firedMs()))
+            .with("endsAt", Instant.ofEpochMilli(alert.isActive() ? validMs : alert.resolvedMs()))
+            .toLine()
+            .getBytes(UTF_8);
+    this.url = url;
+    this.expr = expr;
+    this.validMs = validMs;
+  }
+
+  /** Equal in content for all states of an alert. Not to be modified. */
+  byte[] labels() {
+    return labels;
+  }
+
+  long validMs() {
+    return validMs;
+  }
+
+  long memoryBytes() {
+    return (long) OVERHEAD_BYTES + labels.length + fields.length;
+  }
+
+  /** About the length of its JSON. */
+  long length() {
+    return (long) labels.length + fields.length + url.length() + expr.length();
+  }
+
+  void writeTo(ByteArrayOutputStream json) {
+    String link = url + "/graph?g0.expr=" + URLEncoder.encode(expr, UTF_8) + "&g0.tab=1";
+    json.writeBytes("{\"labels\":".getBytes(UTF_8));
+    json.writeBytes(labels);
+    for (byte[] object :
+        new byte[][] {
+          fields, new JsonObject().with("generatorURL", link).toLine().getBytes(UTF_8)
+        }) {
+      json.write(',');
+      json.write(object, 1, object.length - 2); // without its braces
+    }
+    json.write('}');
+  }
+}

@@ -1,0 +1,104 @@
+package io.rafttsdb.node.rules.notify;
+
+import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.state.Alert;
+import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.storage.model.Labels;
+import java.net.URI;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Sends each alert to all Alertmanagers, which deduplicate notifications among themselves.
+ * Thread-safe.
+ */
+public final class Notifier implements MetricSource, AutoCloseable {
+
+  /** An Alertmanager resolves a firing alert that has not been resent for this many intervals. */
+  private static final int INTERVALS_VALID = 4;
+
+  private final InstantSource clock;
+  private final String ownUrl;
+  private final AlertmanagerAccess access;
+  private final Map<URI, Alertmanager> alertmanagers = new HashMap<>(); // guarded by this
+  private boolean isClosed; // guarded by this
+
+  /** {@code ownUrl} is this node's URL, used in links if the cluster has no external URL. */
+  public Notifier(InstantSource clock, String ownUrl, AlertmanagerAccess access) {
+    this.clock = clock;
+    this.ownUrl = ownUrl;
+    this.access = access;
+  }
+
+  public void send(RuleGroup group, List<Alert> alerts, RuleSettings settings, long intervalMs) {
+    if (alerts.isEmpty()) {
+      return;
+    }
+    long validMs = clock.millis() + INTERVALS_VALID * Math.max(intervalMs, Alert.RESEND_MS);
+    Map<String, String> expressions = new HashMap<>();
+    List<String> ids = group.ruleIds();
+    for (int place = 0; place < ids.size(); place++) {
+      expressions.put(ids.get(place), group.rules().get(place).expr());
+    }
+    String url = settings.externalUrl().isEmpty() ? ownUrl : settings.externalUrl();
+    List<Notification> notifications = new ArrayList<>();
+    for (Alert each : alerts) {
+      SortedMap<String, String> labels = labels(each, settings);
+      if (!labels.isEmpty()) { // else dropped by alert relabeling
+        String expr = expressions.getOrDefault(each.rule(), "");
+        notifications.add(new Notification(labels, each, url, expr, validMs));
+      }
+    }
+    for (Alertmanager each : present(settings.alertmanagers())) {
+      each.enqueue(notifications);
+    }
+  }
+
+  /** The alert's labels after external labels and relabeling; empty if it is dropped. */
+  private static SortedMap<String, String> labels(Alert alert, RuleSettings settings) {
+    NavigableMap<String, String> labels = new TreeMap<>(settings.externalLabels());
+    labels.putAll(alert.labels());
+    if (settings.alertRelabeling().isEmpty()) {
+      return labels;
+    }
+    Labels changed = settings.alertRelabeling().apply(Alert.builder(labels).build());
+    return Alert.texts(changed == null ? Labels.EMPTY : changed);
+  }
+
+  /** Reconciles the Alertmanagers with the settings; those that remain keep their queues. */
+  private synchronized List<Alertmanager> present(List<URI> addresses) {
+    if (isClosed) {
+      return List.of();
+    }
+    alertmanagers.forEach((address, each) -> {
+      if (!addresses.contains(address)) {
+        each.close();
+      }
+    });
+    alertmanagers.keySet().retainAll(addresses);
+    addresses.forEach(each ->
+        alertmanagers.computeIfAbsent(each, address -> new Alertmanager(address, access, clock)));
+    return List.copyOf(alertmanagers.values());
+  }
+
+  @Override
+  public synchronized void collect(MetricSink sink) {
+    alertmanagers.forEach(
+        (address, each) -> each.collect(sink.with("alertmanager", address.toString())));
+  }
+
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    alertmanagers.values().forEach(Alertmanager::close);
+  }
+}

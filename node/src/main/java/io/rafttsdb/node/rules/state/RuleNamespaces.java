@@ -1,0 +1,97 @@
+package io.rafttsdb.node.rules.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.api.JsonOutput;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.node.rules.file.RuleReader;
+import io.rafttsdb.node.yaml.YamlTree;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+
+/** Mimir's YAML format for all of a cluster's rules: a list of groups for each namespace. */
+public final class RuleNamespaces {
+
+  /** The key in front of a rule file's list. */
+  private static final String GROUPS = "groups";
+
+  /** Names that every YAML version reads as strings without quotes. */
+  private static final Pattern PLAIN =
+      Pattern.compile("(?i)(?!(?:y|n|yes|no|on|off|true|false|null)$)[a-z][a-z0-9_./-]*");
+
+  private RuleNamespaces() {}
+
+  /**
+   * Each namespace's rule file as it is stored, even if this release can't read it.
+   *
+   * @param keyValues gives the first shard's key-values with a prefix
+   */
+  public static SortedMap<String, String> storedFiles(Function<String, List<KeyValue>> keyValues) {
+    SortedMap<String, String> files = new TreeMap<>();
+    keyValues
+        .apply(RuleStore.RULES)
+        .forEach(each -> files.put(RuleStore.namespaceOf(each), each.value()));
+    return files;
+  }
+
+  /** Whether the groups only stand in for stored rules that can't be read. */
+  public static boolean isUnreadable(List<RuleGroup> groups) {
+    return groups.stream().anyMatch(StoredNamespace::isUnreadable);
+  }
+
+  /** Writes one namespace at a time, so that the memory for the largest is enough. */
+  public static void write(SortedMap<String, List<RuleGroup>> namespaces, OutputStream out)
+      throws IOException {
+    if (namespaces.isEmpty()) {
+      out.write("{}\n".getBytes(UTF_8));
+    }
+    for (Map.Entry<String, List<RuleGroup>> each : namespaces.entrySet()) {
+      byte[] file = RuleFile.write(each.getValue()).getBytes(UTF_8);
+      out.write(key(each.getKey()).getBytes(UTF_8));
+      out.write(file, GROUPS.length(), file.length - GROUPS.length());
+    }
+  }
+
+  /** A JSON string is also a valid YAML string. */
+  private static String key(String namespace) {
+    return PLAIN.matcher(namespace).matches()
+        ? namespace
+        : new String(JsonOutput.bytes(json -> json.string(namespace)), UTF_8);
+  }
+
+  /**
+   * Reads the output of {@link #write}, from this or another version.
+   *
+   * @throws IllegalArgumentException if the text has another format
+   */
+  public static SortedMap<String, List<RuleGroup>> parse(String yaml) {
+    SortedMap<String, List<RuleGroup>> namespaces = new TreeMap<>();
+    try {
+      if (!(YamlTree.compose(yaml, RequestBudget.UNLIMITED) instanceof MappingNode all)) {
+        throw new IllegalArgumentException("expected groups by namespace, in YAML");
+      }
+      for (NodeTuple each : all.getValue()) {
+        if (!(each.getKeyNode() instanceof ScalarNode namespace)) {
+          throw new IllegalArgumentException("expected the name of a namespace before its groups");
+        }
+        namespaces.put(namespace.getValue(), RuleReader.stored(each.getValueNode()));
+      }
+    } catch (YAMLException e) {
+      throw new IllegalArgumentException("expected groups by namespace, in YAML: " + e, e);
+    }
+    return namespaces;
+  }
+}

@@ -1,5 +1,0 @@
-/** Splits the shards of a running cluster; see docs/scaling.md. */
-@NullMarked
-package io.rafttsdb.node.scale;
-
-import org.jspecify.annotations.NullMarked;

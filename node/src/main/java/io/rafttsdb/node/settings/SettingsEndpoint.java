@@ -1,0 +1,265 @@
+package io.rafttsdb.node.settings;
+
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.HolderRelay;
+import io.rafttsdb.node.shard.LeaderRequest;
+import io.rafttsdb.node.shard.LeaderRequest.Repeat;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.ShardLeaders;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.storage.api.Transaction;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * {@code /api/v1/cluster/settings}: GET returns the locally applied settings; POST changes them
+ * through the leader.
+ *
+ * @param configured the settings that this node's file and flags name
+ */
+public record SettingsEndpoint(
+    ShardTable table, ShardLeaders leaders, ClusterStore store, SettingsChange configured) {
+
+  private static final Logger log = LoggerFactory.getLogger(SettingsEndpoint.class);
+
+  private static final String PATH = "/api/v1/cluster/settings";
+
+  /**
+   * Key prefix that marks one of the shards' settings as set by a user. Its value alone can't show
+   * that, since the user may have chosen the default.
+   */
+  private static final String EXPLICIT = "explicit-settings/";
+
+  private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
+
+  /** Each step of a move changes the table too, and may come first. */
+  private static final int PLACEMENT_TRIES_MAX = 10;
+
+  public void register(Router.Builder router) {
+    router
+        .get(PATH, Access.READ, new HolderRelay(table, leaders.peers()).around(PATH, this::present))
+        .post(PATH, Access.ADMIN, this::change);
+  }
+
+  private HttpReply present(HttpRequest request) throws IOException {
+    ShardReplica replica = table.replica(request).orElse(null);
+    return replica == null ? HttpReply.unavailable(table.refusal()) : present(replica.storage());
+  }
+
+  private HttpReply present(ShardReader storage) throws IOException {
+    long index = storage.publishedIndex(); // the settings are at least this new
+    Settings settings = storage.settings();
+    if (settings == null) {
+      return HttpReply.unavailable("the cluster's settings are not initialized yet; try again");
+    }
+
+    ShardMap shards = table.current();
+    if (shards.isEmpty()) {
+      return HttpReply.unavailable(table.refusal());
+    }
+    JsonObject values = new JsonObject();
+    texts(settings, ruleSettings(), shards.placement()).forEach(values::with);
+    return HttpReply.json(
+        new JsonObject()
+            .with("appliedIndex", index)
+            .with("settings", values)
+            .with("explicit", explicit()));
+  }
+
+  private RuleSettings ruleSettings() {
+    return RuleSettings.of(store.applied(RuleSettings.PREFIX));
+  }
+
+  private static Map<String, String> texts(
+      Settings settings, RuleSettings rules, Placement placement) {
+    Map<String, String> texts = SettingsTable.texts(settings);
+    texts.putAll(SettingsTable.texts(rules));
+    texts.putAll(SettingsTable.texts(placement));
+    return texts;
+  }
+
+  private List<String> explicit() {
+    Set<String> names = new TreeSet<>(SettingsTable.names(configured));
+    for (String prefix : List.of(RuleSettings.PREFIX, EXPLICIT)) {
+      store.applied(prefix).forEach(each -> names.add(each.key().substring(prefix.length())));
+    }
+    return List.copyOf(names);
+  }
+
+  /** The change itself has been made, so a failure here does not fail the request. */
+  private void markExplicit(SettingsChange change) throws InterruptedException {
+    List<Transaction.Change> marks =
+        SettingsTable.names(change).stream()
+            .filter(name -> store.applied(EXPLICIT + name).isEmpty())
+            .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
+            .toList();
+    if (store.clusterVersion() < ClusterVersions.RECOVERY || marks.isEmpty()) {
+      return;
+    }
+    try {
+      var _ = store.commit(new Transaction(List.of(), marks, null));
+      var _ = store.read(EXPLICIT); // waits until this node has applied them
+    } catch (StoreUnavailable | IllegalArgumentException e) {
+      log.warn(
+          "failed to record that {} were set explicitly, so a restore may replace those that have"
+              + " their default value: {}",
+          SettingsTable.names(change),
+          e.getMessage());
+    }
+  }
+
+  private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
+    try {
+      SettingsRequest wanted = SettingsRequest.parse(request.parameters());
+      Settings settings = table.settings();
+      if (settings == null) {
+        return askAgain("the cluster's settings are not initialized yet");
+      }
+      ShardMap shards =
+          wanted.ofPlacement().isEmpty() ? table.current() : table.confirmed(BARRIER_LIMIT);
+      if (shards.isEmpty()) {
+        return HttpReply.unavailable(table.refusal());
+      }
+      RuleSettings rules = ruleSettings();
+      // This also checks every value against the cluster, before any is stored.
+      Map<String, String> after =
+          texts(
+              wanted.ofShards().over(settings),
+              rules.with(wanted.ofRules()),
+              PlacementSettings.changed(
+                  shards.placement(), shards.members(), wanted.ofPlacement()));
+      wanted.requireKnownAt(store.clusterVersion());
+      Map<String, String> before = texts(settings, rules, shards.placement());
+      return carryOut(
+          wanted,
+          request,
+          names ->
+              SettingsTable.differences(names, before, after)
+                  .forEach(line -> log.info("the setting {}", line)));
+    } catch (IllegalArgumentException e) {
+      return HttpReply.text(400, String.valueOf(e.getMessage()));
+    } catch (StoreUnavailable e) {
+      return askAgain(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Placement comes first, since only there can a concurrent change still make a value invalid. */
+  private HttpReply carryOut(
+      SettingsRequest wanted, HttpRequest request, Consumer<Collection<String>> stored)
+      throws IOException, StoreUnavailable, InterruptedException {
+    if (!wanted.ofPlacement().isEmpty()) {
+      changePlacement(wanted.ofPlacement());
+      stored.accept(wanted.ofPlacement().keySet());
+    }
+    if (!wanted.ofRules().isEmpty()) {
+      changeRules(wanted.ofRules());
+      stored.accept(wanted.ofRules().keySet());
+    }
+    Map<String, List<String>> rest = new LinkedHashMap<>(request.parameters());
+    rest.keySet().retainAll(SettingsTable.names(wanted.ofShards()));
+    if (rest.isEmpty()) {
+      return present(request);
+    }
+    HttpReply reply = change(request.withParameters(rest), wanted::ofShards);
+    if (reply.status() == 200) {
+      stored.accept(rest.keySet());
+      markExplicit(wanted.ofShards());
+    }
+    return reply;
+  }
+
+  private void changePlacement(Map<String, String> texts)
+      throws StoreUnavailable, InterruptedException {
+    for (int tries = 0; tries < PLACEMENT_TRIES_MAX; tries++) {
+      ShardMap shards = table.confirmed(BARRIER_LIMIT);
+      Placement present = shards.placement();
+      Placement changed = PlacementSettings.changed(present, shards.members(), texts);
+      if (changed.equals(present) || store.update(changed)) {
+        var _ = table.confirmed(BARRIER_LIMIT); // waits until this node has applied it
+        return;
+      }
+    }
+    throw new StoreUnavailable("the placement table keeps changing");
+  }
+
+  private void changeRules(Map<String, String> texts)
+      throws StoreUnavailable, InterruptedException {
+
+    List<Transaction.Change> changes =
+        texts.entrySet().stream()
+            .map(each ->
+                new Transaction.Change(RuleSettings.PREFIX + each.getKey(), each.getValue()))
+            .toList();
+    var _ = store.commit(new Transaction(List.of(), changes, null));
+    var _ = store.read(RuleSettings.PREFIX); // waits until this node has applied them
+  }
+
+  /** Makes the change if this node leads, and otherwise forwards the request to the leader. */
+  public HttpReply change(HttpRequest request, Supplier<SettingsChange> change)
+      throws IOException, InterruptedException {
+    // A second attempt could undo what another client has set since the first.
+    try {
+      return leaders.call(
+          LeaderRequest.passed(Placement.HOME_SHARD, request, Repeat.NEVER, CHANGE_LIMIT),
+          leader -> configure(leader, change.get()));
+    } catch (StoreUnavailable e) {
+      return askAgain(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private @Nullable HttpReply configure(ShardReplica replica, SettingsChange change)
+      throws IOException, InterruptedException {
+    try {
+      CommandResult result =
+          ReplicaFailure.await(
+              replica.configure(change.ofShards(table.current().routes().leastPieceCount())),
+              CHANGE_LIMIT);
+      if (result instanceof CommandResult.Sealed) {
+        return askAgain("the settings can't be changed while shard 0 is being split");
+      }
+      return result instanceof CommandResult.Refused(String reason)
+          ? HttpReply.unavailable(reason)
+          : present(replica.storage());
+    } catch (ReplicaFailure e) {
+      boolean isUndone =
+          !(e instanceof ReplicaFailure.Unavailable failure)
+              || failure.outcome() == ReplicaFailure.Outcome.NOT_STORED;
+      return isUndone && ShardLeaders.isOutgoing(replica)
+          ? null
+          : askAgain(String.valueOf(e.getMessage()));
+    } catch (TimeoutException e) {
+      return askAgain("the settings change timed out after " + CHANGE_LIMIT.toSeconds() + " s");
+    }
+  }
+
+  private static HttpReply askAgain(String failure) {
+    return HttpReply.unavailable(failure + "; it is safe to retry");
+  }
+}

@@ -1,0 +1,97 @@
+package io.rafttsdb.node.settings;
+
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.node.text.Spelling;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** New values for some settings, by store and in the stored form. Errors say what was expected. */
+public record SettingsRequest(
+    SettingsChange ofShards, Map<String, String> ofRules, Map<String, String> ofPlacement) {
+
+  private static final int TYPOS_MAX = 3;
+
+  /** Checks all that does not depend on the cluster. */
+  public static SettingsRequest parse(Map<String, List<String>> values) {
+    requireKnown(values.keySet());
+    Map<String, String> texts = new TreeMap<>();
+    values.forEach((name, all) -> texts.put(name, single(name, all)));
+    SettingsRequest request =
+        new SettingsRequest(
+            SettingsTable.changeOf(SettingsTable.parse(SettingsTable.OF_SHARDS, texts)),
+            SettingsTable.parse(SettingsTable.OF_RULES, texts),
+            SettingsTable.parse(SettingsTable.OF_PLACEMENT, texts));
+    Settings _ = request.ofShards.over(new Settings(Settings.BLOCK_RANGE_MIN_MS, 0));
+    RuleSettings _ = RuleSettings.DEFAULT.with(request.ofRules);
+    return request;
+  }
+
+  private static void requireKnown(Set<String> names) {
+    if (names.contains(SettingsTable.BLOCK_RANGE)) {
+      throw new IllegalArgumentException(
+          SettingsTable.BLOCK_RANGE + " cannot be changed after the cluster is created");
+    }
+    List<String> known = SettingsTable.CHANGEABLE.stream().map(Setting::name).toList();
+    List<String> unknown = names.stream().filter(name -> !known.contains(name)).sorted().toList();
+    if (!unknown.isEmpty() || names.isEmpty()) {
+      String meant =
+          unknown.isEmpty() ? "" : Spelling.closest(unknown.getFirst(), known, TYPOS_MAX);
+      throw new IllegalArgumentException(
+          "expected one or more of "
+              + known
+              + ", got "
+              + (unknown.isEmpty() ? "none" : unknown)
+              + (meant.isEmpty() ? "" : "; did you mean " + meant + "?"));
+    }
+  }
+
+  /** Of a repeated setting for rules or placement, released versions take the first. */
+  private static String single(String name, List<String> values) {
+    if (name.equals(HistorySettings.RETENTION_FILTER)) {
+      return String.join(", ", values);
+    }
+    if (values.size() != 1
+        && SettingsTable.OF_SHARDS.stream().anyMatch(each -> each.name().equals(name))) {
+      throw new IllegalArgumentException(name + ": expected one value, got " + values);
+    }
+    return values.getFirst();
+  }
+
+  /**
+   * Throws unless all members can read the values. Placement needs a stored table, which implies
+   * its version.
+   */
+  public void requireKnownAt(int clusterVersion) throws StoreUnavailable {
+    List<String> names = SettingsTable.names(ofShards);
+    for (Setting<?> each : SettingsTable.CHANGEABLE) {
+      if (clusterVersion < each.version()
+          && (names.contains(each.name()) || ofRules.containsKey(each.name()))) {
+        throw needsVersion(each.name(), each.version());
+      }
+    }
+    if (clusterVersion < ClusterVersions.ALERTING) {
+      Optional<Refusal> unknown =
+          RuleSettings.unknownToEarlierReleases(ofRules)
+              .or(() -> RuleSettings.unknownToEarlierReleases(ofShards.ingest()));
+      if (unknown.isPresent()) {
+        throw needsVersion(unknown.get().reason(), ClusterVersions.ALERTING);
+      }
+    }
+  }
+
+  private static StoreUnavailable needsVersion(String what, int version) {
+    return new StoreUnavailable(
+        what
+            + " needs cluster version "
+            + version
+            + ": upgrade the members that run an older release");
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * Templates in the labels and annotations of alerts: Go's {@code text/template} with Prometheus's
- * functions. Begin at {@link io.rafttsdb.node.template.Template}.
- */
-@NullMarked
-package io.rafttsdb.node.template;
-
-import org.jspecify.annotations.NullMarked;

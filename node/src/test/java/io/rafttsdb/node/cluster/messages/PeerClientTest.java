@@ -1,0 +1,432 @@
+package io.rafttsdb.node.cluster.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
+import io.rafttsdb.node.cluster.bootstrap.Bootstrap.Outcome;
+import io.rafttsdb.node.cluster.bootstrap.BootstrapEndpoints;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.identity.Identity;
+import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.identity.Identity.ClusterShape;
+import io.rafttsdb.node.cluster.identity.Identity.IdentityText;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareAnswer;
+import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.cluster.messages.PeerMessage.EarlierText;
+import io.rafttsdb.node.config.Address;
+import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
+import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.PeerName;
+import io.rafttsdb.node.http.PlainServer;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.Integration;
+import java.io.IOException;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The bootstrap over real HTTP on loopback, with real directories. */
+@Integration
+final class PeerClientTest {
+
+  private static final ClusterShape SHAPE = new ClusterShape(1000, 1);
+
+  @TempDir Path temporary;
+  private final PeerTransport transport = new PeerTransport(null, () -> false);
+  private final PeerClient peers = new PeerClient(transport);
+  private final List<AutoCloseable> open = new ArrayList<>(List.of(transport));
+  private List<MemberAddress> members = List.of();
+
+  @BeforeEach
+  void choosePorts() throws IOException {
+    List<Integer> ports = FreePorts.take(6);
+    members = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      members.add(
+          new MemberAddress(
+              "node" + (i + 1),
+              new Address("127.0.0.1", ports.get(2 * i)),
+              new Address("127.0.0.1", ports.get(2 * i + 1))));
+    }
+  }
+
+  @AfterEach
+  void closeAll() throws Exception {
+    for (AutoCloseable each : open.reversed()) {
+      each.close();
+    }
+  }
+
+  @Test
+  void threeNodesBecomeOneClusterAndStayItAfterARestart() throws Exception {
+    List<Bootstrap> nodes = List.of(start(0, null), start(1, null), start(2, null));
+
+    Outcome.Done decided = (Outcome.Done) nodes.get(0).round();
+    assertThat(decided.identity().seenBy("node2").foundersVersion())
+        .isEqualTo(ClusterVersions.KNOWN);
+    for (Bootstrap node : nodes) {
+      assertThat(node.round()).isEqualTo(new Outcome.Done(decided.identity().seenBy(node.name())));
+    }
+
+    closeAll();
+    open.clear();
+    assertThat(start(1, null).identity()).isEqualTo(decided.identity().seenBy("node2"));
+  }
+
+  @Test
+  void anUnreachableNodeIsReported() throws Exception {
+    Bootstrap coordinator = start(0, null);
+    start(1, null);
+
+    assertThat(reason(coordinator))
+        .contains("node3 at " + members.get(2).http() + " does not answer (connection refused)");
+  }
+
+  @Test
+  void aNodeWithAnotherConfigurationIsNamed() throws Exception {
+    Bootstrap coordinator = start(0, null);
+    start(1, null);
+    start(2, Duration.ofMinutes(30));
+
+    assertThat(reason(coordinator))
+        .contains("node3 at " + members.get(2).http() + " refused to create the cluster")
+        .contains("min-block-duration 30m, the coordinator's 2h");
+    assertThat(coordinator.identity()).isInstanceOf(Identity.Prepared.class);
+  }
+
+  @Test
+  void anotherProgramAtTheAddressIsNamed() throws Exception {
+    Bootstrap coordinator = start(0, null);
+    start(1, null);
+    listen(
+        members.get(2).http(),
+        Router.builder().get("/", Access.ANYONE, r -> HttpReply.text(200, "hello")));
+
+    assertThat(reason(coordinator)).contains("the server at that address is not a raft-tsdb node");
+  }
+
+  @Test
+  void anotherNodeAtTheAddressIsNamed() throws Exception {
+    Bootstrap coordinator = start(0, null);
+    Bootstrap second = start(1, null);
+    Router.Builder router = Router.builder();
+    new BootstrapEndpoints(second).register(router);
+    listen(members.get(2).http(), router);
+
+    assertThat(reason(coordinator)).contains("is named node2");
+  }
+
+  @Test
+  void anUnresolvableHostNameIsReported() throws Exception {
+    members.set(
+        1, new MemberAddress("node2", new Address("nobody.invalid", 1), members.get(1).raft()));
+
+    assertThat(reason(start(0, null))).contains("its host name can't be resolved");
+  }
+
+  @Test
+  void aConfigurationThatDiffersFromTheClusterIsRefused() throws Exception {
+    NodeConfig alone = config(0, null, List.of(members.get(0)));
+    try (DataDirectory directory = DataDirectory.open(alone.storagePath(), "node1")) {
+      Bootstrap.of(alone, directory, new SplittableRandom(1), peers).round();
+
+      Bootstrap.of(
+          config(0, null, members), directory, new SplittableRandom(1), peers); // no word of it
+      assertThat(refusal(config(0, Duration.ofHours(1), List.of(members.get(0))), directory))
+          .contains("min-block-duration is 1h")
+          .contains("was created with 2h");
+      MemberAddress moved =
+          new MemberAddress("node1", members.get(1).http(), members.get(0).raft());
+      assertThat(refusal(config(0, null, List.of(moved)), directory))
+          .contains("but the cluster")
+          .contains("knows it as [node1 (" + members.get(0).http());
+      MemberAddress renamed =
+          new MemberAddress("node9", members.get(0).http(), members.get(0).raft());
+      NodeConfig other =
+          new NodeConfig(
+              "node9",
+              renamed.http(),
+              renamed.raft(),
+              false,
+              List.of(renamed),
+              alone.storagePath(),
+              null,
+              null,
+              null,
+              SettingsChange.NONE,
+              BlockPolicy.DEFAULT,
+              1 << 30,
+              1 << 20,
+              0,
+              false,
+              Set.of(),
+              false,
+              1,
+              "",
+              Duration.ZERO,
+              null,
+              true,
+              QueryPolicy.DEFAULT,
+              Duration.ZERO,
+              0,
+              List.of(),
+              new AlertmanagerAccess(null, null, null),
+              new BackupPolicy(null, Duration.ofHours(6), 28, null),
+              null);
+      assertThat(refusal(other, directory)).contains("belongs to the node node1");
+    }
+  }
+
+  @Test
+  void aNodeWaitingToJoinAcceptsAnInvitation() throws Exception {
+    MemberAddress node = members.get(1);
+    Bootstrap founder = start(0, null);
+    Bootstrap waiting = start(1, null, true);
+    UUID cluster = new UUID(3, 4);
+    Invitation invitation =
+        new Invitation(
+            cluster, SHAPE, node, List.of(new ClusterMember(members.get(2), "0123456789abcdef")));
+    assertThat(reason(waiting)).contains("waiting to be added to a cluster");
+    waiting.missed(PeerName.called("node2"));
+    waiting.missed(new PeerName(cluster.toString(), "node3", "0123456789abcdef"));
+    assertThat(reason(waiting)).as("somebody else is missed").contains("add-node node2");
+    waiting.missed(new PeerName(cluster.toString(), "node2", "0123456789abcdef"));
+    assertThat(reason(waiting)).contains("the cluster " + cluster + " has a member node2");
+    assertThat(
+            refusal(
+                peers.invite(
+                    new Invitation(cluster, SHAPE, members.get(0), List.of()), why -> false)))
+        .contains("set join = true");
+
+    PrepareAnswer answer = peers.invite(invitation, why -> false);
+    String incarnation = incarnation(answer);
+    assertThat(peers.invite(invitation, why -> false)).isEqualTo(answer);
+    assertThat(waiting.identity())
+        .isInstanceOfSatisfying(
+            Identity.Joined.class,
+            joined -> {
+              assertThat(joined.clusterId()).isEqualTo(cluster);
+              assertThat(joined.self()).isEqualTo(new ClusterMember(node, incarnation));
+              assertThat(joined.origin()).isEqualTo(Identity.Origin.ADDED);
+            });
+    assertThat(
+            refusal(
+                peers.invite(new Invitation(new UUID(5, 6), SHAPE, node, List.of()), why -> false)))
+        .contains("it belongs to the cluster " + cluster);
+
+    waiting.leave();
+    assertThat(reason(waiting)).contains("was removed from the cluster " + cluster);
+    assertThat(refusal(peers.invite(invitation, why -> false))).contains("empty data directory");
+    assertThat(founder.identity()).isInstanceOf(Identity.Empty.class);
+  }
+
+  @Test
+  void aWipedFounderRejoinsOnlyItsOwnCluster() throws Exception {
+    NodeConfig alone = config(0, null, List.of(members.get(0)));
+    DataDirectory directory = DataDirectory.open(alone.storagePath(), "node1");
+    open.add(directory);
+    Bootstrap first = Bootstrap.of(alone, directory, new SplittableRandom(1), peers);
+    first.round();
+    Router.Builder router = Router.builder();
+    new BootstrapEndpoints(first).register(router);
+    listen(alone.httpBind(), router);
+    UUID cluster = ((Identity.Joined) first.identity()).clusterId();
+    MemberAddress node = members.get(1);
+    Bootstrap wiped = start(1, null);
+    assertThat(reason(wiped)).contains("add-node node2");
+    wiped.missed(new PeerName(cluster.toString(), "node2", "0123456789abcdef"));
+    assertThat(reason(wiped)).contains("which has a member node2", "replace-node node2");
+    assertThat(
+            refusal(
+                peers.invite(new Invitation(new UUID(5, 6), SHAPE, node, List.of()), why -> false)))
+        .contains("join = true");
+    peers.invite(new Invitation(cluster, SHAPE, node, List.of()), why -> false);
+    assertThat(wiped.identity()).isInstanceOf(Identity.Joined.class);
+  }
+
+  @Test
+  void aNodeThatIsNotUpYetIsAskedAgain() throws Exception {
+    UUID cluster = new UUID(3, 4);
+    List<String> told = new ArrayList<>();
+    PrepareAnswer answer =
+        peers.invite(
+            new Invitation(cluster, SHAPE, members.get(1), List.of()),
+            why -> {
+              told.add(why);
+              return isStarted();
+            });
+    assertThat(told).containsExactly("connection refused");
+    assertThat(incarnation(answer)).isNotEmpty();
+  }
+
+  /** It refuses JSON, and answers with texts whatever it is asked for. */
+  @Test
+  void requestsToTheFirstReleaseUseItsFormat() throws Exception {
+    MemberAddress node = members.get(1);
+    UUID cluster = new UUID(3, 4);
+    ClusterMember member = new ClusterMember(node, "0123456789abcdef");
+    Identity joined = new Identity.Joined(cluster, "node2", SHAPE, List.of(member));
+    Identity prepared = new Identity.Prepared("node2", "0123456789abcdef", "fedcba9876543210");
+    PrepareRequest request = new PrepareRequest("fedcba9876543210", members, SHAPE);
+    Invitation invitation = new Invitation(cluster, SHAPE, node, List.of());
+    listen(
+        node.http(),
+        Router.builder()
+            .get("/api/v1/cluster/bootstrap/identity", Access.ANYONE, r -> text(joined))
+            .post(
+                "/api/v1/cluster/bootstrap/prepare",
+                Access.ANYONE,
+                r -> isText(r, "prepare") ? text(prepared) : HttpReply.text(400, "no text"))
+            .post(
+                "/api/v1/cluster/bootstrap/invitation",
+                Access.ANYONE,
+                r -> isText(r, "invitation") ? text(joined) : HttpReply.text(400, "no text")));
+
+    assertThat(peers.identityOf(node)).isEqualTo(joined);
+    assertThat(peers.prepare(node, request))
+        .isEqualTo(new PrepareAnswer.Ready("0123456789abcdef", ClusterVersions.NONE));
+    assertThat(incarnation(peers.invite(invitation, why -> false))).isEqualTo("0123456789abcdef");
+  }
+
+  /** It says neither what it sends nor what it takes. */
+  @Test
+  void responsesToTheFirstReleaseUseItsFormat() throws Exception {
+    start(1, null, true);
+    MemberAddress node = members.get(1);
+    Invitation invitation = new Invitation(new UUID(3, 4), SHAPE, node, List.of());
+    PeerAddress to = new PeerAddress(node.http().toString(), PeerName.called("node2"));
+    HttpResponse<byte[]> answer =
+        transport.send(
+            transport
+                .request(to, "/api/v1/cluster/bootstrap/invitation")
+                .POST(BodyPublishers.ofByteArray(EarlierText.of(invitation)))
+                .build(),
+            BodyHandlers.ofByteArray());
+    assertThat(IdentityText.decode(answer.body())).isInstanceOf(Identity.Joined.class);
+  }
+
+  private static boolean isText(HttpRequest request, String kind) {
+    return new String(request.body(), UTF_8).startsWith("raft-tsdb " + kind + " 1\n");
+  }
+
+  private static HttpReply text(Identity identity) {
+    return HttpReply.of(200, HttpReply.TEXT, IdentityText.encode(identity));
+  }
+
+  private static String incarnation(PrepareAnswer answer) {
+    return answer instanceof PrepareAnswer.Ready(String incarnation, _) ? incarnation : "";
+  }
+
+  private static String refusal(PrepareAnswer answer) {
+    return answer instanceof PrepareAnswer.Refused(String reason) ? reason : "";
+  }
+
+  private boolean isStarted() {
+    try {
+      start(1, null, true);
+      return true;
+    } catch (Exception e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private String refusal(NodeConfig config, DataDirectory directory)
+      throws IOException, StartRefused {
+    try {
+      Bootstrap.of(config, directory, new SplittableRandom(1), peers);
+    } catch (ConfigError e) {
+      return String.valueOf(e.getMessage());
+    }
+    throw new AssertionError("not refused");
+  }
+
+  private static String reason(Bootstrap bootstrap) throws Exception {
+    return bootstrap.round() instanceof Outcome.Waiting(String reason) ? reason : "";
+  }
+
+  private NodeConfig config(int index, @Nullable Duration blockRange, List<MemberAddress> all) {
+    return config(index, blockRange, all, false);
+  }
+
+  private NodeConfig config(
+      int index, @Nullable Duration blockRange, List<MemberAddress> all, boolean join) {
+    MemberAddress self = members.get(index);
+    return new NodeConfig(
+        self.name(),
+        self.http(),
+        self.raft(),
+        join,
+        all,
+        temporary.resolve(self.name()),
+        blockRange,
+        null,
+        null,
+        SettingsChange.NONE,
+        BlockPolicy.DEFAULT,
+        1 << 30,
+        1 << 20,
+        0,
+        false,
+        Set.of(),
+        false,
+        1,
+        "",
+        Duration.ZERO,
+        null,
+        true,
+        QueryPolicy.DEFAULT,
+        Duration.ZERO,
+        0,
+        List.of(),
+        new AlertmanagerAccess(null, null, null),
+        new BackupPolicy(null, Duration.ofHours(6), 28, null),
+        null);
+  }
+
+  private Bootstrap start(int index, @Nullable Duration blockRange) throws Exception {
+    return start(index, blockRange, false);
+  }
+
+  private Bootstrap start(int index, @Nullable Duration blockRange, boolean join) throws Exception {
+    NodeConfig config = config(index, blockRange, members, join);
+    DataDirectory directory = DataDirectory.open(config.storagePath(), config.name());
+    open.add(directory);
+    Bootstrap bootstrap = Bootstrap.of(config, directory, new SplittableRandom(index), peers);
+    Router.Builder router = Router.builder();
+    new BootstrapEndpoints(bootstrap).register(router);
+    listen(config.httpBind(), router);
+    return bootstrap;
+  }
+
+  private void listen(Address address, Router.Builder router) throws IOException {
+    open.add(PlainServer.start(address.resolve(), router.build()));
+  }
+}

@@ -1,0 +1,151 @@
+package io.rafttsdb.node.cluster.messages;
+
+import static io.rafttsdb.node.ReleasedMessages.assertJson;
+import static io.rafttsdb.node.ReleasedMessages.assertMessage;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.ReleasedMessages;
+import io.rafttsdb.node.cluster.identity.Identity;
+import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.identity.Identity.ClusterShape;
+import io.rafttsdb.node.cluster.identity.StartHistory;
+import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
+import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
+import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
+import io.rafttsdb.node.config.Address;
+import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.ShardCounts;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.check.ConsistencyReport;
+import io.rafttsdb.raft.check.ConsistencyReport.StateHash;
+import io.rafttsdb.raft.check.DigestReport;
+import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** The released messages by which nodes form a cluster, watch each other and compare replicas. */
+final class ReleasedClusterMessagesTest {
+
+  private static final UUID CLUSTER = new UUID(3, 4);
+  private static final Ulid ULID = new Ulid(1, 2);
+  private static final Digest DIGEST = new Digest(-1, 2, 3, 4);
+  private static final String LIFE = "0123456789abcdef";
+  private static final ClusterShape ON_ALL = new ClusterShape(7_200_000, 2);
+  private static final ClusterShape PLACED = new ClusterShape(7_200_000, new ShardCounts(6, 3));
+  private static final MemberAddress NODE =
+      new MemberAddress("node1", new Address("::1", 9090), new Address("h1", 10090));
+  private static final List<ClusterMember> MEMBERS = List.of(new ClusterMember(NODE, LIFE));
+
+  private static <T> void assertBothForms(String name, PeerMessage<T> kind, T message)
+      throws IOException {
+    String file = "cluster/" + name;
+    assertMessage(file + ".json", message, kind::json, json -> kind.read("application/json", json));
+    assertMessage(file + ".txt", message, kind::text, text -> kind.read("text/plain", text));
+  }
+
+  @Test
+  void identities() throws IOException {
+    assertIdentity("empty", new Identity.Empty("node1"));
+    assertIdentity("prepared", new Identity.Prepared("node1", "a1", "b2"));
+    assertIdentity(
+        "founded",
+        new Identity.Joined(CLUSTER, "node1", PLACED, MEMBERS, Identity.Origin.FOUNDED, 11));
+    assertIdentity(
+        "added", new Identity.Joined(CLUSTER, "node1", ON_ALL, MEMBERS, Identity.Origin.ADDED));
+    assertIdentity("removed", new Identity.Removed(CLUSTER, "node1", "a1"));
+  }
+
+  private static void assertIdentity(String name, Identity identity) throws IOException {
+    assertBothForms("identity-" + name, PeerMessage.IDENTITY, identity);
+  }
+
+  @Test
+  void foundingAndJoining() throws IOException {
+    for (ClusterShape shape : List.of(ON_ALL, PLACED)) {
+      String suffix = shape.equals(PLACED) ? "-placed" : "";
+      assertBothForms(
+          "prepare" + suffix, PeerMessage.PREPARE, new PrepareRequest("a1", List.of(NODE), shape));
+      assertBothForms(
+          "invitation" + suffix,
+          PeerMessage.INVITATION,
+          new Invitation(CLUSTER, shape, NODE, MEMBERS));
+    }
+  }
+
+  @Test
+  void starts() throws IOException {
+    StartHistory history = new StartHistory(List.of(new StartMark(7, LIFE, 3)));
+    StartMark remembered = new StartMark(5, "fedcba9876543210", 2);
+    assertJson(
+        "cluster/starts.json",
+        new StartMessage("node1-" + LIFE, history, remembered),
+        PeerJson::of,
+        PeerJson::startMessage);
+    assertJson(
+        "cluster/starts-first.json",
+        new StartMessage("node1-" + LIFE, history, null),
+        PeerJson::of,
+        PeerJson::startMessage);
+  }
+
+  @Test
+  void statesAndBlocks() throws IOException {
+    assertBothForms(
+        "check",
+        PeerMessage.CONSISTENCY,
+        new ConsistencyReport(17, 9, List.of(new StateHash(5, ULID, DIGEST))));
+    assertBothForms(
+        "built-blocks", PeerMessage.BUILT_BLOCKS, Map.of(ULID, new BlockFacts(DIGEST, 1, 2, 3, 4)));
+    assertBothForms(
+        "block-files",
+        PeerMessage.BLOCK_FILES,
+        List.of(new BlockFile("index", 7), new BlockFile("meta.json", 9)));
+  }
+
+  @Test
+  void members() throws IOException {
+    long unknown = MembersReport.UNKNOWN;
+    Member voter = new Member("node1", LIFE, "h1:10090", "h1:9090");
+    Member listener = new Member("node2", LIFE, "h2:10090", "h2:9090");
+    List<MembersReport.Line> lines =
+        List.of(
+            new MembersReport.Line(voter, "voter", true, 9, 7, 2, 30),
+            new MembersReport.Line(
+                listener, "listener", false, unknown, unknown, unknown, unknown));
+    assertMessage(
+        "cluster/members.json",
+        new MembersReport(CLUSTER.toString(), 5, true, "adding node2", lines),
+        report -> report.toJson().toBytes(),
+        MembersReport::parse);
+  }
+
+  /** Only a running node writes a status or a digest: ReleasedExchangesTest checks that side. */
+  @Test
+  void statusAndDigestAreRead() throws IOException {
+    ShardSummary view =
+        new ShardSummary(Map.of(1, 4096L), Map.of(1, "node2-" + LIFE), Set.of("node2"));
+    assertJson("cluster/shard-view.json", view, ShardSummary::toJson, ShardSummary::of);
+    assertThat(NodeState.parse(ReleasedMessages.read("cluster/status.json"), 0, 0))
+        .isEqualTo(
+            new NodeState(LIFE, "follower", false, 17, false, 8192, 3, 99, 0, Duration.ZERO, view));
+    assertThat(digest("digest.json")).isEqualTo(new DigestReport(17, OptionalLong.of(-5), true));
+    assertThat(digest("digest-unknown.json"))
+        .isEqualTo(new DigestReport(17, OptionalLong.empty(), false));
+  }
+
+  private static DigestReport digest(String file) throws IOException {
+    return JsonObject.parse(ReleasedMessages.read("cluster/" + file), ShardPeers::digestReport);
+  }
+}

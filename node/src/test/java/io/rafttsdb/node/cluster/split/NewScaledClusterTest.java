@@ -1,0 +1,52 @@
+package io.rafttsdb.node.cluster.split;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.testing.Slow;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow
+final class NewScaledClusterTest {
+
+  @Test
+  void aNewClusterSplitsOnceWhateverItsFilesSayLater(@TempDir Path directory) throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 4, "")) {
+      String tooMany = "shards = 24, replicas = 3";
+      assertThatThrownBy(() -> nodes.startWith(0, tooMany))
+          .isInstanceOf(ConfigError.class)
+          .hasMessageContaining("choose 20 shards");
+
+      for (int node = 0; node < 4; node++) {
+        nodes.startWith(node, "shards = 2, replicas = 3");
+      }
+      awaitTwoShardsWithThreeCopies(nodes, 0);
+
+      nodes.stop(3);
+      nodes.startWith(3, tooMany);
+      awaitTwoShardsWithThreeCopies(nodes, 3);
+
+      nodes.stop(3);
+      Files.move(nodes.dataOf(3), directory.resolve("lost-disk"));
+      nodes.startWith(3, tooMany);
+      assertThat(nodes.get(3, "/-/healthy").statusCode()).isEqualTo(200);
+    }
+  }
+
+  private static void awaitTwoShardsWithThreeCopies(NodesInProcess nodes, int node) {
+    await().atMost(NodesInProcess.LIMIT).until(() -> nodes.shards(node).hasStoredPlacement());
+    nodes.awaitScaleOut();
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() ->
+            assertThat(nodes.shards(node).placement().rows())
+                .hasSize(2)
+                .allSatisfy(row -> assertThat(row.holders()).hasSize(3)));
+  }
+}

@@ -1,0 +1,111 @@
+package io.rafttsdb.node.cluster.split;
+
+import static io.rafttsdb.node.NodesInProcess.LIMIT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.testing.Slow;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow
+final class RetentionAcrossNodesTest {
+  private static final int NODES = 4;
+  private static final int SERIES = 40;
+  private static final int HOURS = 14;
+  private static final long HOUR_MS = 3_600_000;
+
+  private final long startMs =
+      System.currentTimeMillis() / (2 * HOUR_MS) * 2 * HOUR_MS - HOURS * HOUR_MS;
+
+  @Test
+  void aScaleOutAnnouncesItsLossAndAllShardsLoseTheSameTime(@TempDir Path directory)
+      throws Exception {
+    // A tenth of the retention is one block range, so that no blocks are merged.
+    try (NodesInProcess nodes =
+        new NodesInProcess(directory, NODES, "storage.retention-time = 20h")) {
+      nodes.startAll();
+      writeHistory(nodes);
+      ShardReader whole = nodes.replica(0).orElseThrow().storage();
+      await()
+          .atMost(LIMIT)
+          .until(() ->
+              whole.manifest().newestBlockEndMs() == startMs + 10 * HOUR_MS
+                  && whole.waiting().isEmpty());
+      long bytes = whole.manifest().share(BlockFacts::sizeBytes);
+      limit(nodes, bytes);
+
+      await()
+          .atMost(LIMIT)
+          .untilAsserted(() -> {
+            var refused =
+                nodes.post(
+                    0, ScaleOutEndpoint.PATH + "?shards=2&dry_run=true&force=true", new byte[0]);
+            assertThat(refused.statusCode()).isEqualTo(409);
+            assertThat(refused.body())
+                .contains("from 100% to 107% of retention_size", "--accept-loss");
+          });
+      nodes.startScaleOut("shards=2&replicas=3&accept_loss=true");
+      nodes.awaitScaleOut();
+      awaitBeginning(nodes, 2);
+
+      await()
+          .atMost(LIMIT)
+          .until(() ->
+              nodes.shards(0).placement().rows().stream()
+                  .allMatch(row -> row.holders().size() == 3));
+      limit(nodes, bytes / 2);
+      awaitBeginning(nodes, 6);
+    }
+  }
+
+  private void writeHistory(NodesInProcess nodes) {
+    StringBuilder lines = new StringBuilder();
+    for (int hour = 0; hour <= HOURS; hour++) {
+      for (int i = 0; i < SERIES; i++) {
+        lines.append("m{id=\"" + i + "\"} 1 " + (startMs + hour * HOUR_MS) + "\n");
+      }
+    }
+    byte[] body = lines.toString().getBytes(UTF_8);
+    await()
+        .atMost(LIMIT)
+        .until(() -> nodes.post(0, "/api/v1/import/prometheus", body).statusCode() == 204);
+  }
+
+  private static void limit(NodesInProcess nodes, long bytes) {
+    String path = "/api/v1/cluster/settings?retention_size=" + bytes + "B";
+    await().atMost(LIMIT).until(() -> nodes.post(0, path, new byte[0]).statusCode() / 100 == 2);
+  }
+
+  /** Asks again until the beginning has moved, but never after a partial answer. */
+  private void awaitBeginning(NodesInProcess nodes, int hour) {
+    String query =
+        "/api/v1/query_range?query=count(m)&step=1h&start="
+            + startMs / 1000
+            + "&end="
+            + (startMs + HOURS * HOUR_MS) / 1000;
+    long beginningMs = startMs + hour * HOUR_MS;
+    await()
+        .atMost(LIMIT)
+        .until(() -> {
+          boolean hasMoved = true;
+          for (int node = 0; node < NODES; node++) {
+            String answer = nodes.get(node, query).body();
+            assertThat(answer.replace("\"" + SERIES + "\"", ""))
+                .doesNotContainPattern("\"\\d+\"|warnings");
+            hasMoved &=
+                answer.contains("[[" + beginningMs / 1000 + ",")
+                    && nodes
+                        .get(node, "/api/v1/cluster/status")
+                        .body()
+                        .contains("\"beginningMs\" : " + beginningMs);
+          }
+          return hasMoved;
+        });
+  }
+}

@@ -1,0 +1,244 @@
+package io.rafttsdb.node.peer;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rafttsdb.node.LoggedLines;
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.http.PeerFilter;
+import io.rafttsdb.node.http.PeerName;
+import io.rafttsdb.node.http.PlainServer;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerTransport.WrongNode;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What a node asks another one is for that one alone, and so is the answer. */
+final class PeerTransportTest {
+
+  private static final UUID OURS = new UUID(1, 2);
+  private static final UUID THEIRS = new UUID(3, 4);
+  private static final PeerName NODE = new PeerName(OURS.toString(), "node2", "ab12");
+
+  @RegisterExtension final LoggedLines logged = new LoggedLines(PeerTransport.class.getName());
+
+  private final AtomicBoolean areAllNamed = new AtomicBoolean(true);
+  private final PeerTransport http = new PeerTransport(null, areAllNamed::get);
+  private final Queue<String> handled = new ConcurrentLinkedQueue<>();
+  private final Queue<PeerName> missed = new ConcurrentLinkedQueue<>();
+  private volatile PeerName self = NODE;
+  private HttpServer server;
+  private HttpServer nobody;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = start(new PeerFilter(() -> self, areAllNamed::get, missed::add));
+    nobody = start(null);
+  }
+
+  private HttpServer start(@Nullable PeerFilter gate) throws IOException {
+    Router router =
+        Router.builder()
+            .getOrPost("/api/v1/cluster/restore", Access.NODES, _ -> HttpReply.noContent())
+            .getOrPost(
+                "/asked",
+                Access.ANYONE,
+                request -> {
+                  handled.add(request.method());
+                  return HttpReply.text(400, "refused for ever");
+                })
+            .build();
+    return PlainServer.start(router, null, gate);
+  }
+
+  @AfterEach
+  void stop() {
+    http.close();
+    server.close(Duration.ofSeconds(1));
+    nobody.close(Duration.ofSeconds(1));
+  }
+
+  private static PeerAddress at(HttpServer server, PeerName name) {
+    return new PeerAddress("127.0.0.1:" + server.address().getPort(), name);
+  }
+
+  private int ask(PeerAddress to) throws Exception {
+    return http.send(http.request(to, "/asked").build(), BodyHandlers.ofString()).statusCode();
+  }
+
+  private int askSlowly(PeerAddress to) throws IOException {
+    HttpURLConnection connection = http.open(to, "/asked", asked -> {});
+    try {
+      return connection.getResponseCode();
+    } finally {
+      connection.disconnect();
+    }
+  }
+
+  @Test
+  void aConnectionThatGoesSilentWithinAReplyIsDropped() throws Exception {
+    try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      HttpRequest request =
+          http.request(new PeerAddress("127.0.0.1:" + peer.getLocalPort(), NODE), "/asked")
+              .timeout(Duration.ofSeconds(2))
+              .build();
+      FutureTask<?> reply = new FutureTask<>(() -> http.send(request, BodyHandlers.ofString()));
+      Thread.startVirtualThread(reply);
+      try (Socket connection = peer.accept()) {
+        connection.setSoTimeout(30_000);
+        assertThat(connection.getInputStream().read()).isEqualTo('G');
+        String begun = "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf";
+        connection.getOutputStream().write(begun.getBytes(US_ASCII));
+        assertThatThrownBy(() -> reply.get(30, TimeUnit.SECONDS))
+            .hasCauseInstanceOf(IOException.class);
+        assertThat(connection.getInputStream().readAllBytes()).as("up to the close").isNotEmpty();
+      }
+    }
+  }
+
+  @Test
+  void theAddressedNodeAnswersToAFullOrPartialName() throws Exception {
+    for (PeerName name : List.of(NODE, PeerName.anyOf(OURS), PeerName.called("node2"))) {
+      assertThat(ask(at(server, name))).isEqualTo(400);
+      assertThat(askSlowly(at(server, name))).isEqualTo(400);
+    }
+    assertThat(handled).hasSize(6);
+  }
+
+  @Test
+  void aMisdirectedRequestFailsWithoutBeingHandled() {
+    for (PeerName name :
+        List.of(
+            new PeerName(THEIRS.toString(), "node2", "ab12"),
+            new PeerName(OURS.toString(), "node2", "cd34"),
+            new PeerName(OURS.toString(), "node3", "ab12"),
+            PeerName.anyOf(THEIRS),
+            PeerName.called("node3"))) {
+      for (boolean areNamed : new boolean[] {false, true}) {
+        areAllNamed.set(areNamed);
+        assertThatThrownBy(() -> ask(at(server, name)))
+            .isInstanceOf(WrongNode.class)
+            .hasMessageContaining("expected " + name.shown())
+            .hasMessageContaining("got a response from node2-ab12 of the cluster " + OURS);
+        assertThatThrownBy(() -> askSlowly(at(server, name))).isInstanceOf(WrongNode.class);
+      }
+    }
+    self = PeerName.called("node2"); // its disk was lost
+    missed.clear();
+    assertThatThrownBy(() -> ask(at(server, NODE))).isInstanceOf(WrongNode.class);
+    assertThat(missed).containsExactly(NODE);
+    assertThat(logged.all().getLast()).endsWith("has not joined the cluster yet");
+    assertThat(handled).isEmpty();
+  }
+
+  @Test
+  void unnamedResponsesAreAcceptedWhileOlderMembersExist() throws Exception {
+    areAllNamed.set(false);
+    assertThat(ask(at(nobody, NODE))).isEqualTo(400);
+    areAllNamed.set(true);
+    assertThatThrownBy(() -> ask(at(nobody, NODE)))
+        .isInstanceOf(WrongNode.class)
+        .hasMessageContaining("got 400 from a server that is not a raft-tsdb node");
+    assertThatThrownBy(() -> askSlowly(at(nobody, NODE))).isInstanceOf(WrongNode.class);
+  }
+
+  @Test
+  void unnamedPeerRequestsAreAcceptedWhileOlderMembersExist() throws Exception {
+    for (String mark : List.of("X-Raft-Tsdb-Hops", "X-Raft-Tsdb-Forwarded-Ms-Left")) {
+      areAllNamed.set(false);
+      assertThat(unnamed("/asked", mark).statusCode()).isEqualTo(400);
+      areAllNamed.set(true);
+      HttpResponse<String> refused = unnamed("/asked", mark);
+      assertThat(refused.statusCode()).isEqualTo(503);
+      assertThat(refused.headers().firstValue("Retry-After")).isPresent();
+    }
+    assertThat(unnamed("/api/v1/cluster/restore", "X-Any").statusCode()).isEqualTo(503);
+    assertThat(unnamed("/api/v1/cluster/freeze", "X-Any").statusCode())
+        .as("raft-tsdb verify asks it too")
+        .isNotEqualTo(503);
+    assertThat(unnamed("/asked", "X-Any").statusCode()).as("a user's").isEqualTo(400);
+  }
+
+  private HttpResponse<String> unnamed(String path, String header) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + server.address().getPort() + path);
+    try (var user = java.net.http.HttpClient.newHttpClient()) {
+      return user.send(
+          HttpRequest.newBuilder(uri).header(header, "1").build(), BodyHandlers.ofString());
+    }
+  }
+
+  @Test
+  void aRequestWithoutATargetNodeIsNotSent() {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.address().getPort()))
+            .build();
+    assertThatThrownBy(() -> http.send(request, BodyHandlers.discarding()))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("does not name its target node");
+  }
+
+  /** As the properties http.proxyHost and https.proxyHost make it. */
+  @Test
+  void jvmProxySettingsAreIgnored() throws Exception {
+    ProxySelector before = ProxySelector.getDefault();
+    ProxySelector.setDefault(new OneProxy(nobody.address()));
+    try (PeerTransport direct = new PeerTransport(null, () -> true)) {
+      PeerAddress to = at(server, NODE);
+      assertThat(
+              direct
+                  .send(direct.request(to, "/asked").build(), BodyHandlers.ofString())
+                  .headers()
+                  .firstValue(PeerFilter.FROM))
+          .hasValue(NODE.toString());
+      assertThat(direct.open(to, "/asked", asked -> {}).getHeaderField(PeerFilter.FROM))
+          .isEqualTo(NODE.toString());
+    } finally {
+      ProxySelector.setDefault(before);
+    }
+  }
+
+  private static final class OneProxy extends ProxySelector {
+    private final InetSocketAddress address;
+
+    OneProxy(InetSocketAddress address) {
+      this.address = address;
+    }
+
+    @Override
+    public List<Proxy> select(URI uri) {
+      return List.of(new Proxy(Proxy.Type.HTTP, address));
+    }
+
+    @Override
+    public void connectFailed(URI uri, SocketAddress proxy, IOException failure) {
+      // Nobody asks again.
+    }
+  }
+}

@@ -1,0 +1,136 @@
+package io.rafttsdb.node.settings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rafttsdb.node.config.PrometheusSize;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SettingsTextTest {
+
+  @Test
+  void formattedSettingsCanBeParsed() {
+    for (Settings settings :
+        List.of(
+            new Settings(7_200_000, 0),
+            new Settings(7_200_000, 0).with(IngestSettings.NEW_CLUSTER),
+            new Settings(1000, 90_061_001, Settings.UNLIMITED, Settings.UNLIMITED, 16),
+            new Settings(7_200_000, 0, 1, 1, 2),
+            new Settings(7_200_000, 0).with(BlockEncoding.DENSE),
+            new Settings(7_200_000, 0, 1, 10L << 30, 3))) {
+      Map<String, List<String>> values = new TreeMap<>();
+      SettingsTable.texts(settings).forEach((name, text) -> values.put(name, List.of(text)));
+      values.remove("block_range");
+      Settings other = new Settings(settings.blockRangeMs(), 5, 5, 5, 5);
+      assertThat(SettingsRequest.parse(values).ofShards().over(other)).isEqualTo(settings);
+    }
+  }
+
+  /** The warning of a node whose configuration differs names a command that works. */
+  @Test
+  void aFormattedChangeCanBeParsed() {
+    SettingsChange change = new SettingsChange(1_800_000L, Settings.UNLIMITED, 10L << 30, 3);
+    Map<String, List<String>> values = new TreeMap<>();
+    for (String pair : change.toString().split(" ", -1)) {
+      values.put(pair.split("=", 2)[0], List.of(pair.split("=", 2)[1]));
+    }
+    assertThat(SettingsRequest.parse(values).ofShards()).isEqualTo(change);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "retention_time, 15, is not a duration",
+    "retention_time, 0s, expected both above 0",
+    "retention_size, 10, is not a size",
+    "retention_size, 0B, expected both above 0",
+    "out_of_order_window, none, is not a duration",
+    "block_range_factor, 1, expected 2 to 16",
+    "block_range_factor, two, expected a number",
+    "influx_bucket_label, __name__, expected a label name",
+    "influx_bucket_label, false, an empty value for no label",
+    "promote_resource_attributes, '[a, b]', expected comma-separated attribute names",
+    "start_time_zeros, no, expected true or false",
+    "block_encoding, zstd, expected prometheus or dense",
+    "block_range, 2h, cannot be changed",
+    "evaluation_intervall, 1m, did you mean evaluation_interval?",
+    "wal, 1, 'expected one or more of [out_of_order_window, retention_time, retention_size,'",
+  })
+  void invalidSettingsAreRejected(String name, String value, String problem) {
+    assertThatThrownBy(() -> SettingsRequest.parse(Map.of(name, List.of(value))).ofShards())
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining(problem);
+  }
+
+  @Test
+  void theReferencePageHasEverySettingWithItsDefaultAndVersion() throws IOException {
+    String page = Files.readString(Path.of("../docs/settings.md"));
+    Map<String, String> defaults =
+        SettingsTable.texts(
+            new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.NEW_CLUSTER));
+    defaults.putAll(SettingsTable.texts(RuleSettings.DEFAULT));
+    Member node = new Member("n", "a", "127.0.0.1:1", "127.0.0.1:2");
+    defaults.putAll(
+        SettingsTable.texts(
+            Placement.initial(
+                new UUID(0, 0), 1, new Membership(1, true, List.of(node), List.of()))));
+    defaults.replaceAll(
+        (_, text) -> text.isEmpty() ? "empty" : text.contains(",") ? "see below" : text);
+    for (Setting<?> each : SettingsTable.CHANGEABLE) {
+      String section = page.split("## " + each.topic().title() + "\n", 2)[1].split("\n## ", 2)[0];
+      assertThat(section.replace("`", ""))
+          .containsPattern(
+              "\\| %s \\| %s \\| .* \\| %s \\|"
+                  .formatted(
+                      each.name(),
+                      defaults.get(each.name()),
+                      each.version() == 0 ? "any" : each.version()));
+    }
+    assertThat(page.lines().filter(line -> line.startsWith("| `"))).hasSize(defaults.size());
+  }
+
+  @Test
+  void aChangeIsDescribedOnOneLine() {
+    assertThat(
+            SettingsTable.differences(
+                List.of("a", "b"), Map.of("a", "1d", "b", ""), Map.of("a", "1d", "b", "x\ny")))
+        .containsExactly("a stays 1d", "b changed from \"\" to \"x\\ny\"");
+  }
+
+  @Test
+  void emptyChangesAndRepeatedValuesAreRejected() {
+    assertThatThrownBy(() -> SettingsRequest.parse(Map.of()).ofShards())
+        .hasMessageContaining("expected one or more of")
+        .hasMessageContaining("got none");
+    assertThatThrownBy(
+            () -> SettingsRequest.parse(Map.of("retention_time", List.of("1d", "2d"))).ofShards())
+        .hasMessageContaining("expected one value");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1, 1023, 1024, 512L << 20, 20L << 30, 1L << 60, Long.MAX_VALUE})
+  void sizesAreReadAsTheyAreWritten(long bytes) {
+    assertThat(PrometheusSize.format(bytes)).matches("\\d+[KMGTPE]?B");
+    assertThat(
+            bytes < 1_000_000_000_000_000_000L
+                ? PrometheusSize.parse(PrometheusSize.format(bytes))
+                : bytes)
+        .isEqualTo(bytes);
+  }
+}

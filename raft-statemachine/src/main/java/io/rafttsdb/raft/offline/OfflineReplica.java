@@ -1,0 +1,167 @@
+package io.rafttsdb.raft.offline;
+
+import io.rafttsdb.raft.CheckedShard;
+import io.rafttsdb.raft.OpenFiles;
+import io.rafttsdb.raft.PreparedShard;
+import io.rafttsdb.raft.RatisProperties;
+import io.rafttsdb.raft.log.CommitMark;
+import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
+import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.ReadableLog;
+import io.rafttsdb.storage.LogPosition;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.StoppedShard;
+import io.rafttsdb.storage.StoppedShard.Origin;
+import io.rafttsdb.storage.api.Refusal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read-only view of a stopped replica's directory.
+ *
+ * @param snapshots all that are there, intact or not, newest first, and then the empty state
+ * @param mark null if it is missing or damaged
+ * @param refusal why a start would refuse the directory; empty if it would not
+ */
+record OfflineReplica(
+    Path directory,
+    UUID group,
+    StoppedShard storage,
+    List<Origin> snapshots,
+    ReadableLog log,
+    @Nullable CommitMark mark,
+    Optional<Refusal> refusal) {
+
+  static OfflineReplica of(Path directory, UUID group) throws IOException {
+    StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
+    Path logDirectory = PreparedShard.logDirectory(directory, group);
+    return new OfflineReplica(
+        directory,
+        group,
+        storage,
+        storage.origins(),
+        ReadableLog.read(logDirectory, RatisProperties.ENTRY_BYTES_MAX),
+        mark(directory),
+        refusal(directory, group, storage));
+  }
+
+  private static @Nullable CommitMark mark(Path directory) throws IOException {
+    try {
+      return CommitMark.read(directory).orElse(null);
+    } catch (DamagedLog e) {
+      return null;
+    }
+  }
+
+  private static Optional<Refusal> refusal(Path directory, UUID group, StoppedShard storage)
+      throws IOException {
+    try {
+      var _ = CheckedShard.judge(directory, group, storage.start().position());
+      return Optional.empty();
+    } catch (DamagedLog e) {
+      return Refusal.because(e.damage());
+    }
+  }
+
+  Path logDirectory() {
+    return PreparedShard.logDirectory(directory, group);
+  }
+
+  /** Why a start is refused, a line each; none if it is not. */
+  List<String> damage() {
+    List<String> lines = new ArrayList<>();
+    if (refusal.isPresent()) {
+      lines.addAll(storage.damage());
+      lines.add(refusal.get().reason());
+    }
+    return lines;
+  }
+
+  /**
+   * The states to replay the log from, best first. That of a start is the best, unless the start is
+   * refused and the log leads further from a damaged snapshot.
+   */
+  List<Origin> origins() {
+    Origin start = storage.start();
+    Comparator<Origin> furthest = Comparator.comparingLong(origin -> -endFrom(origin.position()));
+    Comparator<Origin> intact = Comparator.comparing(origin -> !origin.equals(start));
+    return snapshots.stream()
+        .sorted(refusal.isEmpty() ? intact.thenComparing(furthest) : furthest.thenComparing(intact))
+        .toList();
+  }
+
+  /**
+   * The most advanced of a shard's replicas, as an election would choose it, among those that can
+   * replay all entries known to be committed. If none can, the one that gets furthest.
+   */
+  static OfflineReplica mostAdvanced(List<OfflineReplica> replicas) {
+    long committed = committedIndex(replicas);
+    return Collections.max(
+        replicas,
+        Comparator.comparingLong((OfflineReplica each) -> Math.min(each.endIndex(), committed))
+            .thenComparingLong(OfflineReplica::lastEntryTerm)
+            .thenComparingLong(OfflineReplica::endIndex)
+            .thenComparing(each -> each.refusal.isEmpty()));
+  }
+
+  static long committedIndex(List<OfflineReplica> replicas) {
+    return replicas.stream()
+        .mapToLong(each -> each.mark == null ? -1 : each.mark.index())
+        .max()
+        .orElse(-1);
+  }
+
+  /** The last entry that can be replayed. A later term beyond a gap does not make the log newer. */
+  LogPosition end() {
+    LogPosition start = storage.start().position();
+    return endIndex() == start.index()
+        ? start
+        : new LogPosition(log.termAt(endIndex()), endIndex());
+  }
+
+  /** Without relying on a damaged snapshot, which may turn out to be unreadable. */
+  private long endIndex() {
+    return endFrom(storage.start().position());
+  }
+
+  private long lastEntryTerm() {
+    return Math.max(log.lastTerm(), storage.start().position().term());
+  }
+
+  /** The last entry that can be replayed after a snapshot. */
+  long endFrom(LogPosition snapshot) {
+    return log.contradicts(snapshot.term(), snapshot.index())
+        ? snapshot.index()
+        : log.endFrom(snapshot.index());
+  }
+
+  /** The last entry that is known to have been written for good. */
+  long knownIndex() {
+    long named = Math.max(log.lastNamedIndex(), snapshots.getFirst().position().index());
+    return Math.max(named, mark == null ? -1 : mark.index());
+  }
+
+  /** A term that no entry or snapshot here exceeds. */
+  long lastTerm() throws IOException {
+    long term = Math.max(log.lastTerm(), HardState.term(logDirectory()).orElse(0));
+    for (Origin snapshot : snapshots) {
+      term = Math.max(term, snapshot.position().term());
+    }
+    return Math.max(term, mark == null ? 0 : mark.term());
+  }
+
+  /** The newest configuration entry. The log has checksums, so it wins over the file of members. */
+  Optional<LogEntryProto> members() throws IOException {
+    return Stream.concat(log.members().stream(), HardState.members(logDirectory()).stream())
+        .reduce((logged, filed) -> filed.getIndex() > logged.getIndex() ? filed : logged);
+  }
+}
