@@ -194,7 +194,7 @@ final class HistoryBenchmark {
               rate == 0 ? "" : Markdown.number(rate / 1e6, 1),
               rate == 0 ? "" : Markdown.number(1e12 / rate / 3600, 1),
               Markdown.number(due.size(), 0),
-              Markdown.number(due.stream().filter(write -> !write.isStored()).count(), 0),
+              Markdown.number((double) due.stream().filter(write -> !write.isStored()).count(), 0),
               due.isEmpty()
                   ? ""
                   : Stream.of(0.5, 0.99, 1.0)

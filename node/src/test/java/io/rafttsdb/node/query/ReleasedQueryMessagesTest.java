@@ -181,7 +181,8 @@ final class ReleasedQueryMessagesTest {
       throws IOException {
     byte[] bytes = written.toByteArray();
     if (file.equals("aggregate-result.bin")) {
-      bytes[PEAK_OF_RATE_AT] += 2; // 0.2.0 also counted the step at which neither group has a rate
+      // 0.2.0 also counted the step at which neither group has a rate.
+      bytes[PEAK_OF_RATE_AT] = (byte) (bytes[PEAK_OF_RATE_AT] + 2);
     }
     return new WireReader(assertWritten("read/" + file, bytes), RequestBudget.UNLIMITED);
   }

@@ -23,7 +23,8 @@ final class ExternalSortTest {
   @SeededTest(8)
   void groupsLikeASortedMapAndLeavesNoFiles(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
-    long mask = random.nextBoolean() ? -1 : random.nextLong() & random.nextLong();
+    long half = random.nextLong();
+    long mask = random.nextBoolean() ? -1 : half & random.nextLong();
     long[] keys = random.longs(random.nextInt(1, 2_000)).map(key -> key & mask).toArray();
     Map<Long, List<Integer>> expected = new TreeMap<>(Long::compareUnsigned);
     List<Map.Entry<Long, List<Integer>>> found = new ArrayList<>();

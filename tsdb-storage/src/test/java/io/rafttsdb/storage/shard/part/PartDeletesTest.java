@@ -75,7 +75,7 @@ final class PartDeletesTest {
   private static List<Matcher> selector(SplittableRandom random) {
     return Stream.generate(() ->
             new Matcher(
-                Matcher.Type.values()[random.nextInt(4)],
+                List.of(Matcher.Type.values()).get(random.nextInt(4)),
                 NAMES.get(random.nextInt(NAMES.size())),
                 VALUES.get(random.nextInt(VALUES.size()))))
         .limit(random.nextInt(4))
