@@ -71,13 +71,6 @@ public final class ShardReplica implements AutoCloseable {
 
   private static final Duration BARRIER_RETRY_MAX = Duration.ofMillis(50);
   private static final Duration VERSION_PAUSE = Duration.ofMillis(200);
-  private static final Duration BLOCKS_PAUSE = Duration.ofMillis(500);
-
-  /** Samples and time make cuts and drops due, and wake nobody. */
-  private static final Duration LEADER_REST_PAUSE = Duration.ofSeconds(2);
-
-  /** How often to look whether a scrub is due. */
-  private static final Duration SCRUB_PAUSE = Duration.ofMinutes(10);
 
   private static final String DIVERGED =
       "this node's state has diverged from the majority's, and is being replaced";
@@ -103,9 +96,7 @@ public final class ShardReplica implements AutoCloseable {
   private final ConsistencyCheck check;
   private final DecisionCheck decisions;
   private final PeriodicTask stallChecks;
-  private final PeriodicTask scrubbing;
-  private final List<PeriodicTask> keeping;
-  private final PeriodicTask leading;
+  private final BlockTasks blockTasks;
 
   /** The threads that a stop interrupts first, in this order. */
   private final List<PeriodicTask> tasks;
@@ -157,13 +148,7 @@ public final class ShardReplica implements AutoCloseable {
         ReplicaMetrics.of(
             prepared, batcher, leaderDuties, check, decisions, peerWatch, raft.division());
     this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, this::watch);
-    this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, this::scrub);
-    this.keeping =
-        List.of(
-            keeper("cut-blocks", storage.blocks()::keepCuts),
-            keeper("merge-blocks", storage.blocks()::keepMerges),
-            keeper("repair-blocks", storage.blocks()::repair));
-    this.leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRestPause, this::leaderRound);
+    this.blockTasks = new BlockTasks(prepared, leaderDuties, this::isLeader);
     this.tasks = tasks();
     prepared.peers = raft::blockSources;
     prepared.installer.attach(raft.division().getRaftLog());
@@ -180,7 +165,7 @@ public final class ShardReplica implements AutoCloseable {
         prepared.task("version", VERSION_PAUSE, this::versionRestPause, this::raiseVersion);
     PeriodicTask comparing = prepared.task("digests", Duration.ZERO, decisions::round);
     check.wakes(checks::wake);
-    storage.blocks().watchReads(() -> keeping.forEach(PeriodicTask::wake));
+
     prepared.wake =
         () -> {
           versions.wake();
@@ -190,39 +175,12 @@ public final class ShardReplica implements AutoCloseable {
           wakeBlockWork();
         };
     prepared.applier.afterChange = this::wakeBlockWork;
-    return Stream.of(List.of(comparing, checks, versions), keeping, List.of(scrubbing, leading))
-        .flatMap(List::stream)
-        .toList();
-  }
-
-  private PeriodicTask keeper(String name, PeriodicTask.Round step) {
-    return prepared.task(
-        name, BLOCKS_PAUSE, this::blocksRestPause, () -> wakeKeepersIf(step.run()));
-  }
-
-  /** A block that was built, fetched or found damaged may give the other threads work. */
-  private boolean wakeKeepersIf(boolean hasWorked) {
-    if (hasWorked) {
-      keeping.forEach(PeriodicTask::wake);
-    }
-    return hasWorked;
+    return Stream.concat(Stream.of(comparing, checks, versions), blockTasks.all()).toList();
   }
 
   private void wakeBlockWork() {
-    keeping.forEach(PeriodicTask::endRest);
-    leading.endRest();
+    blockTasks.endRest();
     maintenance.endRest();
-  }
-
-  private Duration blocksRestPause() {
-    return storage.manifest().pendingBlocks().isEmpty() ? Pace.REST_PAUSE : BLOCKS_PAUSE;
-  }
-
-  private Duration leaderRestPause() {
-    if (!isLeader()) {
-      return Pace.REST_PAUSE;
-    }
-    return leaderDuties.isUrgent() ? BLOCKS_PAUSE : LEADER_REST_PAUSE;
   }
 
   /** Only shard 0 has all members, and any of them may get a replica of this shard. */
@@ -236,21 +194,12 @@ public final class ShardReplica implements AutoCloseable {
     return version.isFinished() ? Pace.REST_PAUSE : VERSION_PAUSE;
   }
 
-  private boolean scrub() throws InterruptedException {
-    return wakeKeepersIf(prepared.scrub.step());
-  }
-
   private boolean watch() {
     if (isArriving && status().ready()) {
       isArriving = false;
     }
     peerWatch.check();
     return stallDetector.check();
-  }
-
-  private boolean leaderRound() throws InterruptedException {
-    leaderDuties.round();
-    return false;
   }
 
   /** One step of raising the cluster version, which the first settings wait for. */
@@ -498,7 +447,7 @@ public final class ShardReplica implements AutoCloseable {
   /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
   public long scrubNow() {
     long number = storage.blocks().requestScrub();
-    scrubbing.wake();
+    blockTasks.wakeScrub();
     return number;
   }
 
@@ -547,7 +496,7 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Completes when samples deleted before the call are gone from all blocks of this shard. */
   public CompletableFuture<CommandResult> cleanTombstones() {
-    leading.endRest();
+    blockTasks.endLeaderRest();
     return ifLeading(leaderDuties::cleanTombstones);
   }
 
@@ -562,7 +511,7 @@ public final class ShardReplica implements AutoCloseable {
   public void cutEarly(boolean wanted) {
     leaderDuties.cutEarly(wanted);
     if (wanted) {
-      leading.endRest();
+      blockTasks.endLeaderRest();
     }
   }
 
