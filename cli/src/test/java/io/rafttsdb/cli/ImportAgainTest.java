@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -136,18 +137,24 @@ final class ImportAgainTest {
     return cluster.file(lines);
   }
 
-  /** Each shard gets half of the limit, and the only series is in one of them. */
+  /** Each shard has an index of its own, so the blocks grow beyond what the command foresees. */
   @Test
   void aRestoreStopsBeforeABlockThatWouldMakeRetentionDropOthers() throws Exception {
-    cluster.ran("import", noise("meter", 0, 2));
-    cluster.ran("import", noise("meter", 64, 2));
+    for (int hour : List.of(0, 64)) {
+      cluster.ran(
+          "import",
+          cluster.file(IntStream.range(0, 50).mapToObj(i -> line("meter" + i, hour, i)).toList()));
+    }
+    long bytes =
+        cluster.blocks().getFirst().number("sizeBytes")
+            + cluster.blocks().getLast().number("sizeBytes");
     String backup = backup();
     cluster.close();
     cluster =
         new ImportCluster(
             Files.createDirectory(directory.resolve("new")),
             1,
-            "shards = 2, storage.retention-size = 48KiB");
+            "shards = 2, storage.retention-size = " + (bytes + 50) + "B");
 
     assertThat(cluster.failed("restore", "--from", backup))
         .contains("would exceed retention_size", "1 imported, 1 left out")

@@ -115,6 +115,11 @@ public final class BlockImport implements AutoCloseable {
     return foreign.endMs();
   }
 
+  /** Of the whole block. */
+  public long samples() {
+    return foreign.meta().stats().samples();
+  }
+
   /**
    * The shards that the block has series for, or that have inherited this very block and may need
    * it for a repair, ascending.

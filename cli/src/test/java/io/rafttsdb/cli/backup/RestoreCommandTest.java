@@ -349,30 +349,16 @@ final class RestoreCommandTest {
     assertThat(samples(fresh)).isEqualTo(samples(old));
   }
 
-  /** Each shard gets half of the limit, and the only series is in one of them. */
+  /** The only series is in one of the shards. */
   @Test
-  void aShardThatOverflowsItsShareFailsTheRestore() throws Exception {
+  void oneShardMayTakeTheWholeRetentionSize() throws Exception {
     long bytes =
         read(backup).description().blocks().stream()
             .mapToLong(block -> block.facts().sizeBytes())
             .sum();
     NodesInProcess fresh = start("shards = 2, storage.retention-size = " + (bytes + 50) + "B");
-    assertThat(refused(fresh, "restore", "--from", backup.toString()))
-        .contains("would exceed retention_size", "rules shop: added")
-        .doesNotContain("drops the oldest");
-
-    ran(fresh, "settings", "retention_size=none");
     ran(fresh, "restore", "--from", backup.toString());
     assertThat(samples(fresh)).isEqualTo(samples(old));
-  }
-
-  @Test
-  void aFirstBlockThatAloneExceedsItsShardsShareFailsTheRestore() throws Exception {
-    long oneBlock = read(backup).description().blocks().getFirst().facts().sizeBytes();
-    NodesInProcess fresh =
-        start("shards = 4, storage.retention-size = " + (3 * oneBlock + 50) + "B");
-    assertThat(refused(fresh, "restore", "--from", backup.toString()))
-        .contains("3 blocks: 3 left out", "exceed retention_size", "rules shop: added");
   }
 
   @Test

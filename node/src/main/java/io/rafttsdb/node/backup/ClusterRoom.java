@@ -6,6 +6,6 @@ import java.util.OptionalLong;
 @FunctionalInterface
 public interface ClusterRoom {
 
-  /** Empty if a shard does not answer. */
+  /** Empty if a shard does not answer, or is still rewriting blocks after a split. */
   OptionalLong freeBytes() throws InterruptedException;
 }

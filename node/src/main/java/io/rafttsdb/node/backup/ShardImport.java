@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -113,8 +114,8 @@ final class ShardImport {
       throws BackupFailure, IOException, InterruptedException {
     Map<HeldShard, Staged> stagedByShard = new LinkedHashMap<>();
     List<Integer> targets = foreign.shards();
-    OptionalLong sharedBytes = checksSize ? sharedBytes(shards) : OptionalLong.empty();
-    long stagedBytes = 0;
+    OptionalLong freeBytes = checksSize ? freeBytes(shards) : OptionalLong.empty();
+    List<BackupBlock> pieces = new ArrayList<>();
     try {
       for (int position : targets) {
         HeldShard shard = shards.get(position);
@@ -126,10 +127,10 @@ final class ShardImport {
         Staged staged = foreign.stage(position, shard.replica()::newUlid);
         List<Ulid> lost = foreign.notCompared(position);
         requireLost(shard.replica(), lost);
-        stagedBytes += staged.pieces().stream().mapToLong(piece -> piece.facts().sizeBytes()).sum();
+        pieces.addAll(staged.pieces());
         boolean fits =
-            sharedBytes.isPresent()
-                ? stagedBytes <= sharedBytes.getAsLong()
+            freeBytes.isPresent()
+                ? fit(pieces, shards, foreign, freeBytes.getAsLong())
                 : foreign.fits(position, staged.pieces());
         if (checksSize && !staged.pieces().isEmpty() && !fits) {
           throw new BackupFailure(
@@ -150,23 +151,25 @@ final class ShardImport {
     }
   }
 
+  /** Empty if each shard has to stay within an equal share instead. */
+  private OptionalLong freeBytes(List<HeldShard> shards) throws InterruptedException {
+    return shards.stream().anyMatch(shard -> shard.replica().retention().sharesSizeLimit())
+        ? room.freeBytes()
+        : OptionalLong.empty();
+  }
+
   /**
-   * Where all shards have one limit, the part of its rest that these may take while other nodes
-   * import too.
+   * Other nodes import the rest of the block meanwhile, so these pieces get only their part of the
+   * room.
    */
-  private OptionalLong sharedBytes(List<HeldShard> shards)
-      throws BackupFailure, InterruptedException {
-    if (shards.stream().noneMatch(shard -> shard.replica().retention().sharesSizeLimit())) {
-      return OptionalLong.empty();
-    }
-    long freeBytes =
-        room.freeBytes()
-            .orElseThrow(() ->
-                new BackupFailure(
-                    Kind.NOT_NOW,
-                    "retention_size can't be checked, because a shard does not answer; try again"));
-    return OptionalLong.of(
-        shards.stream().mapToLong(shard -> freeBytes / shard.piece().count()).sum());
+  private static boolean fit(
+      List<BackupBlock> pieces, List<HeldShard> shards, BlockImport foreign, long freeBytes) {
+    double ofShards = shards.stream().mapToDouble(shard -> 1.0 / shard.piece().count()).sum();
+    double ofSamples =
+        pieces.stream().mapToDouble(piece -> (double) piece.facts().samples()).sum()
+            / Math.max(1, foreign.samples());
+    return pieces.stream().mapToLong(piece -> piece.facts().sizeBytes()).sum()
+        <= Math.round(freeBytes * Math.max(ofShards, ofSamples));
   }
 
   /** A block that another node has may hold other values, which would hide the imported ones. */

@@ -93,7 +93,7 @@ public final class RetentionLoop implements AutoCloseable {
     long rangeMs = led.values().iterator().next().blockRangeMs();
     ClusterRetention likely =
         new ClusterRetention(survey(map, Consistency.STALE), rangeMs, trustedNowMs.get());
-    duties.forEach(duty -> duty.report(likely));
+    duties.forEach(duty -> duty.report(likely, map.routes().shards().size()));
     if (duties.stream().anyMatch(duty -> duty.hasWork(likely))) {
       // A replica that is behind may still count blocks that are gone.
       ClusterRetention sure =
@@ -105,18 +105,18 @@ public final class RetentionLoop implements AutoCloseable {
   }
 
   /**
-   * What the blocks of all shards leave of the retention size; empty unless all answer. Any thread.
+   * What the blocks of all shards leave of the retention size; empty if that is unknown. Any
+   * thread.
    */
   public OptionalLong freeBytes() throws InterruptedException {
     ShardMap map = locator.table.current();
     Settings settings = locator.table.settings();
     try {
       List<ShardHistory> shards = survey(map, Consistency.LINEARIZABLE);
-      return settings == null || shards.size() < map.routes().shards().size()
+      return settings == null
           ? OptionalLong.empty()
-          : OptionalLong.of(
-              new ClusterRetention(shards, settings.blockRangeMs(), OptionalLong.empty())
-                  .freeBytes());
+          : new ClusterRetention(shards, settings.blockRangeMs(), OptionalLong.empty())
+              .freeBytes(map.routes().shards().size());
     } catch (ApiError e) {
       return OptionalLong.empty();
     }

@@ -75,8 +75,8 @@ public final class RetentionDuty {
   }
 
   /** Tells the operator what a plan waits for, and the shard how much room it leaves. */
-  public void report(ClusterRetention plan) {
-    storage.blocks().noteClusterFreeBytes(plan.freeBytes());
+  public void report(ClusterRetention plan, int shardCount) {
+    storage.blocks().noteClusterFreeBytes(plan.freeBytes(shardCount).orElse(0));
     plan.heldBackBy().ifPresent(newest -> warnOfFuture(newest.ulid(), newest.endMs()));
     isHeldBack = plan.heldBackBy().isPresent();
     Manifest manifest = storage.manifest();

@@ -171,9 +171,15 @@ public final class ClusterRetention {
     }
   }
 
-  /** What the blocks leave of the retention size; negative if they exceed it. */
-  public long freeBytes() {
-    return freeBytes;
+  /**
+   * What the blocks leave of the retention size; negative if they exceed it. Empty unless all so
+   * many shards have answered and know their size.
+   */
+  public OptionalLong freeBytes(int shardCount) {
+    return shards.size() < shardCount
+            || newestFirst.stream().anyMatch(block -> block.sizeBytes() == 0)
+        ? OptionalLong.empty()
+        : OptionalLong.of(freeBytes);
   }
 
   /** The newest block, if nothing is deleted because it ends in the future. */

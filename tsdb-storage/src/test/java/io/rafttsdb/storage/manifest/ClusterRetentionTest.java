@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.Beginning.Step;
 import io.rafttsdb.storage.manifest.ShardHistory.Span;
 import io.rafttsdb.storage.model.Ulid;
@@ -148,5 +149,21 @@ final class ClusterRetentionTest {
 
   private static Span large(long min, long end, long bytes) {
     return new Span(new Ulid(min, end), min * HOUR, end * HOUR, bytes, true);
+  }
+
+  @Test
+  void theRoomIsUnknownWhileAShardIsSilentOrHasInheritedBlocks() {
+    assertThat(withOneBlockOf(30).freeBytes(1)).hasValue(70);
+    assertThat(withOneBlockOf(30).freeBytes(2)).isEmpty();
+    assertThat(withOneBlockOf(0).freeBytes(1)).isEmpty();
+  }
+
+  private static ClusterRetention withOneBlockOf(long bytes) {
+    List<ShardHistory.Span> blocks =
+        List.of(new ShardHistory.Span(new Ulid(1, 1), 0, 1000, bytes, false));
+    return new ClusterRetention(
+        List.of(new ShardHistory(Beginning.NONE, Settings.UNLIMITED, 100, 1000, 2000, blocks)),
+        1000,
+        OptionalLong.empty());
   }
 }
