@@ -36,6 +36,8 @@ record Agreement(boolean agrees, Set<Known> by) {
     DIGITS_IN_LABELS,
     /** Which of several duplicate series an error names depends on the order of the series. */
     SERIES_IN_ERROR,
+    /** In timestamp(), Prometheus ignores the offset beside a fixed time for the lookback. */
+    TIMESTAMP_OFFSET,
     /**
      * Of the values that an operator can't take Prometheus tells the last pair of each step, a node
      * all.
@@ -102,6 +104,8 @@ record Agreement(boolean agrees, Set<Known> by) {
   private static final Pattern OF_CUSTOM_BUCKETS = Pattern.compile("incompatible (custom|bucket)");
   private static final Pattern FRACTION = Pattern.compile("\\bhistogram_fraction\\(");
   private static final Pattern RATE = Pattern.compile("\\b(rate|increase)\\(");
+  private static final Pattern FIXED_TIMESTAMP =
+      Pattern.compile("\\btimestamp\\(+[^()]*(@ [\\w.]+(\\(\\))? offset|offset \\S+ @)");
   private static final Pattern MEDIAN = Pattern.compile("\\bmad_over_time\\(");
   private static final Pattern RELABELING = Pattern.compile("\\blabel_(replace|join)\\(|-[({a-z]");
   private static final Pattern COMPARISON = Pattern.compile("[<>=]=?|!=");
@@ -129,6 +133,7 @@ record Agreement(boolean agrees, Set<Known> by) {
           RATE.matcher(query).find() && query.matches(".*\\b(nh|nc|ng|mix|hist|chunked_\\w+)\\b.*");
       case EQUAL_SERIES -> theirs.has(SAME_LABELS) && RELABELING.matcher(query).find();
       case MATCHES_COMPARED -> ours.has(MATCHES) && COMPARISON.matcher(query).find();
+      case TIMESTAMP_OFFSET -> FIXED_TIMESTAMP.matcher(query).find() && ours.isSuccess();
       case MEDIAN_OF_NAN -> MEDIAN.matcher(query).find() && ours.isSuccess();
       default -> false;
     };
