@@ -47,7 +47,7 @@ final class ArchitectureTest {
               CLIENT,
               "io.rafttsdb.node",
               "io.rafttsdb.node.config",
-              "io.rafttsdb.node.cluster")
+              "io.rafttsdb.node.cluster.identity")
           .because("what a test sees must be what a cluster does");
 
   @ArchTest static final ArchTests bans = ArchTests.in(Bans.class);

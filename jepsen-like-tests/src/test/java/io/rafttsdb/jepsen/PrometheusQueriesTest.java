@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.Config;
 import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.promql.RandomQueries;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -108,8 +109,17 @@ class PrometheusQueriesTest {
     assertThat(empty.change("POST", "members/" + empty.name() + "/drain").statusCode())
         .isEqualTo(200);
     empty.await("it has only shard 0", limit, () -> empty.shards().equals(List.of(0)));
+    empty.await("it has given up its vote", limit, () -> listens(empty));
+    empty.awaitReady();
     store(theirs, empty.http());
     compareAcrossNodes("a node without data", theirs, nodes);
+  }
+
+  private static boolean listens(NodeProcess node) {
+    Config status = node.status();
+    return status != null
+        && status.hasPath("role")
+        && status.getString("role").equalsIgnoreCase("listener");
   }
 
   private void compareAcrossNodes(String storage, URI theirs, List<NodeProcess> nodes)

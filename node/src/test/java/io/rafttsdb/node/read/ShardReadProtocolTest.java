@@ -107,7 +107,8 @@ final class ShardReadProtocolTest {
 
   @Test
   void aStreamThatIsCutBetweenFramesIsAnError() throws Exception {
-    byte[] frames = new ServedShard(100, 100).frames(ServedShard.request(SELECT));
+    var whole = new ReadFrom<>(Long.MIN_VALUE, SELECT);
+    byte[] frames = new ServedShard(100, 100).frames(ServedShard.request(whole));
     AtomicInteger sent = new AtomicInteger();
     PeerAddress node =
         serve(router ->
@@ -116,16 +117,17 @@ final class ShardReadProtocolTest {
                 Access.ANYONE,
                 _ -> HttpReply.of(200, HttpReply.BINARY, Arrays.copyOf(frames, sent.get()))));
     try (PooledBudget budget = ServedShard.budget(8 << 20)) {
+      var question = new Question<>(whole, null, null, budget);
       int cuts = 0;
       for (; sent.get() < frames.length; cuts++) {
-        assertThatThrownBy(() -> select(node, budget)).isInstanceOf(ReplicaMiss.class);
+        assertThatThrownBy(() -> ask(node, question)).isInstanceOf(ReplicaMiss.class);
         assertThatThrownBy(() -> streamedSeries(node, budget))
             .isInstanceOf(ApiError.Unchecked.class);
         assertThat(budget.memory().usedBytes()).isZero();
         sent.addAndGet(FrameOutput.HEADER_BYTES + ByteBuffer.wrap(frames).getShort(sent.get() + 1));
       }
       assertThat(cuts).isGreaterThan(4);
-      assertThat(select(node, budget).result().series().getFirst()).hasSize(100);
+      assertThat(ask(node, question).result().value().series().getFirst()).hasSize(100);
       assertThat(streamedSeries(node, budget)).isEqualTo(100);
     }
   }

@@ -52,6 +52,9 @@ final class AlertmanagerClientTest {
         "/",
         exchange -> {
           shown.set(exchange.getRequestHeaders().getFirst("Authorization"));
+          // Under load, a request on a kept connection to the JDK's server can time out.
+          var _ = exchange.getRequestBody().readAllBytes();
+          exchange.getResponseHeaders().set("Connection", "close");
           exchange.sendResponseHeaders(200, -1);
           exchange.close();
         });
