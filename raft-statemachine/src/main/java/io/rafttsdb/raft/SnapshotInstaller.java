@@ -161,7 +161,7 @@ final class SnapshotInstaller {
           shardNumber,
           leader,
           wait.toMillis(),
-          e.getMessage());
+          e.getClass() == IOException.class ? e.getMessage() : e.toString());
       boolean isOfNoUse = leaderChange.await(wait.toMillis(), TimeUnit.MILLISECONDS);
       if (firstIndex > 0 || isOfNoUse) {
         throw e;

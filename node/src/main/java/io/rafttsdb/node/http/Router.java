@@ -139,7 +139,8 @@ public final class Router {
     }
     Route route = find(path);
     if (route == null) {
-      return path.startsWith("/-/") ? Access.ANYONE : Access.READ;
+      boolean isOfAdmins = path.startsWith("/api/v1/admin/") || path.startsWith("/api/v1/cluster/");
+      return path.startsWith("/-/") ? Access.ANYONE : isOfAdmins ? Access.ADMIN : Access.READ;
     }
     Access declared = route.accesses.get(method.equals("HEAD") ? "GET" : method);
     return declared == null ? Collections.max(route.accesses.values()) : declared;

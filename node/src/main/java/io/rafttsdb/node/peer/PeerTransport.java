@@ -267,11 +267,11 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
-  /** Fails the requests in flight. */
   public EventLoops loops() {
     return new EventLoops(loops);
   }
 
+  /** Fails the requests in flight. */
   @Override
   public void close() {
     client.shutdownNow();

@@ -1,8 +1,8 @@
 /**
  * Recording and alerting rules: their file format, storage, evaluation and notifications. Begin at
  * {@link io.rafttsdb.node.rules.Rules}, which wires them up; {@link
- * io.rafttsdb.node.rules.RuleFile} is the format. A <i>slot</i> is one scheduled evaluation of a
- * group.
+ * io.rafttsdb.node.rules.file.RuleFile} is the format. A <i>slot</i> is one scheduled evaluation of
+ * a group.
  *
  * <p>A slot is one conditional transaction on the first shard's key-values, with its samples, alert
  * states and progress. If two nodes evaluate the same slot, one is refused, so there are no locks,
