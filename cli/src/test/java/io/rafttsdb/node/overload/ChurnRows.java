@@ -3,6 +3,7 @@ package io.rafttsdb.node.overload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.ingest.RawRequest;
+import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockWriter;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -86,6 +88,7 @@ final class ChurnRows {
             }),
         step("scrub", (node, _) -> scrub(node)),
         step("dense conversion", (node, limits) -> convert(node, limits, scratch)),
+        step("conversion for a backup", (node, _) -> backUpOnSchedule(node)),
         step("delete", ChurnRows::delete),
         step("backup", (node, _) -> backUp(node)),
         step(
@@ -93,7 +96,8 @@ final class ChurnRows {
             (node, _) -> {
               node.require(Request.of("POST", ADMIN + "clean_tombstones"));
               awaitBlock(node, 2, "dense");
-            }));
+            }),
+        step("dense import and split", (node, limits) -> split(node, limits, scratch)));
   }
 
   private static Row step(String name, Work work) {
@@ -168,6 +172,43 @@ final class ChurnRows {
       tombstones += Block.readMeta(meta.resolveSibling("")).stats().tombstones();
     }
     assertThat(tombstones).isEqualTo(SERIES - 1);
+  }
+
+  private static void backUpOnSchedule(NodeProcess node) throws IOException {
+    Path directory = Files.createDirectory(node.scheduledBackups());
+    node.waitUntil("a backup is complete", () -> node.metric("raft_tsdb_backups_made_total") > 0);
+    Path kept = Files.move(directory, directory.resolveSibling("converted"));
+    List<Long> series = new ArrayList<>();
+    for (Path meta : BlockFiles.walk(kept, file -> file.endsWith(Block.META))) {
+      if (Block.readEncoding(meta.resolveSibling("")) == BlockEncoding.PROMETHEUS) {
+        series.add(Block.readMeta(meta.resolveSibling("")).stats().series());
+      }
+    }
+    assertThat(series).contains(SERIES + 1L);
+  }
+
+  /** Until a child has rewritten the block, it lists that of its parent with all series. */
+  private static void split(NodeProcess node, Limits limits, Path scratch)
+      throws IOException, InterruptedException {
+    importPods(node, scratch, startMs(limits) - Duration.ofDays(3).toMillis(), 0, SERIES);
+    awaitBlock(node, SERIES, "dense");
+    node.require(Request.of("POST", "/api/v1/cluster/scale-out?shards=2"));
+    node.waitUntil(
+        "each child has its share of the block",
+        () -> {
+          int first = mostSeriesInABlock(node, 1);
+          return first > 0 && first < SERIES && first + mostSeriesInABlock(node, 2) == SERIES;
+        });
+  }
+
+  private static int mostSeriesInABlock(NodeProcess node, int shard)
+      throws IOException, InterruptedException {
+    return Pattern.compile("\"series\" : (\\d+)")
+        .matcher(node.send(Request.get("/api/v1/cluster/blocks?shard=" + shard)).text())
+        .results()
+        .mapToInt(found -> Integer.parseInt(found.group(1)))
+        .max()
+        .orElse(0);
   }
 
   private static void awaitBlock(NodeProcess node, int series, String encoding) {

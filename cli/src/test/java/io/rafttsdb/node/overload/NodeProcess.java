@@ -42,6 +42,9 @@ final class NodeProcess implements AutoCloseable {
 
   private static final Duration POLL_PERIOD = Duration.ofMillis(25);
 
+  /** They are made only while their directory exists. */
+  private static final String SCHEDULED_BACKUPS = "backup { directory = scheduled, interval = 1s }";
+
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Path log;
@@ -73,9 +76,14 @@ final class NodeProcess implements AutoCloseable {
           storage.head-bytes-max = %dMiB
           storage.background-bytes-per-second = 100GiB
           self-monitoring.enabled = false
+          %s
         }
         """
-            .formatted(port, ports.getLast(), setup.headMebibytes));
+            .formatted(
+                port,
+                ports.getLast(),
+                setup.headMebibytes,
+                setup == Setup.CHURN ? SCHEDULED_BACKUPS : ""));
     this.process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -170,6 +178,10 @@ final class NodeProcess implements AutoCloseable {
 
   Path backups() {
     return log.resolveSibling("data").resolve("backups");
+  }
+
+  Path scheduledBackups() {
+    return log.resolveSibling("scheduled");
   }
 
   Duration cpuTime() {

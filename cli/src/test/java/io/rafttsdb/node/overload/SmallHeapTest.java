@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Integration
 final class SmallHeapTest {
 
-  private static final String QUICK_ROWS = "^function (abs|rate|label_join)$";
+  private static final String QUICK_ROWS = "^function (abs|rate|label_join)$|^churn: sum";
 
   private static final int CLIENTS = 8;
 
