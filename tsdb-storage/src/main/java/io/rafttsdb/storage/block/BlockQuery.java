@@ -13,10 +13,12 @@ import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 
 /** One query of one block, using the tombstones as of its start. Not thread-safe. */
@@ -51,6 +53,36 @@ final class BlockQuery {
   /** The matching series; a deleted metric costs nothing, however many it has. */
   Refs candidates(Selection selection, BudgetScope budget) throws IOException {
     return hidesAll ? Refs.NONE : index.select(selection.matchers(), budget);
+  }
+
+  /**
+   * No more of them than the selection's limit needs. They are found at once, so that the long
+   * postings of all blocks are not in memory together.
+   */
+  Refs firstCandidates(Selection selection, BudgetScope budget) throws IOException {
+    IndexReader.SeriesTest isVisible = id -> isVisible(moveTo(id, budget), selection);
+    if (!hidesAll && selection.limit() < Selection.UNLIMITED && selection.matchers().size() == 1) {
+      Matcher only = selection.matchers().getFirst();
+      if (only.type() == Matcher.Type.EQUAL && !only.value().isEmpty()) {
+        return index.first(only.name(), only.value(), selection.limit(), isVisible, budget);
+      }
+    }
+    Refs matching = candidates(selection, budget);
+    if (matching.count() <= selection.limit()) {
+      return matching;
+    }
+    budget.charge(Refs.bytesOf(selection.limit()) + matching.count() / Byte.SIZE);
+    BitSet visible = new BitSet();
+    int count = 0;
+    for (int i = 0; i < matching.count() && count < selection.limit(); i++) {
+      if (isVisible.accepts(matching.get(i))) {
+        visible.set(i);
+        count++;
+      }
+    }
+    Refs first = matching.filtered(visible);
+    budget.release(matching.ownBytes() + matching.count() / Byte.SIZE);
+    return first;
   }
 
   /** Puts the cursor on a series and returns its deleted intervals. */

@@ -8,7 +8,6 @@ import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
-import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -52,27 +51,10 @@ public final class BlockScan {
     this.selection = selection;
     this.budget = budget;
     budget.charge(OWN_BYTES);
-    Refs matching = query.candidates(selection, budget);
-    this.candidates = matching.count() > selection.limit() ? firstOf(matching) : matching;
+    this.candidates = query.firstCandidates(selection, budget);
     long symbolBytes =
         Math.min(SYMBOL_BYTES_PER_SERIES * candidates.count(), SYMBOL_BYTES_MAX / openScans);
     query.cursor.cacheSymbols(SYMBOL_BYTES_MIN + (int) symbolBytes, budget);
-  }
-
-  /** Found at once, so that the long postings of all blocks are not in memory together. */
-  private Refs firstOf(Refs matching) throws IOException {
-    budget.charge(Refs.bytesOf(selection.limit()) + matching.count() / Byte.SIZE);
-    BitSet visible = new BitSet();
-    int count = 0;
-    for (int i = 0; i < matching.count() && count < selection.limit(); i++) {
-      if (query.isVisible(query.moveTo(matching.get(i), budget), selection)) {
-        visible.set(i);
-        count++;
-      }
-    }
-    Refs first = matching.filtered(visible);
-    budget.release(matching.ownBytes() + matching.count() / Byte.SIZE);
-    return first;
   }
 
   /** Moves to the next series; false after the last. */

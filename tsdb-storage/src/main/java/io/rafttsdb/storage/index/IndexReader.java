@@ -129,6 +129,31 @@ public final class IndexReader {
     return postings(file, postings, budget);
   }
 
+  @FunctionalInterface
+  public interface SeriesTest {
+    boolean accepts(long id) throws IOException;
+  }
+
+  /** The first series with a label that pass the test. Takes no memory for the others. */
+  public Refs first(String name, String value, int limit, SeriesTest test, BudgetScope budget)
+      throws IOException {
+    long position = table.postings(name, value);
+    if (position == PostingsTable.NONE) {
+      return Refs.NONE;
+    }
+    PostingsList list = idsAt(position);
+    int countMax = Math.min(limit, list.remaining());
+    budget.charge(Refs.bytesOf(countMax));
+    long[] ids = new long[countMax];
+    int count = 0;
+    while (count < countMax && list.remaining() > 0) {
+      ids[count] = list.next();
+      count += test.accepts(ids[count]) ? 1 : 0;
+    }
+    list.skipRest();
+    return new Refs(ids, count);
+  }
+
   private Refs postings(String name, String value, BudgetScope budget) throws IOException {
     long position = table.postings(name, value);
     return position == PostingsTable.NONE ? Refs.NONE : postings(file, position, budget);

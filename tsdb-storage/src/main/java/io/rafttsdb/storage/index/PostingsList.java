@@ -61,6 +61,15 @@ public final class PostingsList {
     return ids;
   }
 
+  /** Ends the list early. Only this shows that the ids so far were undamaged. */
+  void skipRest() throws IOException {
+    if (remaining > 0) {
+      in.skip((long) Integer.BYTES * remaining);
+      remaining = 0;
+      in.checkChecksum("postings");
+    }
+  }
+
   private void decode(byte[] run, long[] ids, int at) throws CorruptFile {
     long last = previous;
     for (int i = 0; i < RUN_IDS; i++) {
