@@ -536,6 +536,9 @@ public final class Shard implements ShardReader, Closeable {
       gone.removeAll(manifest.blocks());
       gone.forEach(state.head()::forget);
       setter.accept(manifest);
+      if (directory != null) {
+        gone.forEach(directory.sweeper::retired);
+      }
     }
     return change;
   }

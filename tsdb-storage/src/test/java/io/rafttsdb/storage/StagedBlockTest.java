@@ -37,6 +37,23 @@ class StagedBlockTest {
     }
   }
 
+  @Test
+  void aStagedBlockGoesAsSoonAsItHasLeftTheManifest() throws Exception {
+    try (BlockShard here = BlockShard.open(root)) {
+      Ulid block = here.block(0);
+      BlockFacts facts =
+          Objects.requireNonNull(here.tsdb().manifest().part(block).orElseThrow().facts());
+      BlockWork work = here.tsdb().blocks();
+      work.replayTo(-1);
+      work.stage(block, facts, new FaultySource().of("other", here.tsdb().servedFiles()));
+
+      here.drop(block);
+      work.sweep();
+
+      assertThat(work.has(block)).isFalse();
+    }
+  }
+
   private static void sweepAfter(BlockShard shard, Duration time) throws IOException {
     shard.nanos += time.toNanos();
     shard.tsdb().blocks().sweep();

@@ -128,6 +128,13 @@ public final class BlockSweeper {
     heldUntilNanos.computeIfPresent(ulid, (_, _) -> until);
   }
 
+  /** A block that has left the manifest waits for no entry. Work on it keeps its hold. */
+  public void retired(Ulid ulid) {
+    long now = nanoTime.getAsLong();
+    heldUntilNanos.computeIfPresent(
+        ulid, (_, until) -> until - now > FOREVER.toNanos() / 2 ? until : null);
+  }
+
   private Set<Ulid> heldNow() {
     long now = nanoTime.getAsLong();
     heldUntilNanos.values().removeIf(until -> now - until >= 0);
