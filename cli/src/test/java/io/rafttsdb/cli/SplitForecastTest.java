@@ -13,13 +13,20 @@ import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
 import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.testing.Slow;
 import java.io.File;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The forecast beside a real split, of a Head that is just below the level that closes it. */
 @Slow
@@ -64,6 +71,48 @@ final class SplitForecastTest {
       long diskBytes = forecast.number("diskBytes");
       assertThat(childrenBytes).isBetween(diskBytes / 3, diskBytes);
     }
+  }
+
+  /** A pod's series go to all children, and each of them stores its long labels. */
+  @ParameterizedTest
+  @ValueSource(strings = {"prometheus", "dense"})
+  void theBlocksOfShortLivedPodsGrowNoMoreThanPredicted(String encoding, @TempDir Path directory)
+      throws Exception {
+    try (NodesInProcess nodes =
+        new NodesInProcess(
+            directory, 1, "admin-api = true, storage.block-encoding = " + encoding)) {
+      nodes.startAll();
+      await().atMost(LIMIT).until(() -> ask(nodes, "dry_run=true").statusCode() == 200);
+      Path file = Files.writeString(directory.resolve("pods.prom"), pods());
+      Run imported = Program.run("import", "" + file, "--url", "" + nodes.uri(0, ""));
+      assertThat(imported.exitCode()).as("%s", imported).isZero();
+      JsonObject forecast =
+          JsonObject.parse(ask(nodes, "dry_run=true").body().getBytes(UTF_8)).object("retention");
+
+      var _ = run(nodes, ExitCode.OK, "--yes");
+
+      await()
+          .atMost(LIMIT)
+          .until(() -> children(nodes).allMatch(each -> each.inheritedBlocks().isEmpty()));
+      assertThat(children(nodes).mapToLong(each -> each.share(BlockFacts::sizeBytes)).sum())
+          .isBetween(forecast.number("blockBytes") * 3 / 2, forecast.number("blockBytesAfter"));
+    }
+  }
+
+  private static Stream<Manifest> children(NodesInProcess nodes) {
+    return Stream.of(1, 2, 3)
+        .map(shard -> nodes.shards(0).replica(shard).orElseThrow().storage().manifest());
+  }
+
+  private static String pods() {
+    long timeMs = System.currentTimeMillis() - Duration.ofDays(2).toMillis();
+    StringBuilder lines = new StringBuilder();
+    for (int metric = 0; metric < 20; metric++) {
+      for (int pod = 0; pod < 200; pod++) {
+        lines.append("m%d{id=\"%d%s\"} 1 %d\n".formatted(metric, pod, "x".repeat(500), timeMs));
+      }
+    }
+    return lines.toString();
   }
 
   private static void fill(NodesInProcess nodes) {

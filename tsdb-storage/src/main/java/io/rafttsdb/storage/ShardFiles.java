@@ -99,6 +99,17 @@ public final class ShardFiles {
     return blocks.missing();
   }
 
+  /** The sum of {@link Block#labelBytes} over the manifest's blocks that are here. */
+  public long labelBytes() {
+    long bytes = 0;
+    for (ManifestPart part : directory.state.manifest().parts()) {
+      try (var lease = directory.store.acquire(part.ulid()).orElse(null)) {
+        bytes += lease == null ? 0 : lease.block().labelBytes();
+      }
+    }
+    return bytes;
+  }
+
   /** Grows while a block or a snapshot is being downloaded or verified. */
   public long fetchedBytes() {
     return directory.puller.files.pulledBytes.sum() + directory.puller.verifiedBytes.sum();

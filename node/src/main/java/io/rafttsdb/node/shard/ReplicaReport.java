@@ -103,6 +103,8 @@ public record ReplicaReport(
    * @param inheritedBlocks blocks that still have series of other shards
    * @param missingBlocks blocks of the manifest that are not on this node's disk
    * @param ownBlockBytes like {@code blockBytes}, with only this shard's share of inherited blocks
+   * @param labelBytes the part of the blocks that each child of a split may store again; 0 from
+   *     release 0.2.0
    */
   public record Size(
       long series,
@@ -111,7 +113,8 @@ public record ReplicaReport(
       long largestBlockBytes,
       long inheritedBlocks,
       long missingBlocks,
-      long ownBlockBytes) {
+      long ownBlockBytes,
+      long labelBytes) {
 
     public static final Size NONE = new Size(0, 0, 0, 0, 0, 0);
 
@@ -130,7 +133,8 @@ public record ReplicaReport(
           largestBlockBytes,
           inheritedBlocks,
           missingBlocks,
-          blockBytes);
+          blockBytes,
+          0);
     }
   }
 
@@ -154,6 +158,7 @@ public record ReplicaReport(
         .with("inheritedBlocks", size.inheritedBlocks)
         .with("missingBlocks", size.missingBlocks)
         .with("ownBlockBytes", size.ownBlockBytes)
+        .with("labelBytes", size.labelBytes)
         .with("condition", condition.toJson());
   }
 
@@ -178,7 +183,8 @@ public record ReplicaReport(
                     json.number("largestBlockBytes"),
                     json.number("inheritedBlocks"),
                     json.number("missingBlocks"),
-                    json.number("ownBlockBytes")))
+                    json.number("ownBlockBytes"),
+                    json.has("labelBytes") ? json.number("labelBytes") : 0))
             .withLog(json.has("log") ? Log.of(json.object("log")) : null);
     return json.has("condition")
         ? report.with(ReplicaCondition.of(json.object("condition")))

@@ -33,7 +33,7 @@ final class ReleasedPlacementMessagesTest {
 
   @Test
   void aReportWithReplicasInEveryState() throws IOException {
-    Size size = new Size(11, 12, 13, 14, 15, 16, 17);
+    Size size = new Size(11, 12, 13, 14, 15, 16, 17, 0);
     List<ReplicaReport> replicas =
         List.of(
             new ReplicaReport(

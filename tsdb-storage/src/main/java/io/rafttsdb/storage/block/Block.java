@@ -175,6 +175,11 @@ public final class Block implements BlockReader, Closeable {
     return index.sizeBytes() + segments.sizeBytes();
   }
 
+  /** The part of the size that every share of the block's series may need again. */
+  public long labelBytes() {
+    return index.labelBytes();
+  }
+
   public TombstoneFile tombstones() {
     return tombstones;
   }

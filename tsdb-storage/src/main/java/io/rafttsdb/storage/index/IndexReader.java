@@ -99,6 +99,12 @@ public final class IndexReader {
     return new SymbolSearch(symbols).find(symbol.getBytes(UTF_8));
   }
 
+  /** What the names and values of labels take, however few series have them. */
+  public long labelBytes() {
+    long listFrameBytes = 3L * Integer.BYTES * symbols.count(); // length, count and checksum
+    return toc.series() + (file.sizeBytes() - toc.postingsTable()) + listFrameBytes;
+  }
+
   public int symbolCount() {
     return symbols.count();
   }

@@ -182,7 +182,8 @@ public final class ReplicaReports implements MetricSource {
         blocks.stream().mapToLong(ManifestPart::sizeBytes).max().orElse(0),
         manifest.inheritedBlocks().size(),
         blocks.stream().filter(block -> !replica.hasBlock(block.ulid())).count(),
-        manifest.share(facts -> facts.sizeBytes()));
+        manifest.share(facts -> facts.sizeBytes()),
+        replica.files().labelBytes());
   }
 
   /** Files may vanish meanwhile. Snapshots only link to what is counted elsewhere. */
