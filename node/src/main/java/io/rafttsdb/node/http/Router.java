@@ -137,13 +137,21 @@ public final class Router {
     if (method.equals("OPTIONS")) {
       return Access.ANYONE; // a CORS preflight carries no credentials
     }
+    String asked = method.equals("HEAD") ? "GET" : method;
     Route route = find(path);
-    if (route == null) {
-      boolean isOfAdmins = path.startsWith("/api/v1/admin/") || path.startsWith("/api/v1/cluster/");
-      return path.startsWith("/-/") ? Access.ANYONE : isOfAdmins ? Access.ADMIN : Access.READ;
+    Access declared = route == null ? null : route.accesses.get(asked);
+    if (declared != null) {
+      return declared;
     }
-    Access declared = route.accesses.get(method.equals("HEAD") ? "GET" : method);
-    return declared == null ? Collections.max(route.accesses.values()) : declared;
+    // The answer is 404 or 405. Programs know for whom it is 403 instead, so that stays.
+    Access strictest = route == null ? Access.READ : Collections.max(route.accesses.values());
+    if (path.startsWith("/api/v1/admin/") || path.startsWith("/api/v1/cluster/")) {
+      return strictest.compareTo(Access.ADMIN_OWN) < 0 ? Access.ADMIN : strictest;
+    }
+    if (path.startsWith("/rules") || path.startsWith("/config/v1/rules")) {
+      return asked.equals("GET") ? Access.READ : Access.WRITE;
+    }
+    return path.startsWith("/-/") ? Access.ANYONE : strictest;
   }
 
   /** Null if the path has no {@link Builder#signpost}. */
