@@ -16,7 +16,7 @@
     <encoder class="io.rafttsdb.cli.LogLines">
       <format>${RAFT_TSDB_LOG_FORMAT:-text}</format>
       <frames>30</frames>
-      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX"} %-5level %replace(%logger{0}){'[$].*', ''}: %msg%n%ex{30}</pattern>
+      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX"} %-5level %replace(%logger{0}){'[$].*', ''}: %replace(%X{shard}){'.+', 'shard $0: '}%msg%n%ex{30}</pattern>
     </encoder>
   </appender>
 

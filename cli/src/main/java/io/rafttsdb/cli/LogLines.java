@@ -7,6 +7,7 @@ import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.rafttsdb.raft.ShardLog;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -82,6 +83,10 @@ public final class LogLines extends PatternLayoutEncoder {
       json.writeStringField("level", event.getLevel().toString());
       json.writeStringField("logger", NESTED_CLASS.matcher(event.getLoggerName()).replaceFirst(""));
       json.writeStringField("thread", event.getThreadName());
+      String shard = event.getMDCPropertyMap().get(ShardLog.KEY);
+      if (shard != null) {
+        json.writeStringField(ShardLog.KEY, shard);
+      }
       json.writeStringField("message", event.getFormattedMessage());
       if (event.getThrowableProxy() != null) {
         json.writeStringField("error", stacks.convert(event).stripTrailing());

@@ -5,6 +5,7 @@ import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ final class OfflineOptions {
 
   static int refuse(PrintWriter err, String what, IOException e) {
     AccessDenied denied = AccessDenied.of(e);
-    err.println(denied == null ? what + e : denied.getMessage());
+    err.println(denied == null ? what + FailureText.of(e) : denied.getMessage());
     return ExitCode.START_REFUSED;
   }
 

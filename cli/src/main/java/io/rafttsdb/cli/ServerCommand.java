@@ -4,6 +4,7 @@ import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodeEnd;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.leaders.Resignation;
 import io.rafttsdb.node.config.Address;
@@ -413,13 +414,11 @@ final class ServerCommand implements Callable<Integer> {
     private static final Duration PAUSE = Duration.ofMillis(250);
     private static final Logger log = LoggerFactory.getLogger(PreviousProcess.class);
 
-    private final Duration patience;
-    private final long endNanos;
+    private final Deadline deadline;
 
     /** One timeout, starting now, covers the addresses and the directory together. */
     PreviousProcess(Duration patience) {
-      this.patience = patience;
-      this.endNanos = System.nanoTime() + patience.toNanos();
+      this.deadline = Deadline.after(patience);
     }
 
     /** Empty once the address is free; after the timeout, why not and which setting changes it. */
@@ -440,9 +439,11 @@ final class ServerCommand implements Callable<Integer> {
       String reason = obstacle.get();
       if (!reason.isEmpty()) {
         log.warn(
-            "{}. Waiting for up to {} s in case it becomes free", reason, patience.toSeconds());
+            "{}. Waiting for up to {} s in case it becomes free",
+            reason,
+            deadline.timeout().toSeconds());
       }
-      while (!reason.isEmpty() && System.nanoTime() - endNanos < 0) {
+      while (!reason.isEmpty() && !deadline.isOver()) {
         Pause.of(PAUSE);
         reason = obstacle.get();
       }

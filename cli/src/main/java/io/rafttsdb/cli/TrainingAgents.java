@@ -2,6 +2,8 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
@@ -27,14 +29,14 @@ record TrainingAgents(List<URI> nodes, long firstMs) {
   private static final int TIMEOUT_MS = 30_000;
 
   void run(Duration timeMax) throws IOException, InterruptedException {
-    long endNanos = System.nanoTime() + timeMax.toNanos();
+    Deadline deadline = Deadline.after(timeMax);
     List<FutureTask<Void>> agents = new ArrayList<>();
     try {
       for (int i = 0; i < AGENTS; i++) {
         int agent = i;
         agents.add(
             new FutureTask<>(() -> {
-              send(agent, endNanos);
+              send(agent, deadline);
               return null;
             }));
         Thread.ofPlatform().daemon().name("training-agent").start(agents.getLast());
@@ -43,20 +45,20 @@ record TrainingAgents(List<URI> nodes, long firstMs) {
         agent.get();
       }
     } catch (ExecutionException e) {
-      throw new IOException("a write failed: " + e.getCause(), e);
+      throw new IOException("a write failed: " + FailureText.of(e.getCause()), e);
     } finally {
       agents.forEach(agent -> agent.cancel(true));
     }
   }
 
-  private void send(int agent, long endNanos) throws IOException {
+  private void send(int agent, Deadline deadline) throws IOException {
     URI url = nodes.get(agent % nodes.size()).resolve("/api/v1/write");
     List<Map<String, String>> labels =
         IntStream.range(0, SERIES_EACH)
             .mapToObj(
                 i -> Map.of(TimeSeries.METRIC_NAME, "training_" + i, "host", "agent-" + agent))
             .toList();
-    for (int step = 0; step < REQUESTS_EACH && System.nanoTime() - endNanos < 0; step++) {
+    for (int step = 0; step < REQUESTS_EACH && !deadline.isOver(); step++) {
       List<TimeSeries> series = new ArrayList<>();
       for (Map<String, String> each : labels) {
         series.add(TimeSeries.of(each, firstMs + step, step / 7.0));

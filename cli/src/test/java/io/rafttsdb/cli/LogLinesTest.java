@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.ShardLog;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,8 @@ final class LogLinesTest {
                 "io.rafttsdb.Some",
                 "thread",
                 "a \"thread\"",
+                "shard",
+                "3",
                 "message",
                 text));
   }
@@ -87,6 +90,7 @@ final class LogLinesTest {
     LoggingEvent event =
         new LoggingEvent(
             "", context.getLogger("io.rafttsdb.Some$Nested"), Level.WARN, message, failure, null);
+    event.setMDCPropertyMap(Map.of(ShardLog.KEY, "3"));
     event.setThreadName("a \"thread\"");
     event.setInstant(java.time.Instant.parse("2026-12-22T01:02:03.040Z"));
     return new String(lines.encode(event), UTF_8);

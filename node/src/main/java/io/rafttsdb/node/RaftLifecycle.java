@@ -33,6 +33,7 @@ import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -155,7 +156,7 @@ final class RaftLifecycle implements AutoCloseable {
         end.accept(new NodeEnd(NodeEnd.Kind.START_REFUSED, String.valueOf(denied.getMessage())));
       } else {
         log.error("starting the Raft replica failed", e);
-        end.accept(new NodeEnd(NodeEnd.Kind.START_FAILED, e.toString()));
+        end.accept(new NodeEnd(NodeEnd.Kind.START_FAILED, FailureText.of(e)));
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.command.CommandText;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
@@ -54,17 +55,6 @@ public final class CommandApplier {
 
   /** Called after an entry that may have sealed the shard, or changed the placement table. */
   volatile Runnable afterPlacementChange = () -> {};
-
-  /** Empty for shard 0, the only one of most clusters. */
-  private final String logPrefix;
-
-  public CommandApplier() {
-    this(0);
-  }
-
-  public CommandApplier(int shard) {
-    this.logPrefix = shard == 0 ? "" : "shard " + shard + ", ";
-  }
 
   public AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
@@ -192,7 +182,7 @@ public final class CommandApplier {
         command instanceof LogCommand.ClusterVersion(int version)
             && version < ClusterVersions.KNOWN;
     if (!isStep) {
-      LOG.info("{}entry {}: {}", logPrefix, index, CommandText.of(command, result));
+      LOG.info("entry {}: {}", index, CommandText.of(command, result));
     }
     LOG.debug("entry {}: {}: {}", index, command, result);
     return AppliedEntry.of(result);

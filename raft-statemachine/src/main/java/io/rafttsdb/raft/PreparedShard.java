@@ -75,21 +75,21 @@ public final class PreparedShard {
       throws IOException, DirectoryRefused {
     this.setup = checked.setup;
     this.config = setup.config();
-    this.applier = new CommandApplier(config.shard());
+    this.applier = new CommandApplier();
     this.names = names;
     this.fatal = new ReplicaFaultListener(fatalHandler);
     Path directory = config.directory();
     this.lock = DirectoryLock.take(directory);
-    try {
+    try (var _ = ShardLog.during(config.shard())) {
       this.storage =
           Shard.open(
-              storageSetup(setup, () -> peers.get(), () -> share, snapshotThread()::start),
+              storageSetup(setup, () -> peers.get(), () -> share, this::startSnapshotThread),
               setup.background());
     } catch (IOException | RuntimeException | Error e) {
       lock.close();
       throw e;
     }
-    try {
+    try (var _ = ShardLog.during(config.shard())) {
       Path logDirectory = logDirectory(directory, config.groupId());
       long start = storage.publishedIndex();
       Optional<CommitMark> found = CommitMark.read(directory);
@@ -112,7 +112,14 @@ public final class PreparedShard {
       this.scrub = new ScrubRounds(storage.blocks(), directory, names.clock(), System::nanoTime);
       this.machine =
           new TsdbStateMachine(
-              storage, applier, stamps, installer, snapshotRequests, fatal, () -> wake.run());
+              config.shard(),
+              storage,
+              applier,
+              stamps,
+              installer,
+              snapshotRequests,
+              fatal,
+              () -> wake.run());
       machine.replay(
           config.threadName(), CommittedEntries.open(logDirectory, start, mark, ENTRY_BYTES_MAX));
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
@@ -126,12 +133,16 @@ public final class PreparedShard {
     share = (double) config.policy().shards() / localReplicas;
   }
 
-  private Thread.Builder snapshotThread() {
-    return Thread.ofPlatform()
+  private void startSnapshotThread(Runnable writing) {
+    Thread.ofPlatform()
         .name(config.threadName() + "-snapshot")
         .daemon()
         .uncaughtExceptionHandler(
-            (failed, error) -> fatal.fatal("writing a snapshot failed", error));
+            (failed, error) -> fatal.fatal("writing a snapshot failed", error))
+        .start(() -> {
+          ShardLog.adoptThread(config.shard());
+          writing.run();
+        });
   }
 
   static Shard.Setup storageSetup(
@@ -171,7 +182,10 @@ public final class PreparedShard {
     return new PeriodicTask(
         config.threadName() + "-" + name,
         new Pace(pause, restPause, System::nanoTime),
-        round,
+        () -> {
+          ShardLog.adoptThread(config.shard());
+          return round.run();
+        },
         fatal);
   }
 

@@ -6,6 +6,7 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ratis.PeerWatch;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -315,7 +316,7 @@ public final class RaftGroupAdmin {
     if (failure instanceof NotLeaderException notLeader) {
       throw RaftGroupClient.notLeader(notLeader);
     }
-    String reason = failure instanceof IOException ? failure.getMessage() : failure + "";
+    String reason = FailureText.of(failure);
     throw new Unavailable(what + " failed: " + reason, Outcome.UNKNOWN, failure);
   }
 

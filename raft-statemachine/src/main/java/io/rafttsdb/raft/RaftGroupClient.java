@@ -17,6 +17,7 @@ import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Decisions;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -392,6 +393,6 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
 
   private static String message(Throwable cause) {
     String message = cause.getMessage();
-    return message == null ? cause.getClass().getSimpleName() : message;
+    return message == null ? FailureText.of(cause) : message;
   }
 }

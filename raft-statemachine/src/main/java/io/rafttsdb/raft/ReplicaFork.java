@@ -5,6 +5,7 @@ import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFork;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Seal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,7 +49,8 @@ record ReplicaFork(Shard parent, ReplicaConfig config, Seal seal, List<Member> v
       switch (e.getCause()) {
         case IOException failure -> throw failure;
         case Error error -> throw error;
-        case null, default -> throw new IOException("forking failed: " + e.getCause(), e);
+        case null, default ->
+            throw new IOException("forking failed: " + FailureText.of(e.getCause()), e);
       }
     }
   }

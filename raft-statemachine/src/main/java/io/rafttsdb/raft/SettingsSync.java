@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
 import java.util.List;
@@ -60,7 +61,9 @@ record SettingsSync(ShardReplica home, List<ShardReplica> others) {
           "updating the settings of shard {} failed; retrying: {}", shard.shard(), e.getMessage());
     } catch (ExecutionException e) {
       LOG.info(
-          "updating the settings of shard {} failed; retrying: {}", shard.shard(), e.getCause());
+          "updating the settings of shard {} failed; retrying: {}",
+          shard.shard(),
+          FailureText.of(e));
     }
   }
 }

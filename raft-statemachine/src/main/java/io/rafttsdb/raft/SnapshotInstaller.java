@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,6 +88,7 @@ final class SnapshotInstaller {
             .uncaughtExceptionHandler(
                 (failing, error) -> fatal.fatal("receiving a snapshot failed", error))
             .unstarted(() -> {
+              ShardLog.adoptThread(shardNumber);
               try {
                 TermIndex last = pull(leader, firstIndex);
                 endPull();
@@ -157,11 +159,10 @@ final class SnapshotInstaller {
       failed.increment();
       Duration wait = backOff();
       LOG.warn(
-          "shard {}: fetching a snapshot from {} failed; retrying in {} ms: {}",
-          shardNumber,
-          leader,
+          "fetching a snapshot from {} failed; retrying in {} ms: {}",
+          leader == null ? "the leader" : leader.name(),
           wait.toMillis(),
-          e.getClass() == IOException.class ? e.getMessage() : e.toString());
+          FailureText.of(e));
       boolean isOfNoUse = leaderChange.await(wait.toMillis(), TimeUnit.MILLISECONDS);
       if (firstIndex > 0 || isOfNoUse) {
         throw e;

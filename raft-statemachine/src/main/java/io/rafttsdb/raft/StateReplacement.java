@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -55,7 +56,7 @@ final class StateReplacement {
           "this node's data has diverged, and downloading a good copy from the other"
               + " nodes failed; it serves no reads and is retrying in {} s: {}",
           retry.toSeconds(),
-          e.toString());
+          FailureText.of(e));
       notBeforeNanos = System.nanoTime() + retry.toNanos();
       retry = Collections.min(List.of(retry.multipliedBy(2), BACK_OFF_MAX));
       return false;

@@ -61,6 +61,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   private final SnapshotRequests snapshotRequests;
   private final ReplicaFaultListener fatal;
   private final Runnable leaderChanged;
+  private final int number;
   private final Shard shard;
   private volatile boolean stopping;
 
@@ -74,6 +75,7 @@ final class TsdbStateMachine extends BaseStateMachine {
 
   /** {@code leaderChanged} is called on a Ratis thread when this node or another begins to lead. */
   TsdbStateMachine(
+      int number,
       Shard shard,
       CommandApplier applier,
       StampWatch stamps,
@@ -81,6 +83,7 @@ final class TsdbStateMachine extends BaseStateMachine {
       SnapshotRequests snapshotRequests,
       ReplicaFaultListener fatal,
       Runnable leaderChanged) {
+    this.number = number;
     this.shard = shard;
     this.applier = applier;
     this.stamps = stamps;
@@ -137,6 +140,7 @@ final class TsdbStateMachine extends BaseStateMachine {
 
   @Override
   public void reinitialize() throws IOException {
+    ShardLog.adoptThread(number);
     getLifeCycle().transition(LifeCycle.State.STARTING);
     endReplay();
     replay = null;
@@ -205,6 +209,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   }
 
   private void apply(LogEntryProto entry, @Nullable RaftEntry own) {
+    ShardLog.adoptThread(number); // the replay's, or the one that Ratis has for each group
     long start = System.nanoTime();
     try {
       ByteString bytes = entry.getStateMachineLogEntry().getLogData();
@@ -269,6 +274,7 @@ final class TsdbStateMachine extends BaseStateMachine {
 
   @Override
   public long takeSnapshot() {
+    ShardLog.adoptThread(number);
     if (replay != null) {
       return SnapshotTaker.KEEP_LOG; // the replayed state may be ahead of Ratis
     }
@@ -325,7 +331,9 @@ final class TsdbStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
-    fatal.logFailed(cause);
+    try (var _ = ShardLog.during(number)) {
+      fatal.logFailed(cause);
+    }
   }
 
   // ---- what this replica does not offer: reads go to the engine, after a barrier

@@ -1,9 +1,9 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.TombstoneFile;
-import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
@@ -62,7 +62,7 @@ public record BackupBlock(
           ? Optional.empty()
           : Optional.of("its checksum differs from the one in " + BackupDirectory.DESCRIPTION);
     } catch (IOException e) {
-      return Optional.of(e instanceof CorruptFile ? "" + e.getMessage() : e.toString());
+      return Optional.of(FailureText.of(e));
     }
   }
 

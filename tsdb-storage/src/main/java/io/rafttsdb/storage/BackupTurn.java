@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.BackupBlock.Source;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
@@ -168,7 +169,7 @@ public final class BackupTurn {
     } catch (ClosedByInterruptException e) {
       throw e;
     } catch (IOException e) {
-      damage = Refusal.because(e.toString());
+      damage = Refusal.because(FailureText.of(e));
     }
     if (damage.isPresent()) {
       log.warn("can't reuse {}; converting the block again: {}", from, damage.get().reason());
@@ -259,7 +260,7 @@ public final class BackupTurn {
       log.warn(
           "{} does not support hard links, so each backup there is a full copy: {}",
           work.getParent(),
-          e.toString());
+          FailureText.of(e));
       return false;
     }
   }
@@ -298,7 +299,7 @@ public final class BackupTurn {
     } catch (ClosedByInterruptException e) {
       throw e; // says nothing about the block
     } catch (IOException e) {
-      return Refusal.because(e.toString());
+      return Refusal.because(FailureText.of(e));
     }
   }
 

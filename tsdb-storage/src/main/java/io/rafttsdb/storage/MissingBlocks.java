@@ -1,6 +1,7 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -177,7 +178,7 @@ final class MissingBlocks {
     } catch (FileSystemException | ClosedByInterruptException e) {
       throw e;
     } catch (IOException e) {
-      LOG.warn("failed to read the block copy {}: {}", copy, e.toString());
+      LOG.warn("failed to read the block copy {}: {}", copy, FailureText.of(e));
       return false;
     }
   }

@@ -9,6 +9,7 @@ import io.rafttsdb.cli.command.ClusterShard;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.file.RuleFile;
@@ -168,13 +169,13 @@ final class StateRestore {
   /** A shard that still had the earlier retention would drop the blocks that it is given. */
   private void awaitShards() throws IOException, InterruptedException {
     Settings planned = SettingsTable.ofBlocks(plannedSettings());
-    long deadline = System.nanoTime() + WAIT_MAX.toNanos();
+    Deadline deadline = Deadline.after(WAIT_MAX);
     while (true) {
       Map<ClusterShard, Settings> behind = ClusterShard.askAll(cluster, this::settingsOf);
       behind.values().removeIf(planned::equals);
       if (behind.isEmpty()) {
         return;
-      } else if (System.nanoTime() - deadline < 0) {
+      } else if (!deadline.isOver()) {
         Pause.of(PAUSE);
       } else {
         throw new IOException(
@@ -287,9 +288,9 @@ final class StateRestore {
 
   /** Retries while the cluster is unavailable, and returns the body of the answer. */
   private static String send(Request request) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + WAIT_MAX.toNanos();
+    Deadline deadline = Deadline.after(WAIT_MAX);
     HttpResponse<String> answer = request.send();
-    while (answer.statusCode() == UNAVAILABLE && System.nanoTime() - deadline < 0) {
+    while (answer.statusCode() == UNAVAILABLE && !deadline.isOver()) {
       Pause.of(PAUSE);
       answer = request.send();
     }

@@ -9,6 +9,7 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.text.JsonObject;
@@ -188,7 +189,7 @@ public final class ScaleOutCommand implements Callable<Integer> {
 
   /** Retries while the cluster answers that it can't begin yet. */
   private JsonObject whenAvailable(Request request) throws IOException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + UNAVAILABLE_MAX.toNanos();
+    Deadline deadline = Deadline.after(UNAVAILABLE_MAX);
     String printed = "";
     while (true) {
       HttpResponse<String> answer = request.send();
@@ -207,7 +208,7 @@ public final class ScaleOutCommand implements Callable<Integer> {
         case 400 -> throw cluster.usage(text);
         case 404 -> throw new IOException("can't split shards: upgrade all nodes first");
         default -> {
-          if (answer.statusCode() != 503 || System.nanoTime() - deadlineNanos >= 0) {
+          if (answer.statusCode() != 503 || deadline.isOver()) {
             throw new IOException("says: " + text);
           }
         }
@@ -239,12 +240,12 @@ public final class ScaleOutCommand implements Callable<Integer> {
   }
 
   private JsonObject state(Progress progress) throws IOException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + UNAVAILABLE_MAX.toNanos();
+    Deadline deadline = Deadline.after(UNAVAILABLE_MAX);
     while (true) {
       try {
         return cluster.request("GET", ScaleOutEndpoint.PATH).json();
       } catch (IOException e) {
-        if (System.nanoTime() - deadlineNanos >= 0) {
+        if (deadline.isOver()) {
           progress.note(
               "The scale-out is not cancelled. Repeat the command on any node to watch it.");
           throw e;

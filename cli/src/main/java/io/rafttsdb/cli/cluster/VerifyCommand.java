@@ -6,6 +6,7 @@ import io.rafttsdb.cli.command.ClusterShard;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.Member;
@@ -122,10 +123,10 @@ public final class VerifyCommand implements Callable<Integer> {
   }
 
   private void await(List<ShardCheck> checks) throws InterruptedException {
-    long deadline = System.nanoTime() + (timeout == null ? STANDSTILL_MAX : timeout).toNanos();
+    Deadline deadline = Deadline.after(timeout == null ? STANDSTILL_MAX : timeout);
     long workBefore = 0;
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-      while (System.nanoTime() - deadline < 0) {
+      while (!deadline.isOver()) {
         long waiting = 0;
         long read = 0;
         long bytes = 0;
@@ -139,7 +140,7 @@ public final class VerifyCommand implements Callable<Integer> {
         }
         if (timeout == null && read + bytes != workBefore) { // earlier releases report no bytes
           workBefore = read + bytes;
-          deadline = System.nanoTime() + STANDSTILL_MAX.toNanos();
+          deadline = Deadline.after(STANDSTILL_MAX);
         }
         progress.step(
             read
@@ -184,7 +185,7 @@ public final class VerifyCommand implements Callable<Integer> {
     private long scrubNumber;
     private long damagedBefore;
     private long bytesBefore;
-    private @Nullable Long silentSinceNanos;
+    private @Nullable Deadline patience;
     private Map<String, String> scrub = Map.of();
     private String entry = "?";
     private String hash = "";
@@ -244,13 +245,13 @@ public final class VerifyCommand implements Callable<Integer> {
           }
           scrub = report;
         }
-        silentSinceNanos = null;
+        patience = null;
         return !hash.isEmpty() && isScrubbed();
       } catch (IOException e) {
-        if (silentSinceNanos == null) {
-          silentSinceNanos = System.nanoTime();
+        if (patience == null) {
+          patience = Deadline.after(SILENCE_MAX);
         }
-        if (isScrubbed() || System.nanoTime() - silentSinceNanos > SILENCE_MAX.toNanos()) {
+        if (isScrubbed() || patience.isOver()) {
           failure = "does not answer: " + e.getMessage();
         }
         return !failure.isEmpty();

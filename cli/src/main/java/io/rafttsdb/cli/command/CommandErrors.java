@@ -6,12 +6,10 @@ import io.rafttsdb.client.RequestRefused;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.ConnectException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.NoSuchFileException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
@@ -225,12 +223,9 @@ public final class CommandErrors
   /** A readable message: Java's file exceptions carry only the file name. */
   public static String text(IOException e) {
     return switch (e) {
-      case NoSuchFileException file -> file.getFile() + ": no such file or directory";
-      case AccessDeniedException file -> file.getFile() + ": permission denied";
-      case FileAlreadyExistsException file -> file.getFile() + ": already exists";
       case ConnectException _ -> "can't be reached";
       case SSLException tls -> certificateProblem(tls).orElse(tls.getMessage() + "");
-      default -> e.getMessage() + "";
+      default -> FailureText.of(e);
     };
   }
 

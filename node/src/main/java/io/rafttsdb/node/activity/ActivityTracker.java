@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.Arena;
@@ -91,12 +92,14 @@ public final class ActivityTracker implements AutoCloseable {
     try {
       report(read(file));
     } catch (IOException e) {
-      log.warn("failed to read what was running before this start from {}: {}", file, e + "");
+      log.warn(
+          "failed to read what was running before this start from {}: {}", file, FailureText.of(e));
     }
     try {
       return new ActivityTracker(clock, map(file));
     } catch (IOException | UnsupportedOperationException e) {
-      log.warn("failed to create {}, so running requests are not recorded: {}", file, e + "");
+      log.warn(
+          "failed to create {}, so running requests are not recorded: {}", file, FailureText.of(e));
       delete(file);
       return disabled();
     }
@@ -223,7 +226,7 @@ public final class ActivityTracker implements AutoCloseable {
     try {
       Files.deleteIfExists(file);
     } catch (IOException e) {
-      log.warn("failed to delete {}: {}", file, e + "");
+      log.warn("failed to delete {}: {}", file, FailureText.of(e));
     }
   }
 }

@@ -30,6 +30,11 @@ public final class Deadline {
     return elapsedNanos() >= timeoutNanos;
   }
 
+  /** As a System.nanoTime, which the path of a write passes on instead of an object. */
+  public long endNanos() {
+    return beginNanos + timeoutNanos;
+  }
+
   /** Zero once the deadline has passed. */
   public Duration left() {
     return Duration.ofNanos(Math.max(0, timeoutNanos - elapsedNanos()));

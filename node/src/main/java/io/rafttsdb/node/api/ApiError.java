@@ -9,6 +9,7 @@ import io.rafttsdb.promql.value.QueryException.InvalidQuery;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
@@ -84,7 +85,7 @@ public final class ApiError extends Exception {
           new ApiError(
               Type.TIMEOUT, "query " + message + ": ask for fewer series or a shorter time");
       case ReadCanceled _, RequestCanceled _ -> new ApiError(Type.CANCELED, message);
-      default -> new ApiError(Type.INTERNAL, e.toString());
+      default -> new ApiError(Type.INTERNAL, FailureText.of(e));
     };
   }
 

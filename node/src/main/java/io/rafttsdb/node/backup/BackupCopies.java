@@ -10,6 +10,7 @@ import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.BackupTurn.EarlierCopy;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
@@ -116,7 +117,7 @@ public final class BackupCopies {
           ? new Copy(path, Backups.timeOf(String.valueOf(path.getFileName())), description)
           : null;
     } catch (IOException | DateTimeException e) {
-      log.debug("skipping {}: {}", path, e.toString());
+      log.debug("skipping {}: {}", path, FailureText.of(e));
       return null;
     }
   }
@@ -202,7 +203,7 @@ public final class BackupCopies {
       try {
         turn.beat(clock.instant());
       } catch (IOException e) {
-        log.debug("updating the backup heartbeat in {} failed: {}", directory, e.toString());
+        log.debug("updating the backup heartbeat in {} failed: {}", directory, FailureText.of(e));
       }
       return silenceMax.dividedBy(BEATS);
     }

@@ -23,6 +23,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -170,7 +171,8 @@ public final class BackupEndpoints {
     } catch (NoSuchFileException e) {
       throw new ApiError(ApiError.Type.EXECUTION, "this node has no " + e.getMessage());
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "reading the backups failed: " + e);
+      throw new ApiError(
+          ApiError.Type.INTERNAL, "reading the backups failed: " + FailureText.of(e));
     }
   }
 
@@ -189,7 +191,8 @@ public final class BackupEndpoints {
       JsonObject data = new JsonObject().with("name", backup.name());
       return success(backup.hasDenseBlocks() ? data.with("dense", true) : data);
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "the backup could not be written: " + e);
+      throw new ApiError(
+          ApiError.Type.INTERNAL, "the backup could not be written: " + FailureText.of(e));
     }
   }
 
@@ -263,7 +266,8 @@ public final class BackupEndpoints {
     try {
       uploads.delete(upload);
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "deleting the uploaded files failed: " + e);
+      throw new ApiError(
+          ApiError.Type.INTERNAL, "deleting the uploaded files failed: " + FailureText.of(e));
     }
   }
 
@@ -278,7 +282,8 @@ public final class BackupEndpoints {
       // Tells the sender that this node will not drop a block's labels, or mix up two uploads.
       return success(data.with("takesLabels", true).with("takesContent", true));
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "reading the uploaded files failed: " + e);
+      throw new ApiError(
+          ApiError.Type.INTERNAL, "reading the uploaded files failed: " + FailureText.of(e));
     }
   }
 
@@ -291,7 +296,8 @@ public final class BackupEndpoints {
       long size = uploads.take(upload, parameters.text("file"), offset, request.body());
       return success(new JsonObject().with("size", size));
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "writing to this node's disk failed: " + e);
+      throw new ApiError(
+          ApiError.Type.INTERNAL, "writing to this node's disk failed: " + FailureText.of(e));
     }
   }
 
@@ -338,7 +344,7 @@ public final class BackupEndpoints {
               .with("here", isHere)
               .with("blocks", backup.blocks().stream().map(BackupBlock::ulid).toList()));
     } catch (IOException e) {
-      throw ApiError.badParameter("dir", "it can't be read on this node: " + e);
+      throw ApiError.badParameter("dir", "it can't be read on this node: " + FailureText.of(e));
     }
   }
 

@@ -13,6 +13,7 @@ import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -157,7 +158,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
 
   private void failed(Exception failure) {
     failures.incrementAndGet();
-    String text = failure instanceof BackupFailure ? failure.getMessage() + "" : failure.toString();
+    String text = FailureText.of(failure);
     if (!text.equals(lastFailure)) { // a missing volume fails on every check
       log.warn("scheduled backup to {} failed and will be retried: {}", policy.directory(), text);
       lastFailure = text;

@@ -10,6 +10,7 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.ShardTable.ShardHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardLog;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -132,6 +133,8 @@ public final class CommandEndpoints {
             .orElseThrow(() -> new IllegalArgumentException(from + " is not a member"));
     Stagings.Staging staging =
         () -> {
+          ShardLog.adoptThread(replica.shard());
+
           // A replica fetches a block of its manifest without being asked.
           while (replica.files().isDownloading(block.ulid())) {
             Pause.of(DOWNLOAD_POLL);

@@ -13,6 +13,7 @@ import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -239,7 +240,8 @@ final class Imports {
       }
       return blocks;
     } catch (IOException e) {
-      throw new BackupFailure(Kind.REFUSED, directory + " can't be read on this node: " + e);
+      throw new BackupFailure(
+          Kind.REFUSED, directory + " can't be read on this node: " + FailureText.of(e));
     }
   }
 
@@ -303,7 +305,7 @@ final class Imports {
       log.warn(
           "failed to delete an upload on {}; a restart removes it: {}",
           holder.node().name(),
-          e.toString());
+          FailureText.of(e));
     }
   }
 

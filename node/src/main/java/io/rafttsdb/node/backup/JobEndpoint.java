@@ -11,6 +11,7 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.time.Duration;
@@ -130,7 +131,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
         reply = reply(failure);
       } else {
         log.warn("job {} failed for shards {}", order.job, order.shards, e.getCause());
-        reply = HttpReply.unavailable(String.valueOf(e.getCause()));
+        reply = HttpReply.unavailable(FailureText.of(e.getCause()));
       }
     }
     synchronized (this) {

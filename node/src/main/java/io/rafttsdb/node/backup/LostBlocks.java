@@ -19,6 +19,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
@@ -119,7 +120,8 @@ public final class LostBlocks {
     } catch (BackupFailure e) {
       throw e.toApiError();
     } catch (IOException e) {
-      throw new ApiError(ApiError.Type.INTERNAL, "looking for lost blocks failed: " + e);
+      throw new ApiError(
+          ApiError.Type.INTERNAL, "looking for lost blocks failed: " + FailureText.of(e));
     }
   }
 
@@ -308,14 +310,10 @@ public final class LostBlocks {
                 : missingOn(peers, member, shard, searched);
         reports.add(new Report(member, missing, null));
       } catch (IOException | ReplicaFailure.Unavailable e) {
-        reports.add(new Report(member, List.of(), reason(e)));
+        reports.add(new Report(member, List.of(), FailureText.of(e)));
       }
     }
     return reports;
-  }
-
-  private static String reason(Exception e) {
-    return Objects.requireNonNullElse(e.getMessage(), e.toString());
   }
 
   private static List<String> missingOn(
@@ -369,7 +367,7 @@ public final class LostBlocks {
       List<String> missing = missingHere(shard, ulid == null ? null : Ulid.parse(ulid));
       return HttpReply.json(new JsonObject().with("missing", missing));
     } catch (IOException | ReplicaFailure.Unavailable e) {
-      return HttpReply.text(503, reason(e));
+      return HttpReply.text(503, FailureText.of(e));
     }
   }
 

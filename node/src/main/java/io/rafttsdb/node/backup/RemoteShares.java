@@ -5,6 +5,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.ShardBackup;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -123,7 +124,13 @@ final class RemoteShares implements BackupSource, AutoCloseable {
       } catch (BackupFailure | IOException e) {
         if (tries == TRIES) {
           throw new IOException(
-              "failed to read " + path + " from " + share.holder.node().name() + ": " + e, e);
+              "failed to read "
+                  + path
+                  + " from "
+                  + share.holder.node().name()
+                  + ": "
+                  + FailureText.of(e),
+              e);
         }
       }
       Pause.of(PAUSE);
@@ -150,7 +157,7 @@ final class RemoteShares implements BackupSource, AutoCloseable {
         log.warn(
             "failed to reach the temporary backup on {}: {}",
             share.holder.node().name(),
-            e.toString());
+            FailureText.of(e));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return;

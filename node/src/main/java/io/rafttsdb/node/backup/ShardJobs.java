@@ -9,6 +9,7 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -183,7 +184,7 @@ public final class ShardJobs {
     try {
       return List.of(work.run(holder));
     } catch (IOException e) {
-      failed.put(holder.node(), holder.node().name() + ": " + PeerTransport.reason(e));
+      failed.put(holder.node(), holder.node().name() + ": " + FailureText.of(e));
     } catch (BackupFailure e) {
       if (e.kind() == Kind.REFUSED) {
         throw e;

@@ -15,6 +15,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -151,7 +152,7 @@ final class ReplySender {
         throw e;
       }
       LOG.error("generating an HTTP response failed", e);
-      send(HttpReply.text(500, e.toString()), keepAlive, sent);
+      send(HttpReply.text(500, "internal error: " + FailureText.of(e)), keepAlive, sent);
       return;
     }
     body.finish(sent);

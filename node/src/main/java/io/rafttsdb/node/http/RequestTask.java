@@ -11,6 +11,7 @@ import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
 import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -257,7 +258,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       return;
     } catch (IOException e) {
       // Log the route, never the URI, which may contain a secret.
-      LOG.debug("sending the response to {} {} failed: {}", method, pattern, e.toString());
+      LOG.debug("sending the response to {} {} failed: {}", method, pattern, FailureText.of(e));
     } catch (RuntimeException | Error e) {
       LOG.error("sending the response to {} {} failed", method, pattern, e);
     } finally {
@@ -310,7 +311,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         channel.eventLoop().execute(() -> connection.answered(keepAlive));
       }
     } catch (RejectedExecutionException e) {
-      LOG.debug("connection closed during server shutdown: {}", e.toString());
+      LOG.debug("connection closed during server shutdown: {}", FailureText.of(e));
     }
   }
 
@@ -388,7 +389,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
 
   private static HttpReply failed(HttpRequest request, Throwable failure) {
     LOG.error("{} {} failed", request.method(), request.path(), failure);
-    return HttpReply.text(500, failure.toString());
+    return HttpReply.text(500, "internal error: " + FailureText.of(failure));
   }
 
   /** Whether this is a CORS preflight, which is answered for any API path. */

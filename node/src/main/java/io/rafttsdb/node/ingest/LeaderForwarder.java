@@ -15,6 +15,7 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.Snappy;
 import java.io.IOException;
@@ -263,7 +264,7 @@ final class LeaderForwarder {
               "the leader "
                   + search.addressOf(member)
                   + " did not answer; the samples may have been stored, and retrying is safe: "
-                  + PeerTransport.reason(failure)));
+                  + FailureText.of(failure)));
     }
 
     private WriteReply named(WriteReply reply) {

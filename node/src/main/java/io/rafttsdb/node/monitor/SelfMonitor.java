@@ -6,6 +6,7 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.storage.api.FailureText;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -112,7 +113,7 @@ public final class SelfMonitor implements AutoCloseable {
     } catch (InterruptedException e) {
       throw e;
     } catch (Exception e) {
-      failure = e.toString();
+      failure = FailureText.of(e);
     }
     count("raft_tsdb_self_monitoring_rounds_total", "Rounds of self-monitoring.");
     if (failure.isEmpty()) {

@@ -19,7 +19,6 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -138,18 +137,6 @@ public final class PeerTransport implements AutoCloseable {
   public static boolean isUndelivered(IOException failure) {
     return failure instanceof ConnectException
         || (failure instanceof WrongNode wrong && wrong.isRefusal);
-  }
-
-  /** Why a request failed, for users. A wrapping exception has a class name in its message. */
-  public static String reason(IOException failure) {
-    Throwable cause = failure;
-    while (cause.getCause() != null
-        && String.valueOf(cause.getMessage()).contains(cause.getCause().getClass().getName())) {
-      cause = cause.getCause();
-    }
-    return Objects.requireNonNullElse(
-        cause.getMessage(),
-        failure instanceof ConnectException ? "it can't be reached" : "the connection failed");
   }
 
   private PeerConnections nearestConnections() {

@@ -32,7 +32,8 @@ public record Demand(
 
   public Demand {
     if (stalenessMax != null && stalenessMax.isNegative()) {
-      throw new IllegalArgumentException("invalid maximum staleness: " + stalenessMax);
+      throw new IllegalArgumentException(
+          "invalid maximum staleness: " + stalenessMax.toMillis() + " ms");
     }
   }
 }

@@ -8,6 +8,7 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerStream;
 import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.model.BudgetScope;
 import java.io.ByteArrayOutputStream;
@@ -82,10 +83,7 @@ final class ShardReadClient implements MetricSource {
       case ConnectException _ -> new ReplicaMiss(ReplicaMiss.Kind.FAILED, "connecting failed");
       case PeerTransport.WrongNode _, IllegalArgumentException _ ->
           new ReplicaMiss(ReplicaMiss.Kind.FAILED, failure.getMessage());
-      default ->
-          new ReplicaMiss(
-              ReplicaMiss.Kind.TEMPORARY,
-              Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+      default -> new ReplicaMiss(ReplicaMiss.Kind.TEMPORARY, FailureText.of(failure));
     };
   }
 

@@ -11,6 +11,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
@@ -200,7 +201,7 @@ public final class ShardReadServer {
         frames.heartbeat();
       }
     } catch (IOException e) {
-      log.debug("sending a heartbeat failed: {}", e.toString());
+      log.debug("sending a heartbeat failed: {}", FailureText.of(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.security;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.rafttsdb.storage.api.FailureText;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -95,7 +96,8 @@ final class Pem {
                         + " pkey -in OLD -out NEW");
           });
     } catch (IllegalArgumentException | IndexOutOfBoundsException | GeneralSecurityException e) {
-      throw new IOException(file + " has a private key that can't be read: " + e, e);
+      throw new IOException(
+          file + " has a private key that can't be read: " + FailureText.of(e), e);
     }
   }
 

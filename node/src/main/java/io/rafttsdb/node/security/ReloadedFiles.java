@@ -1,5 +1,6 @@
 package io.rafttsdb.node.security;
 
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,11 +66,11 @@ final class ReloadedFiles<T> implements Supplier<T> {
       }
       problem = "";
     } catch (IOException | RuntimeException e) {
-      if (!problem.equals(e.toString())) {
+      if (!problem.equals(FailureText.of(e))) {
         NodeSecurity.log.error(
-            "reloading {} failed; keeping the previous version: {}", files, e.toString());
+            "reloading {} failed; keeping the previous version: {}", files, FailureText.of(e));
       }
-      problem = e.toString();
+      problem = FailureText.of(e);
     }
   }
 

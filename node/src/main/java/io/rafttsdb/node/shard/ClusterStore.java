@@ -3,6 +3,7 @@ package io.rafttsdb.node.shard;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
@@ -251,7 +252,7 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
     }
     int shard = ShardTable.shardOf(request);
     ShardReplica replica = shards.replica(shard).orElse(null);
-    if (replica == null || !LeaderWait.leads(replica, System.nanoTime() + LIMIT.toNanos())) {
+    if (replica == null || !LeaderWait.leads(replica, Deadline.after(LIMIT))) {
       return ShardLeaders.misdirected(shards, shard);
     }
     Answer answer = take(replica, transaction);

@@ -5,6 +5,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -53,7 +54,7 @@ public record HolderRelay(ShardTable table, PeerTransport peers) {
         }
         failures.add(holder.name() + ": status " + answer.statusCode());
       } catch (IOException e) {
-        failures.add(holder.name() + ": " + PeerTransport.reason(e));
+        failures.add(holder.name() + ": " + FailureText.of(e));
       }
     }
     return HttpReply.unavailable(

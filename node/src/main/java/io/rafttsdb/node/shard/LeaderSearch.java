@@ -5,6 +5,7 @@ import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -72,7 +73,7 @@ public final class LeaderSearch {
       what = " can't be reached: ";
       spent.add(asked.id());
     }
-    failure = asked.name() + what + PeerTransport.reason(cause);
+    failure = asked.name() + what + FailureText.of(cause);
     passOver(asked, null);
   }
 

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.shard;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
@@ -62,7 +63,8 @@ public final class LeaderWait {
   }
 
   /** Whether a replica leads, after a wait if it is handing over or taking over. */
-  static boolean leads(ShardReplica replica, long deadlineNanos) throws InterruptedException {
+  static boolean leads(ShardReplica replica, Deadline deadline) throws InterruptedException {
+    long deadlineNanos = deadline.endNanos();
     pauseWhile(replica.membership()::isTransferring, SUCCESSOR_WAIT, deadlineNanos);
     awaitReady(replica, deadlineNanos);
     return replica.isLeader();

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.shard;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
@@ -10,6 +11,7 @@ import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -48,7 +50,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
    */
   public <E extends Exception> HttpReply call(LeaderRequest request, Local<E> local)
       throws E, StoreUnavailable, InterruptedException {
-    long deadlineNanos = System.nanoTime() + request.limit().toNanos();
+    Deadline deadline = Deadline.after(request.limit());
     long waitLeftNanos = request.electionWait().toNanos();
     while (true) {
       ShardMap shards = table.current();
@@ -59,19 +61,19 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
       ShardReplica replica = shards.replica(request.shard()).orElse(null);
       try {
         HttpReply reply =
-            replica != null && LeaderWait.leads(replica, deadlineNanos)
+            replica != null && LeaderWait.leads(replica, deadline)
                 ? local.run(replica)
-                : send(shards, request, deadlineNanos);
+                : send(shards, request, deadline);
         if (reply != null) {
           return reply;
         }
-        if (isOver(deadlineNanos)) {
+        if (isOver(deadline)) {
           throw new StoreUnavailable("the leader changed, and no time was left to ask the next");
         }
       } catch (NotFound e) {
         // A leader that dies at work has not used up the wait for its successor.
         waitLeftNanos -= RETRY_PAUSE.toNanos() + (e.wasSent ? 0 : System.nanoTime() - beginNanos);
-        if (waitLeftNanos < 0 || isOver(deadlineNanos)) {
+        if (waitLeftNanos < 0 || isOver(deadline)) {
           throw new StoreUnavailable(String.valueOf(e.getMessage()));
         }
       }
@@ -79,8 +81,8 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
     }
   }
 
-  private static boolean isOver(long deadlineNanos) {
-    return deadlineNanos - System.nanoTime() <= RETRY_PAUSE.toNanos();
+  private static boolean isOver(Deadline deadline) {
+    return deadline.left().compareTo(RETRY_PAUSE) <= 0;
   }
 
   /** A search has ended without an answer, and another may be started. */
@@ -96,7 +98,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   }
 
   /** One search. Null if a new leader is known, and may be asked. */
-  private @Nullable HttpReply send(ShardMap shards, LeaderRequest request, long deadlineNanos)
+  private @Nullable HttpReply send(ShardMap shards, LeaderRequest request, Deadline deadline)
       throws NotFound, StoreUnavailable, InterruptedException {
     if (request.goesBack()) {
       return misdirected(shards, request.shard());
@@ -108,7 +110,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
     boolean wasSent = false;
     for (Member asked = search.next(); asked != null; asked = search.next()) {
       try {
-        PeerReply reply = ask(search, asked, request, deadlineNanos);
+        PeerReply reply = ask(search, asked, request, deadline);
         if (!search.continuesAfter(asked, reply)) {
           return reply.relayed(List.of("Retry-After"));
         }
@@ -118,7 +120,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
         }
         search.failed(asked, e);
         wasSent |= !PeerTransport.isUndelivered(e);
-        if (wasSent && (request.repeat() == Repeat.NEVER || isOver(deadlineNanos))) {
+        if (wasSent && (request.repeat() == Repeat.NEVER || isOver(deadline))) {
           throw unanswered(request, asked, e);
         }
         if (request.shard() == Placement.HOME_SHARD || !shards.hasStoredPlacement()) {
@@ -133,7 +135,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
   }
 
   private PeerReply ask(
-      LeaderSearch search, Member member, LeaderRequest request, long deadlineNanos)
+      LeaderSearch search, Member member, LeaderRequest request, Deadline deadline)
       throws IOException, InterruptedException {
     PeerAddress address = search.addressOf(member);
     PeerRequest.Watch watch =
@@ -141,7 +143,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
           case SAFE -> search.whileLeading(member);
           case NEVER -> new FormerLeaderWatch(search.whileLeading(member), peers, address);
         };
-    Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+    Duration left = deadline.left();
     return peers.call(request.to(address, left, watch));
   }
 
@@ -153,7 +155,7 @@ public record ShardLeaders(ShardTable table, PeerTransport peers) {
             + ", "
             + leader.name()
             + ", did not answer, and may have carried out the request: "
-            + PeerTransport.reason(failure),
+            + FailureText.of(failure),
         StoreUnavailable.Kind.UNANSWERED);
   }
 

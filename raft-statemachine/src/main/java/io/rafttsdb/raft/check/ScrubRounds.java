@@ -2,6 +2,7 @@ package io.rafttsdb.raft.check;
 
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.ScrubReport;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ public final class ScrubRounds {
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException e) {
-      LOG.warn("the scrub starts over, because its place can't be read: {}", e.toString());
+      LOG.warn("the scrub starts over, because its place can't be read: {}", FailureText.of(e));
       return Optional.empty();
     }
   }
@@ -96,7 +97,7 @@ public final class ScrubRounds {
       if (Thread.interrupted()) {
         throw new InterruptedException("interrupted while recording the place of the scrub");
       }
-      LOG.warn("recording the place of the scrub failed; check the disk: {}", e.toString());
+      LOG.warn("recording the place of the scrub failed; check the disk: {}", FailureText.of(e));
     }
   }
 

@@ -1,9 +1,11 @@
 package io.rafttsdb.raft.duty;
 
+import io.rafttsdb.command.CommandText;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
@@ -242,13 +244,13 @@ public final class LeaderDuties {
       return result instanceof CommandResult.Done;
     } catch (ExecutionException e) {
       LOG.warn(
-          "background maintenance {} failed, and is retried if still needed: {}",
-          command,
-          String.valueOf(e.getCause()));
+          "failed to {}; retrying if it is still needed: {}",
+          CommandText.goal(command),
+          FailureText.of(e.getCause()));
     } catch (TimeoutException e) {
       LOG.warn(
-          "background maintenance {} timed out after {} s, and is retried if still needed",
-          command,
+          "failed to {} within {} s; retrying if it is still needed",
+          CommandText.goal(command),
           ANSWER_LIMIT.toSeconds());
     }
     return false;

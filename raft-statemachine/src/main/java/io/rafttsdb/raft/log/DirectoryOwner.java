@@ -1,5 +1,6 @@
 package io.rafttsdb.raft.log;
 
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.FileVisitResult;
@@ -58,7 +59,7 @@ public record DirectoryOwner(int user, int group) {
           "restoring the owner of the files that root created in {} failed: {}; fix it"
               + " with chown -R",
           directory,
-          e.toString());
+          FailureText.of(e));
     }
   }
 

@@ -1,10 +1,10 @@
 package io.rafttsdb.raft.offline;
 
 import io.rafttsdb.command.CommandCodec;
+import io.rafttsdb.command.CommandText;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.CommandApplier;
-import io.rafttsdb.raft.CommandText;
 import io.rafttsdb.raft.ConfiguredSettings;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.PreparedShard;

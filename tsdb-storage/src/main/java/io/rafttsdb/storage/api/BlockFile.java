@@ -19,4 +19,9 @@ public record BlockFile(String name, long sizeBytes) {
   public boolean isCounted() {
     return !name.equals("meta.json");
   }
+
+  @Override
+  public String toString() {
+    return name + " (" + sizeBytes + " bytes)";
+  }
 }

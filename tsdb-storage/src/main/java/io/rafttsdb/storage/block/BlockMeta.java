@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.fasterxml.jackson.core.util.Separators;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayOutputStream;
@@ -233,7 +234,7 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
     } catch (JsonProcessingException e) {
       throw new CorruptFile(file, e.getLocation().getByteOffset(), "JSON", e.getOriginalMessage());
     } catch (IllegalArgumentException | ArithmeticException e) {
-      throw new CorruptFile(file, 0, "valid block metadata", e.toString());
+      throw new CorruptFile(file, 0, "valid block metadata", FailureText.of(e));
     }
   }
 

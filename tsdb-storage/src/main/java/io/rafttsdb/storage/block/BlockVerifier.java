@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.file.CorruptFile;
@@ -173,7 +174,7 @@ public final class BlockVerifier {
         lastMs = nextMs;
       }
     } catch (CorruptChunk e) {
-      throw corrupt("samples", e.toString());
+      throw corrupt("samples", FailureText.of(e));
     }
     if (count == 0 || lastMs != chunk.maxMs()) {
       throw corrupt("a last sample at " + chunk.maxMs(), count + " samples up to " + lastMs);

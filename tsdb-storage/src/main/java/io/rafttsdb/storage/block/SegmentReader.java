@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.block;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.DenseChunk;
@@ -112,7 +113,7 @@ final class SegmentReader {
     try {
       found = stored.code == Encoding.DENSE.code() ? dense(stored, meta) : plain(stored, meta);
     } catch (CorruptChunk | IllegalArgumentException | BufferUnderflowException e) {
-      throw stored.corrupt("a chunk", e.toString());
+      throw stored.corrupt("a chunk", FailureText.of(e));
     }
     if (!found.chunk.encoding().isAllowedIn(encoding)) {
       throw stored.corrupt("a chunk of a " + encoding + " block", "encoding " + stored.code);
@@ -150,12 +151,18 @@ final class SegmentReader {
     long offset = reference & 0xffffffffL;
     if (number >= files.size()) {
       throw new CorruptFile(
-          directory, 0, "segment " + (number + 1) + " for " + meta, files.size() + " segments");
+          directory,
+          0,
+          "segment " + (number + 1) + " for the chunk from " + meta.minMs(),
+          files.size() + " segments");
     }
     ReadableFile file = files.get((int) number);
     if (offset < HEADER_BYTES || offset >= file.sizeBytes()) {
       throw new CorruptFile(
-          file.path(), offset, "a chunk for " + meta, "a file of " + file.sizeBytes() + " bytes");
+          file.path(),
+          offset,
+          "the chunk from " + meta.minMs(),
+          "a file of " + file.sizeBytes() + " bytes");
     }
     byte[] bytes = file.read(offset, (int) Math.min(aheadBytes, file.sizeBytes() - offset));
     FileBytes in = new FileBytes(file.path(), offset, bytes, 0, bytes.length);

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.index;
 
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.ReadableFile;
@@ -135,7 +136,7 @@ public final class SeriesCursor {
     try {
       return Labels.fromCanonical(canonical);
     } catch (IllegalArgumentException e) {
-      throw new CorruptFile(file.path(), fileOffset(), "a label set", e.toString());
+      throw new CorruptFile(file.path(), fileOffset(), "a label set", FailureText.of(e));
     }
   }
 

@@ -4,6 +4,7 @@ import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BackgroundWork.Kind;
 import io.rafttsdb.storage.api.BackgroundWork.Permit;
 import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.TombstoneFile;
@@ -462,12 +463,12 @@ public final class BlockKeeper {
       long _ = TombstoneFile.check(block.directory().resolve(Block.TOMBSTONES), pace);
       found = BlockFiles.checksum(block.directory(), pace);
     } catch (NoSuchFileException e) {
-      setAside(block, "incomplete", e.toString(), counts.quarantined);
+      setAside(block, "incomplete", FailureText.of(e), counts.quarantined);
       return false;
     } catch (ClosedByInterruptException | FileSystemException e) {
       throw e; // the latter means that a file was not opened, perhaps for lack of descriptors
     } catch (IOException e) {
-      setAside(block, "corrupt", e.toString(), counts.quarantined);
+      setAside(block, "corrupt", FailureText.of(e), counts.quarantined);
       return false;
     }
     if (found.equals(certified.checksum())) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.Disk;
@@ -142,7 +143,7 @@ public final class BlockPuller {
         LOG.info("pulled block {} from {}", ulid, peer.name());
         return;
       } catch (IOException e) {
-        LOG.warn("failed to download block {} from {}: {}", ulid, peer.name(), e.toString());
+        LOG.warn("failed to download block {} from {}: {}", ulid, peer.name(), FailureText.of(e));
         e.addSuppressed(failure);
         failure = e;
       }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.snapshot;
 
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.head.HeadSnapshot;
@@ -168,7 +169,7 @@ public final class SnapshotPull {
       try {
         blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       } catch (IOException e) {
-        LOG.warn("could not prefetch block {}: {}", block.ulid(), e.toString());
+        LOG.warn("could not prefetch block {}: {}", block.ulid(), FailureText.of(e));
       }
     }
   }

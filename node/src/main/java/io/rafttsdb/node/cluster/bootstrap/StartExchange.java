@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster.bootstrap;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.RollbackDetector;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
@@ -117,9 +118,9 @@ public final class StartExchange implements AutoCloseable {
     }
     List<StartsFile.Voter> others = others(self);
     int needed = (others.size() + 1) / 2;
-    long begunNanos = System.nanoTime();
+    Deadline deadline = Deadline.after(SILENCE_MAX);
     while (detector.refusal().isEmpty() && send(self, others) < needed) {
-      if (System.nanoTime() - begunNanos > SILENCE_MAX.toNanos()) {
+      if (deadline.isOver()) {
         log.warn(
             "starting without checking whether this disk was rolled back to an older"
                 + " copy: fewer than {} other members answered",

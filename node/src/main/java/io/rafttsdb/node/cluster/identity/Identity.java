@@ -85,7 +85,10 @@ public sealed interface Identity {
     public Joined {
       members = List.copyOf(members);
       if (find(members, name).isEmpty()) {
-        throw new IllegalArgumentException(name + " is not among the members " + members);
+        throw new IllegalArgumentException(
+            name
+                + " is not among the members "
+                + members.stream().map(each -> each.address().name()).toList());
       }
     }
 

@@ -3,6 +3,7 @@ package io.rafttsdb.node.cluster.identity;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.raft.FatalHandler;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -150,7 +151,7 @@ public final class RollbackDetector {
       next.write(directory);
       record = next;
     } catch (IOException e) {
-      log.warn("writing the start history in {} failed: {}", directory, e.toString());
+      log.warn("writing the start history in {} failed: {}", directory, FailureText.of(e));
     }
   }
 }

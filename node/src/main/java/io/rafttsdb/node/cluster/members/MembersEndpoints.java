@@ -16,7 +16,6 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
-import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
@@ -27,6 +26,7 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -158,7 +158,7 @@ public final class MembersEndpoints implements AutoCloseable {
     try {
       return HttpReply.of(200, HttpReply.JSON, peers.status(node));
     } catch (IOException e) {
-      return HttpReply.unavailable(name + " does not answer: " + PeerTransport.reason(e));
+      return HttpReply.unavailable(name + " does not answer: " + FailureText.of(e));
     }
   }
 

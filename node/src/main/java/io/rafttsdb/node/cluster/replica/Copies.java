@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster.replica;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.ShardLeaders;
@@ -7,6 +8,7 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaCopy;
+import io.rafttsdb.raft.ShardLog;
 import io.rafttsdb.raft.ShardSetup;
 import java.io.IOException;
 import java.time.Duration;
@@ -80,8 +82,8 @@ final class Copies {
   private boolean copy(ShardSetup target) throws IOException, InterruptedException {
     int shard = target.config().shard();
     ShardLeaders leaders = new ShardLeaders(table, setups.transport());
-    long begunNanos = System.nanoTime();
-    while (System.nanoTime() - begunNanos < SNAPSHOT_WAIT_MAX.toNanos()) {
+    Deadline deadline = Deadline.after(SNAPSHOT_WAIT_MAX);
+    while (!deadline.isOver()) {
       CopyEndpoint.Answer answer = CopyEndpoint.ask(leaders, shard, setups.self());
       isMember.put(shard, answer.offer().isMember());
       if (answer.offer().isMember()) {
@@ -113,6 +115,7 @@ final class Copies {
     peers.removeAll(List.of(leader, setups.self()));
     peers.add(leader); // last, since it is the busiest
     log.info("copying shard {} from {}", shard, leader.name());
+    ShardLog.adoptThread(shard);
     ReplicaCopy.pull(target, leader, answer.offer().index(), peers, this::bytesPerSecond);
   }
 

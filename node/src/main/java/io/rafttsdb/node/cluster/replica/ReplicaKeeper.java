@@ -11,6 +11,7 @@ import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.ShardSetup;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Seal;
 import java.io.IOException;
@@ -133,7 +134,7 @@ public final class ReplicaKeeper implements AutoCloseable {
     try {
       work.run();
     } catch (IOException e) {
-      log.warn("updating the shard directories failed; check the disk: {}", e.toString());
+      log.warn("updating the shard directories failed; check the disk: {}", FailureText.of(e));
     }
   }
 

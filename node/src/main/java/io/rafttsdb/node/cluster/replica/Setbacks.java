@@ -1,5 +1,7 @@
 package io.rafttsdb.node.cluster.replica;
 
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.storage.api.FailureText;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,18 +14,18 @@ final class Setbacks {
 
   private final Map<Integer, Setback> byShard = new HashMap<>();
 
-  private record Setback(String problem, long retryNanos) {}
+  private record Setback(String problem, Deadline pause) {}
 
   void note(int shard, String problem, Duration pause) {
     if (!problem.equals(problem(shard))) {
       log.warn("shard {}: {}", shard, problem);
     }
-    byShard.put(shard, new Setback(problem, System.nanoTime() + pause.toNanos()));
+    byShard.put(shard, new Setback(problem, Deadline.after(pause)));
   }
 
   void failed(int shard, String what, Throwable cause, Duration pause) {
     log.debug("shard {}: {} failed", shard, what, cause);
-    note(shard, what + " failed; retrying: " + cause, pause);
+    note(shard, what + " failed; retrying: " + FailureText.of(cause), pause);
   }
 
   void clear(int shard) {
@@ -32,7 +34,7 @@ final class Setbacks {
 
   boolean isDue(int shard) {
     Setback last = byShard.get(shard);
-    return last == null || System.nanoTime() - last.retryNanos >= 0;
+    return last == null || last.pause.isOver();
   }
 
   /** Empty if there is none. */

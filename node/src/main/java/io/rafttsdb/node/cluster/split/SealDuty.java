@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster.split;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
@@ -35,7 +36,7 @@ final class SealDuty {
   }
 
   private final ShardTable table;
-  private long retryNanos = System.nanoTime();
+  private Deadline pause = Deadline.after(Duration.ZERO);
 
   SealDuty(ShardTable table) {
     this.table = table;
@@ -67,7 +68,7 @@ final class SealDuty {
       if (replica.takesWrites()
           && !replica.storage().isReleased()
           && action(replica.shard(), seal, shards.placement()) != Action.NONE
-          && System.nanoTime() - retryNanos >= 0) {
+          && pause.isOver()) {
         act(replica, seal);
       }
     }
@@ -88,7 +89,7 @@ final class SealDuty {
         case RELEASE -> await(replica.release());
       }
     } catch (StoreUnavailable | ReplicaFailure | TimeoutException e) {
-      retryNanos = System.nanoTime() + RETRY_PAUSE.toNanos();
+      pause = Deadline.after(RETRY_PAUSE);
       log.info(
           "a step of the split of shard {} failed; retrying: {}",
           replica.shard(),
@@ -99,7 +100,7 @@ final class SealDuty {
   private void await(Future<CommandResult> proposed)
       throws ReplicaFailure, TimeoutException, InterruptedException {
     if (!(ReplicaFailure.await(proposed, LIMIT) instanceof CommandResult.Done)) {
-      retryNanos = System.nanoTime() + RETRY_PAUSE.toNanos();
+      pause = Deadline.after(RETRY_PAUSE);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.rules.notify.AlertmanagerClient.Answer;
 import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -195,7 +196,7 @@ public final class Alertmanager implements AutoCloseable {
       failed.log("rejected " + size + reason);
     } catch (IOException | RuntimeException e) { // no failure may end the thread
       errors.add(size);
-      failed.log("failed to receive " + size + " alerts; retrying: " + e);
+      failed.log("failed to receive " + size + " alerts; retrying: " + FailureText.of(e));
     }
     return false;
   }

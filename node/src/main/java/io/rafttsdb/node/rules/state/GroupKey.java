@@ -25,4 +25,9 @@ public record GroupKey(String namespace, String name) {
     String[] parts = key.substring(RuleStore.SLOTS.length()).split("/", -1);
     return new GroupKey(RuleStore.decoded(parts[0]), RuleStore.decoded(parts[1]));
   }
+
+  @Override
+  public String toString() {
+    return namespace + "/" + name;
+  }
 }

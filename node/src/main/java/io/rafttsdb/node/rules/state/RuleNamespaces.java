@@ -7,6 +7,7 @@ import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.file.RuleReader;
 import io.rafttsdb.node.yaml.YamlTree;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
@@ -90,7 +91,8 @@ public final class RuleNamespaces {
         namespaces.put(namespace.getValue(), RuleReader.stored(each.getValueNode()));
       }
     } catch (YAMLException e) {
-      throw new IllegalArgumentException("expected groups by namespace, in YAML: " + e, e);
+      throw new IllegalArgumentException(
+          "expected groups by namespace, in YAML: " + FailureText.of(e), e);
     }
     return namespaces;
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head.chunkfile;
 
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.Encoding;
@@ -162,7 +163,7 @@ final class HeadChunkFormat {
       try {
         return new OfChunk(seriesRef, new Chunk(Encoding.of(encoding), minMs, maxMs, data));
       } catch (CorruptChunk | IllegalArgumentException e) {
-        throw in.corrupt("a chunk in the record at " + start, e.toString());
+        throw in.corrupt("a chunk in the record at " + start, FailureText.of(e));
       }
     }
 

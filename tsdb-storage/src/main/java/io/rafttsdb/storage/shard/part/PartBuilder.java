@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.shard.part;
 
 import io.rafttsdb.storage.api.BlockEncoding;
+import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.WriterVersion;
@@ -182,7 +183,7 @@ public record PartBuilder(
     } catch (CorruptFile | ClosedByInterruptException | FileSystemException e) {
       throw e; // the last means that a file was not opened, perhaps for lack of descriptors
     } catch (IOException e) {
-      CorruptFile unreadable = new CorruptFile(directory, 0, "readable data", e.toString());
+      CorruptFile unreadable = new CorruptFile(directory, 0, "readable data", FailureText.of(e));
       unreadable.initCause(e);
       throw unreadable;
     }

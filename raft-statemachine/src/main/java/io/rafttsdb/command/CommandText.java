@@ -1,8 +1,7 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.command;
 
 import static java.util.stream.Collectors.joining;
 
-import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.RetentionFilter;
@@ -22,13 +21,19 @@ public final class CommandText {
 
   private CommandText() {}
 
-  static String of(LogCommand command, CommandResult result) {
+  /** What the command is to do, such as "drop block ...". */
+  public static String goal(LogCommand command) {
+    Action action = action(command);
+    return action.verb() + " " + action.object();
+  }
+
+  public static String of(LogCommand command, CommandResult result) {
     Action action = action(command);
     if (result instanceof CommandResult.Sealed) {
-      return "did not " + action.verb() + " " + action.object() + ": the shard is sealed or split";
+      return "did not " + goal(command) + ": the shard is sealed or split";
     }
     return result instanceof CommandResult.Refused(String reason)
-        ? "did not " + action.verb() + " " + action.object() + ": " + reason
+        ? "did not " + goal(command) + ": " + reason
         : action.pastTense() + " " + action.object();
   }
 

@@ -1,8 +1,7 @@
-package io.rafttsdb.raft;
+package io.rafttsdb.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import org.junit.jupiter.api.Test;
 
