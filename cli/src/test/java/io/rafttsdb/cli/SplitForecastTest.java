@@ -21,12 +21,15 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The forecast beside a real split, of a Head that is just below the level that closes it. */
 @Slow
@@ -73,17 +76,19 @@ final class SplitForecastTest {
     }
   }
 
-  /** A pod's series go to all children, and each of them stores its long labels. */
+  /** A pod's series go to all children, and each of them stores its labels and timestamps. */
   @ParameterizedTest
-  @ValueSource(strings = {"prometheus", "dense"})
-  void theBlocksOfShortLivedPodsGrowNoMoreThanPredicted(String encoding, @TempDir Path directory)
+  @CsvSource({"prometheus, 200, 1, 500", "dense, 200, 1, 500", "dense, 3, 3000, 1"})
+  void blocksGrowNoMoreThanPredicted(
+      String encoding, int pods, int scrapes, int nameLength, @TempDir Path directory)
       throws Exception {
     try (NodesInProcess nodes =
         new NodesInProcess(
             directory, 1, "admin-api = true, storage.block-encoding = " + encoding)) {
       nodes.startAll();
       await().atMost(LIMIT).until(() -> ask(nodes, "dry_run=true").statusCode() == 200);
-      Path file = Files.writeString(directory.resolve("pods.prom"), pods());
+      Path file =
+          Files.writeString(directory.resolve("pods.prom"), samples(pods, scrapes, nameLength));
       Run imported = Program.run("import", "" + file, "--url", "" + nodes.uri(0, ""));
       assertThat(imported.exitCode()).as("%s", imported).isZero();
       JsonObject forecast =
@@ -104,12 +109,16 @@ final class SplitForecastTest {
         .map(shard -> nodes.shards(0).replica(shard).orElseThrow().storage().manifest());
   }
 
-  private static String pods() {
-    long timeMs = System.currentTimeMillis() - Duration.ofDays(2).toMillis();
+  private static String samples(int pods, int scrapes, int nameLength) {
+    long startMs =
+        Instant.now().truncatedTo(ChronoUnit.DAYS).minus(Duration.ofDays(2)).toEpochMilli();
+    SplittableRandom jitter = new SplittableRandom(1);
     StringBuilder lines = new StringBuilder();
-    for (int metric = 0; metric < 20; metric++) {
-      for (int pod = 0; pod < 200; pod++) {
-        lines.append("m%d{id=\"%d%s\"} 1 %d\n".formatted(metric, pod, "x".repeat(500), timeMs));
+    for (int i = 0; i < scrapes * pods; i++) {
+      long timeMs = startMs + i / pods * 2000L + jitter.nextInt(2000);
+      for (int metric = 0; metric < 20; metric++) {
+        lines.append(
+            "m%d{pod=\"%d%s\"} 1 %d\n".formatted(metric, i % pods, "x".repeat(nameLength), timeMs));
       }
     }
     return lines.toString();

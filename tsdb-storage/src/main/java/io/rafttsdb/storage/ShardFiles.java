@@ -99,12 +99,12 @@ public final class ShardFiles {
     return blocks.missing();
   }
 
-  /** The sum of {@link Block#labelBytes} over the manifest's blocks that are here. */
-  public long labelBytes() {
+  /** The sum of {@link Block#repeatedBytes} over the manifest's blocks that are here. */
+  public long repeatedBytes() {
     long bytes = 0;
     for (ManifestPart part : directory.state.manifest().parts()) {
       try (var lease = directory.store.acquire(part.ulid()).orElse(null)) {
-        bytes += lease == null ? 0 : lease.block().labelBytes();
+        bytes += lease == null ? 0 : lease.block().repeatedBytes();
       }
     }
     return bytes;

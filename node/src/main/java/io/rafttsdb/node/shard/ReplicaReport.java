@@ -103,7 +103,7 @@ public record ReplicaReport(
    * @param inheritedBlocks blocks that still have series of other shards
    * @param missingBlocks blocks of the manifest that are not on this node's disk
    * @param ownBlockBytes like {@code blockBytes}, with only this shard's share of inherited blocks
-   * @param labelBytes the part of the blocks that each child of a split may store again; 0 from
+   * @param repeatedBytes the part of the blocks that each child of a split may store again; 0 from
    *     release 0.2.0
    */
   public record Size(
@@ -114,7 +114,7 @@ public record ReplicaReport(
       long inheritedBlocks,
       long missingBlocks,
       long ownBlockBytes,
-      long labelBytes) {
+      long repeatedBytes) {
 
     public static final Size NONE = new Size(0, 0, 0, 0, 0, 0);
 
@@ -158,7 +158,7 @@ public record ReplicaReport(
         .with("inheritedBlocks", size.inheritedBlocks)
         .with("missingBlocks", size.missingBlocks)
         .with("ownBlockBytes", size.ownBlockBytes)
-        .with("labelBytes", size.labelBytes)
+        .with("repeatedBytes", size.repeatedBytes)
         .with("condition", condition.toJson());
   }
 
@@ -184,7 +184,7 @@ public record ReplicaReport(
                     json.number("inheritedBlocks"),
                     json.number("missingBlocks"),
                     json.number("ownBlockBytes"),
-                    json.has("labelBytes") ? json.number("labelBytes") : 0))
+                    json.has("repeatedBytes") ? json.number("repeatedBytes") : 0))
             .withLog(json.has("log") ? Log.of(json.object("log")) : null);
     return json.has("condition")
         ? report.with(ReplicaCondition.of(json.object("condition")))

@@ -55,6 +55,9 @@ public final class Block implements BlockReader, Closeable {
   /** Suffix of a temporary file that will replace another. */
   static final String REPLACEMENT = ".tmp";
 
+  private static final List<String> TARGET_LABELS = List.of("instance", "pod", "host");
+  private static final int JITTERED_TIMESTAMP_BYTES = 2;
+
   private final Path directory;
   private final BlockMeta meta;
   private final TombstoneFile tombstones;
@@ -176,8 +179,16 @@ public final class Block implements BlockReader, Closeable {
   }
 
   /** The part of the size that every share of the block's series may need again. */
-  public long labelBytes() {
-    return index.labelBytes();
+  public long repeatedBytes() {
+    if (encoding() != BlockEncoding.DENSE) {
+      return index.labelBytes();
+    }
+    // The series of a target share their timestamps. Only reading all chunks would give their size.
+    double targets = TARGET_LABELS.stream().mapToInt(index::valueCount).max().orElse(0);
+    double timestamps =
+        meta.stats().samples() * Math.max(1, targets) / Math.max(1, meta.stats().series());
+    return Math.min(
+        sizeBytes(), index.labelBytes() + (long) (JITTERED_TIMESTAMP_BYTES * timestamps));
   }
 
   public TombstoneFile tombstones() {

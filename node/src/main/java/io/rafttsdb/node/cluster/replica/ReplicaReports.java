@@ -183,7 +183,7 @@ public final class ReplicaReports implements MetricSource {
         manifest.inheritedBlocks().size(),
         blocks.stream().filter(block -> !replica.hasBlock(block.ulid())).count(),
         manifest.share(facts -> facts.sizeBytes()),
-        replica.files().labelBytes());
+        replica.files().repeatedBytes());
   }
 
   /** Files may vanish meanwhile. Snapshots only link to what is counted elsewhere. */

@@ -19,7 +19,8 @@ import java.util.Locale;
  * @param bytesAfter the limit under which the splits should cost no sample
  */
 record RetentionForecast(long bytes, long bytesAfter, long limitBytes) {
-  // Apart from their labels, blocks grow by up to the number of children to these powers; see
+  // Apart from what each child repeats, blocks grow by up to the number of children to these
+  // powers; see
   // docs/scaling.md.
   private static final double XOR_GROWTH = 0.1;
   private static final double DENSE_GROWTH = 0.4;
@@ -43,9 +44,13 @@ record RetentionForecast(long bytes, long bytesAfter, long limitBytes) {
               .mapToLong(each -> each.size().ownBlockBytes())
               .max()
               .orElse(0);
-      long labels =
-          survey.replicas(row.shard()).mapToLong(each -> each.size().labelBytes()).max().orElse(0);
-      long grown = grown(own, Math.min(own, labels), goal.childrenOf(row), isDense);
+      long repeated =
+          survey
+              .replicas(row.shard())
+              .mapToLong(each -> each.size().repeatedBytes())
+              .max()
+              .orElse(0);
+      long grown = grown(own, Math.min(own, repeated), goal.childrenOf(row), isDense);
       bytes += own;
       bytesAfter += grown;
       forEachShareBytes =
@@ -59,9 +64,9 @@ record RetentionForecast(long bytes, long bytesAfter, long limitBytes) {
         settings == null ? Settings.UNLIMITED : settings.retentionBytes());
   }
 
-  private static long grown(long bytes, long labelBytes, int children, boolean isDense) {
+  private static long grown(long bytes, long repeatedBytes, int children, boolean isDense) {
     double growth = Math.pow(children, isDense ? DENSE_GROWTH : XOR_GROWTH);
-    return children * labelBytes + (long) (growth * (bytes - labelBytes));
+    return children * repeatedBytes + (long) (growth * (bytes - repeatedBytes));
   }
 
   /** Empty if no loss is expected. */
