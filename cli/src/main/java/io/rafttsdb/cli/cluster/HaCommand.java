@@ -2,13 +2,11 @@ package io.rafttsdb.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.cli.command.ArgumentTypes;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.TextTable;
-import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.ha.HaEndpoint;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -24,7 +22,6 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code raft-tsdb ha}: lists the replicas of HA pairs, and lets an operator prefer one. */
 @Command(
@@ -38,7 +35,7 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb ha prefer b --cluster eu --for 1h    b writes for an hour",
       "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
     },
-    subcommands = HaCommand.Prefer.class)
+    subcommands = HaPreferCommand.class)
 public final class HaCommand implements Callable<Integer> {
 
   private static final String UNKNOWN = "?";
@@ -49,7 +46,7 @@ public final class HaCommand implements Callable<Integer> {
   private boolean json;
 
   /** A table row; an operator's preference is printed below the table. */
-  private record Line(HaSender haSender, List<String> cells, String preferredFor) {}
+  record Line(HaSender haSender, List<String> cells, String preferredFor) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -83,7 +80,7 @@ public final class HaCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private static List<Line> lines(String answer) throws IOException {
+  static List<Line> lines(String answer) throws IOException {
     List<Line> lines = new ArrayList<>();
     for (JsonObject group : JsonObject.parse(answer.getBytes(UTF_8)).list("clusters", it -> it)) {
       for (JsonObject each : group.list("replicas", it -> it)) {
@@ -108,11 +105,11 @@ public final class HaCommand implements Callable<Integer> {
     return Humanize.duration(Duration.ofMillis(haSender.number(field)));
   }
 
-  private static String text(HaSender haSender) {
+  static String text(HaSender haSender) {
     return haSender.name() + of(haSender.cluster());
   }
 
-  private static String of(String cluster) {
+  static String of(String cluster) {
     return cluster.isEmpty() ? "" : " of " + cluster;
   }
 
@@ -152,76 +149,5 @@ public final class HaCommand implements Callable<Integer> {
             + ": a}");
     out.println();
     out.println("and the other one with b in place of a.");
-  }
-
-  @Command(
-      name = "prefer",
-      description = {
-        "Makes one sender the writer of all series that it sends, even if the others are"
-            + " on time. Use it while another sender can't reach some targets, or before"
-            + " stopping one."
-      },
-      footer = {
-        "  raft-tsdb ha prefer b --cluster eu --for 1h",
-        "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
-      })
-  static final class Prefer implements Callable<Integer> {
-
-    @Parameters(
-        paramLabel = "REPLICA",
-        description = "The value of the sender's replica label, as `raft-tsdb ha` shows it.")
-    private String haSender;
-
-    @Option(
-        names = "--cluster",
-        paramLabel = "C",
-        description = "The sender's cluster; omit it if `raft-tsdb ha` shows none.",
-        defaultValue = "")
-    private String group;
-
-    @Option(
-        names = "--for",
-        required = true,
-        paramLabel = "TIME",
-        description = "How long to prefer it, at most 7d; 0s ends the preference.",
-        converter = ArgumentTypes.DurationConverter.class)
-    private Duration length;
-
-    @Mixin private ClusterOptions cluster;
-
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-      if (!cluster.command().parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
-        throw cluster.usage("expected all options after prefer");
-      }
-      HaSender preferred = new HaSender(group, haSender);
-      if (!length.isZero()) {
-        List<HaSender> known =
-            lines(cluster.get(HaEndpoint.PATH)).stream().map(Line::haSender).toList();
-        if (!known.contains(preferred)) {
-          throw new ClusterOptions.Refused(
-              "has no HA sender " + text(preferred) + ", expected one of " + texts(known));
-        }
-      }
-      String time = PrometheusDuration.format(length);
-      String _ =
-          cluster
-              .request("POST", HaEndpoint.PATH)
-              .with("cluster", group)
-              .with("for", time)
-              .with("replica", haSender)
-              .text();
-      cluster.say(
-          length.isZero()
-              ? "no sender" + of(group) + " is preferred any more"
-              : text(preferred) + " writes all series that it sends, for " + time);
-      return ExitCode.OK;
-    }
-
-    private static String texts(List<HaSender> haSenders) {
-      return haSenders.isEmpty()
-          ? "those that `" + ProgramName.calledAs() + " ha` shows: there are none"
-          : haSenders.stream().map(HaCommand::text).collect(Collectors.joining(", "));
-    }
   }
 }

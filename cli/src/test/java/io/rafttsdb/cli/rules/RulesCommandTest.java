@@ -121,7 +121,7 @@ final class RulesCommandTest {
 
   private static String health(String fields, String rules) throws Exception {
     String json = ("{" + fields + ",'rules':[" + rules + "]}").replace('\'', '"');
-    return RulesCommand.ListRules.health(JsonObject.parse(json.getBytes(StandardCharsets.UTF_8)));
+    return RulesListCommand.health(JsonObject.parse(json.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Test

@@ -1,0 +1,89 @@
+package io.rafttsdb.cli.rules;
+
+import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Terminal;
+import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.node.rules.file.RuleFile.Checked;
+import io.rafttsdb.node.rules.file.RuleFile.RuleError;
+import io.rafttsdb.node.rules.file.RuleFile.RuleError.Fault;
+import io.rafttsdb.node.rules.file.RuleFiles;
+import io.rafttsdb.node.rules.file.RuleGroup;
+import io.rafttsdb.promql.parse.Feature;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+    name = "check",
+    description = {
+      "Checks rule files, and prints each one's number of rules or all its errors."
+          + " Needs no running node."
+    },
+    footer = "  raft-tsdb rules check alerts.yaml recording.yaml",
+    exitCodeList = {"0:all files are valid", "5:a file is invalid or unreadable"})
+final class RulesCheckCommand implements Callable<Integer> {
+
+  @Spec private CommandSpec spec;
+
+  @Parameters(
+      paramLabel = "FILE",
+      arity = "1..*",
+      description = "Rule files, or directories of them.")
+  private List<String> places;
+
+  @Override
+  public Integer call() {
+    PrintWriter out = spec.commandLine().getOut();
+    boolean good = true;
+    for (String place : places) {
+      try {
+        for (Path file : RuleFiles.files(place)) {
+          good &= check(file, out);
+        }
+      } catch (ConfigError e) {
+        out.println(Terminal.escaped(String.valueOf(e.getMessage())));
+        good = false;
+      } catch (IOException e) {
+        out.println(Terminal.escaped(CommandErrors.text(e)));
+        good = false;
+      }
+    }
+    return good ? ExitCode.OK : ExitCode.NOT_DONE;
+  }
+
+  private static boolean check(Path file, PrintWriter out) {
+    try {
+      Checked checked = RuleFile.check(RuleFiles.text(file), Feature.none());
+      for (Fault warning : checked.warnings()) {
+        out.println(Terminal.escaped(file + ":" + warning + " (only a warning)"));
+      }
+      List<RuleGroup> groups = checked.groups();
+      long rules = groups.stream().mapToLong(group -> group.rules().size()).sum();
+      out.println(
+          Terminal.escaped(
+              file
+                  + ": "
+                  + Humanize.count(groups.size(), "group")
+                  + ", "
+                  + Humanize.count(rules, "rule")));
+      return true;
+    } catch (RuleError e) {
+      e.faults().forEach(fault -> out.println(Terminal.escaped(file + ":" + fault)));
+    } catch (CharacterCodingException e) {
+      out.println(Terminal.escaped(file + ": the file is not valid UTF-8"));
+    } catch (IOException e) {
+      out.println(Terminal.escaped(CommandErrors.text(e)));
+    }
+    return false;
+  }
+}

@@ -1,0 +1,16 @@
+package io.rafttsdb.cli.rules;
+
+import picocli.CommandLine.Command;
+
+@Command(
+    name = "load",
+    description =
+        "Loads rule files. Each file replaces all groups of its namespace at once; other"
+            + " namespaces are kept.",
+    footer = "  raft-tsdb rules load rules/node.yml")
+final class RulesLoadCommand extends RuleFilesCommand {
+  @Override
+  boolean keepsOthers() {
+    return true;
+  }
+}
