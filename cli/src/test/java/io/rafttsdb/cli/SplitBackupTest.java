@@ -72,7 +72,8 @@ final class SplitBackupTest {
         .atMost(NodesInProcess.LIMIT)
         .ignoreExceptions()
         .until(() ->
-            nodes.shards(nodes.leader()).home().seal(seal).get() instanceof CommandResult.Done);
+            nodes.shards(nodes.leader()).home().proposals().seal(seal).get()
+                instanceof CommandResult.Done);
     String text = cluster.text("during", 64, 1);
     FutureTask<String> importing = new FutureTask<>(() -> cluster.ran("import", text));
     Thread.ofPlatform().start(importing);

@@ -62,7 +62,8 @@ final class SplitRecoveryTest {
     await()
         .atMost(NodesInProcess.LIMIT)
         .ignoreExceptions()
-        .until(() -> nodes.shards(0).home().seal(SEAL).get() instanceof CommandResult.Done);
+        .until(() ->
+            nodes.shards(0).home().proposals().seal(SEAL).get() instanceof CommandResult.Done);
     ShardMap shards = nodes.shards(0);
     Path forks = Files.createDirectory(root.resolve("forks"));
     await()
@@ -105,7 +106,7 @@ final class SplitRecoveryTest {
     ShardSplit split =
         new ShardSplit(new ShardRow(0, Piece.WHOLE, other, other, ""), SEAL.children(), true);
     Placement table = before.placement().withRows(children).withSplit(split);
-    assertThat(nodes.shards(0).home().commit(PlacementFormat.update(table)).get())
+    assertThat(nodes.shards(0).home().proposals().commit(PlacementFormat.update(table)).get())
         .isInstanceOf(Transaction.Outcome.Taken.class);
     nodes.stop(0);
   }

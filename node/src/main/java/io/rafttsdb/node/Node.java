@@ -481,7 +481,7 @@ public final class Node implements AutoCloseable {
   }
 
   private long damagedBlocks() {
-    return table.localReplicas().stream().mapToLong(ShardReplica::damagedBlocks).sum();
+    return table.localReplicas().stream().mapToLong(each -> each.checks().damagedBlocks()).sum();
   }
 
   private Optional<Refusal> refusal() {

@@ -44,7 +44,8 @@ final class HeapSharesTest {
       ShardReplica home = replicas.getFirst();
       // As in a cluster of an earlier release.
       var _ =
-          home.configure(
+          home.proposals()
+              .configure(
                   new SettingsChange(null, null, null, null, Map.of(IngestSettings.SHARDS, "1")))
               .get();
       await()
@@ -52,7 +53,7 @@ final class HeapSharesTest {
           .until(() ->
               replicas.stream()
                   .allMatch(each ->
-                      each.scrubbedMs() > 0
+                      each.checks().scrubbedMs() > 0
                           && Objects.requireNonNull(each.storage().settings()).ingest().shards()
                               == 2));
       assertThat(nodes.get(0, "/api/v1/cluster/status").body())

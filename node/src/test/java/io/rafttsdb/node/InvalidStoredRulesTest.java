@@ -42,7 +42,13 @@ final class InvalidStoredRulesTest {
               new Change("rules/expr2", INVALID_EXPRESSION),
               new Change("rules/field1", UNKNOWN_FIELD),
               new Change("rules/field2", UNKNOWN_FIELD));
-      var _ = nodes.replica(0).orElseThrow().commit(new Transaction(List.of(), stored, null)).get();
+      var _ =
+          nodes
+              .replica(0)
+              .orElseThrow()
+              .proposals()
+              .commit(new Transaction(List.of(), stored, null))
+              .get();
 
       assertThat(post(nodes, "/other")).isEqualTo(202);
       awaitListed(nodes, "other", "\"health\":\"ok\"");

@@ -73,6 +73,18 @@ public final class NodeBoundaries {
           .belongToAnyOf(ScheduledExecutorService.class)
           .because("Rounds logs and counts its failures");
 
+  @ArchTest
+  static final ArchRule onePackageTalksToOtherNodes =
+      noClasses()
+          .that()
+          .resideInAPackage(NODE + "..")
+          .and()
+          .resideOutsideOfPackages(NODE + ".peer", NODE + ".rules.notify")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("java\\.net\\.(http\\..*|.*URLConnection)")
+          .because("PeerTransport checks which node answers");
+
   private NodeBoundaries() {}
 
   @ArchTest

@@ -9,11 +9,10 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.peer.PeerTransport.WrongNode;
 import io.rafttsdb.testing.Integration;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -53,11 +52,13 @@ final class OtherClusterTest {
               "/api/v1/cluster/members?name=n7&http=127.0.0.1:1",
               "/api/v1/cluster/bootstrap/invitation")) {
         assertThatThrownBy(() ->
-                http.send(
-                    http.request(dead, asked.replace("[]", "%5B%5D"))
-                        .POST(BodyPublishers.ofByteArray(samples))
-                        .build(),
-                    BodyHandlers.ofString()))
+                http.call(
+                    PeerRequest.of(
+                        dead,
+                        "POST",
+                        asked.replace("[]", "%5B%5D"),
+                        samples,
+                        NodesInProcess.LIMIT)))
             .as(asked)
             .isInstanceOf(WrongNode.class);
       }

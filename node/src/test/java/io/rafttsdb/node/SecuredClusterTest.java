@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,10 +123,10 @@ final class SecuredClusterTest {
       PeerAddress to = new PeerAddress(nodes.httpOf(node), PeerName.called("n" + node));
       assertThat(
               unsecured
-                  .send(
-                      unsecured.request(to, "/api/v1/write").POST(BodyPublishers.noBody()).build(),
-                      BodyHandlers.discarding())
-                  .statusCode())
+                  .call(
+                      PeerRequest.of(
+                          to, "POST", "/api/v1/write", new byte[0], NodesInProcess.LIMIT))
+                  .status())
           .as("what Prometheus sends again")
           .isEqualTo(503);
     }

@@ -50,6 +50,7 @@ record SettingsSync(ShardReplica home, List<ShardReplica> others) {
       if (wanted != null && differs(shard)) {
         CommandResult result =
             shard
+                .proposals()
                 .propose(new LogCommand.Configure(wanted))
                 .get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         if (result instanceof CommandResult.Refused(String reason)) {

@@ -1,23 +1,16 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.command.LogCommand;
-import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
-import io.rafttsdb.raft.check.ConsistencyReport;
-import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.RetentionDuty;
 import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadBarrier;
-import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.LogPosition;
-import io.rafttsdb.storage.ScrubReport;
 import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFiles;
@@ -27,11 +20,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.Seal;
-import io.rafttsdb.storage.api.Settings.SettingsChange;
-import io.rafttsdb.storage.api.Transaction;
-import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -47,7 +36,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -89,10 +77,11 @@ public final class ShardReplica implements AutoCloseable {
   private final ReplicaMaintenance maintenance;
   private final StallDetector stallDetector;
   private final PeerWatch peerWatch;
-  private final ShardSettings settings;
+
   private final VersionDuty version;
   private final LeaderDuties leaderDuties;
-  private final DeleteAdmission deletes;
+  private final Proposals proposals;
+  private final ReplicaChecks checks;
   private final ConsistencyCheck check;
   private final DecisionCheck decisions;
   private final PeriodicTask stallChecks;
@@ -125,11 +114,11 @@ public final class ShardReplica implements AutoCloseable {
             (thread, error) -> fatal.fatal("the thread that submits log entries failed", error));
     this.barrier = new ReadBarrier(raft::barrier);
     this.version = new VersionDuty(storage, raft, this::versionMax, System::nanoTime);
-    this.settings = new ShardSettings(prepared, raft, version::isSettled);
+    ShardSettings settings = new ShardSettings(prepared, raft, version::isSettled);
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.peerWatch = new PeerWatch(raft.division(), raft.reads, membership::handOver);
-    this.deletes =
+    DeleteAdmission deletes =
         new DeleteAdmission(
             storage, () -> Runtime.getRuntime().maxMemory() / Math.max(1, node.shards().size()));
     this.leaderDuties =
@@ -149,6 +138,8 @@ public final class ShardReplica implements AutoCloseable {
             prepared, batcher, leaderDuties, check, decisions, peerWatch, raft.division());
     this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, this::watch);
     this.blockTasks = new BlockTasks(prepared, leaderDuties, this::isLeader);
+    this.proposals = new Proposals(this, settings, deletes, leaderDuties, blockTasks);
+    this.checks = new ReplicaChecks(storage.blocks(), prepared.scrub, blockTasks, check, decisions);
     this.tasks = tasks();
     prepared.peers = raft::blockSources;
     prepared.installer.attach(raft.division().getRaftLog());
@@ -159,23 +150,23 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Creates the tasks, and tells those who wake them. */
   private List<PeriodicTask> tasks() {
-    PeriodicTask checks =
+    PeriodicTask hashing =
         prepared.task("check", ConsistencyCheck.PAUSE, check::restPause, check::round);
     PeriodicTask versions =
         prepared.task("version", VERSION_PAUSE, this::versionRestPause, this::raiseVersion);
     PeriodicTask comparing = prepared.task("digests", Duration.ZERO, decisions::round);
-    check.wakes(checks::wake);
+    check.wakes(hashing::wake);
 
     prepared.wake =
         () -> {
           versions.wake();
           decisions.wake();
-          checks.endRest();
+          hashing.endRest();
           maintenance.wake();
           wakeBlockWork();
         };
     prepared.applier.afterChange = this::wakeBlockWork;
-    return Stream.concat(Stream.of(comparing, checks, versions), blockTasks.all()).toList();
+    return Stream.concat(Stream.of(comparing, hashing, versions), blockTasks.all()).toList();
   }
 
   private void wakeBlockWork() {
@@ -296,13 +287,16 @@ public final class ShardReplica implements AutoCloseable {
     return storage;
   }
 
-  public ShardFiles files() {
-    return storage.files();
+  public Proposals proposals() {
+    return proposals;
   }
 
-  /** How many damaged blocks this replica has quarantined since it started. */
-  public long damagedBlocks() {
-    return storage.blocks().stats().quarantined();
+  public ReplicaChecks checks() {
+    return checks;
+  }
+
+  public ShardFiles files() {
+    return storage.files();
   }
 
   public ReplicaStatus status() {
@@ -365,11 +359,6 @@ public final class ShardReplica implements AutoCloseable {
     return decisions.isInDoubt() ? Refusal.because(UNCONFIRMED) : Optional.empty();
   }
 
-  /** What an operator should know about the state of a replica that serves; usually empty. */
-  public String warning() {
-    return decisions.warning();
-  }
-
   /** Whether the leader's duties may rely on this node's state. */
   private boolean hasMajorityState() {
     return prepared.consistency.get() == ConsistencyCheck.Status.CONSISTENT
@@ -429,42 +418,6 @@ public final class ShardReplica implements AutoCloseable {
     return id == null ? null : membership.voter(id);
   }
 
-  /** The pending blocks built here; a block is committed once a majority reports the same facts. */
-  public Map<Ulid, BlockFacts> builtBlocks() {
-    return storage.blocks().pendingFacts();
-  }
-
-  /** This node's state hashes at the most recent Freeze entries, for the other members. */
-  public ConsistencyReport checkReport() {
-    return check.report();
-  }
-
-  /** This node's digest at the entry at which another member has {@code theirs}. */
-  public DigestReport digestReport(Stamp theirs) {
-    return decisions.report(theirs);
-  }
-
-  /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
-  public long scrubNow() {
-    long number = storage.blocks().requestScrub();
-    blockTasks.wakeScrub();
-    return number;
-  }
-
-  /** When the last full round of the scrub ended; 0 without one. */
-  public long scrubbedMs() {
-    return prepared.scrub.completedMs();
-  }
-
-  public ScrubReport scrubReport() {
-    return storage.blocks().scrubReport();
-  }
-
-  /** Index at which a majority was last found to have this node's state; -1 before that. */
-  public long agreedIndex() {
-    return check.agreedIndex();
-  }
-
   /** Whether this node's state differs from the majority's, so that it refuses reads. */
   public boolean isDiverged() {
     return prepared.consistency.get().isDiverged();
@@ -488,25 +441,6 @@ public final class ShardReplica implements AutoCloseable {
     return storage.blocks().has(ulid);
   }
 
-  /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
-  public CompletableFuture<CommandResult> delete(List<Matcher> matchers, long minMs, long maxMs) {
-    LogCommand.Delete delete = new LogCommand.Delete(matchers, minMs, maxMs);
-    return ifLeading(() -> deletes.propose(delete, raft::propose));
-  }
-
-  /** Completes when samples deleted before the call are gone from all blocks of this shard. */
-  public CompletableFuture<CommandResult> cleanTombstones() {
-    blockTasks.endLeaderRest();
-    return ifLeading(leaderDuties::cleanTombstones);
-  }
-
-  /**
-   * Changes settings, one change at a time; throws IllegalArgumentException for an invalid value.
-   */
-  public CompletableFuture<CommandResult> configure(SettingsChange change) {
-    return ifLeading(() -> settings.change(change));
-  }
-
   /** While leading, cuts the Head early: this saves memory, but accepts fewer late samples. */
   public void cutEarly(boolean wanted) {
     leaderDuties.cutEarly(wanted);
@@ -524,7 +458,10 @@ public final class ShardReplica implements AutoCloseable {
     return storage.seal().isEmpty() && (storage.settings() != null || version.isSettled());
   }
 
-  /** Requests a snapshot at the entry that {@link #freeze} will append. One request at a time. */
+  /**
+   * Requests a snapshot at the entry that {@link Proposals#freeze} will append. One request at a
+   * time.
+   */
   public SnapshotRequests.Ticket requestSnapshot() {
     return prepared.snapshotRequests.request(prepared.names.next());
   }
@@ -533,48 +470,8 @@ public final class ShardReplica implements AutoCloseable {
     return prepared.names.next();
   }
 
-  /** Changes nothing, so it also works while replicas differ, when backups are needed most. */
-  public CompletableFuture<CommandResult> freeze(Ulid name) {
-    LogCommand freeze = new LogCommand.Freeze(name);
-    return isReadyLeader() && stallDetector.reason().isEmpty()
-        ? raft.propose(freeze)
-        : propose(freeze);
-  }
-
   public RemoteShard on(Member peer) {
     return prepared.setup.source().of(peer);
-  }
-
-  /** Adds an external block that a majority has on disk. */
-  public CompletableFuture<CommandResult> importBlock(BackupBlock block) {
-    return propose(
-        new LogCommand.ImportBlock(
-            block.ulid(), block.minMs(), block.endMs(), block.facts(), block.encoding()));
-  }
-
-  /** Removes a block from the manifest, and with it its samples. */
-  public CompletableFuture<CommandResult> dropBlock(Ulid ulid) {
-    return propose(new LogCommand.DropBlocks(List.of(ulid)));
-  }
-
-  /** Makes the shard ready for the blocks of a backup, as {@link Shard#restore} says. */
-  public CompletableFuture<CommandResult> restore(long upToMs, long newestMs) {
-    return propose(new LogCommand.Restore(upToMs, newestMs));
-  }
-
-  /** Stops all changes to the series for a split, as {@link Shard#applySeal} says. */
-  public CompletableFuture<CommandResult> seal(Seal seal) {
-    return proposeSplitStep(new LogCommand.SealShard(seal));
-  }
-
-  /** Takes a seal back. The caller must know that its children will never run. */
-  public CompletableFuture<CommandResult> unseal(Seal seal) {
-    return proposeSplitStep(new LogCommand.UnsealShard(seal));
-  }
-
-  /** Drops a sealed shard's series and blocks. The caller must know that its children have them. */
-  public CompletableFuture<CommandResult> release() {
-    return proposeSplitStep(new LogCommand.ReleaseShard());
   }
 
   /**
@@ -587,39 +484,11 @@ public final class ShardReplica implements AutoCloseable {
     return new ReplicaFork(storage, prepared.config, seal, voters).write(directories);
   }
 
-  /** A member of an earlier release would stop at such an entry. */
-  private CompletableFuture<CommandResult> proposeSplitStep(LogCommand command) {
-    return ifLeading(() ->
-        storage.clusterVersion() < ClusterVersions.SCALE_OUT
-            ? CompletableFuture.completedFuture(
-                new CommandResult.Refused("not all members can split shards: upgrade them"))
-            : raft.propose(command));
+  boolean isStalled() {
+    return !stallDetector.reason().isEmpty();
   }
 
-  /** Commits a transaction on the leader. It is safe to retry if the outcome is unknown. */
-  public CompletableFuture<Transaction.Outcome> commit(Transaction transaction) {
-    return propose(new LogCommand.Commit(transaction))
-        .thenApply(result ->
-            switch (result) {
-              case CommandResult.Committed(Transaction.Outcome outcome) -> outcome;
-              case CommandResult.Refused(String reason) -> new Transaction.Outcome.Refused(reason);
-              case CommandResult.Sealed _ -> new Transaction.Outcome.Sealed();
-              case CommandResult.Done done ->
-                  throw new IllegalStateException("expected the result of a transaction");
-            });
-  }
-
-  CompletableFuture<CommandResult> propose(LogCommand command) {
-    return ifLeading(() -> raft.propose(command));
-  }
-
-  private CompletableFuture<CommandResult> ifLeading(
-      Supplier<CompletableFuture<CommandResult>> work) {
-    ReplicaFailure failure = whyNotLeading();
-    return failure != null ? CompletableFuture.failedFuture(failure) : work.get();
-  }
-
-  private @Nullable ReplicaFailure whyNotLeading() {
+  @Nullable ReplicaFailure whyNotLeading() {
     DivisionInfo info = raft.division().getInfo();
     if (!info.isLeader()) {
       return new NotLeader(leader());
@@ -676,7 +545,6 @@ public final class ShardReplica implements AutoCloseable {
     return prepared;
   }
 
-  /** For tests that send what no writer would. */
   RaftGroupClient raft() {
     return raft;
   }

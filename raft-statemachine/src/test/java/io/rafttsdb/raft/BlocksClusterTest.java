@@ -214,7 +214,8 @@ class BlocksClusterTest {
     int leader = cluster.leaderIndex();
 
     SettingsChange limit = new SettingsChange(null, null, total - 1, null);
-    assertThat(cluster.replica(leader).configure(limit).get()).isEqualTo(new CommandResult.Done());
+    assertThat(cluster.replica(leader).proposals().configure(limit).get())
+        .isEqualTo(new CommandResult.Done());
     await()
         .pollInterval(Duration.ofMillis(5))
         .atMost(TestCluster.PATIENCE)
@@ -250,12 +251,12 @@ class BlocksClusterTest {
     ShardReplica leader = cluster.leader();
     int fits = RatisProperties.PAYLOAD_BYTES_MAX - 64;
 
-    assertThat(leader.delete(ofBytes(fits + 64), 0, 1))
+    assertThat(leader.proposals().delete(ofBytes(fits + 64), 0, 1))
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .withCauseInstanceOf(ReplicaFailure.TooLarge.class);
 
-    assertThat(leader.delete(ofBytes(fits), 0, 1))
+    assertThat(leader.proposals().delete(ofBytes(fits), 0, 1))
         .succeedsWithin(TestCluster.PATIENCE)
         .isEqualTo(new CommandResult.Done());
     cluster.stopAtOnce(0, 1, 2);
@@ -275,6 +276,7 @@ class BlocksClusterTest {
     CommandResult result =
         cluster
             .leader()
+            .proposals()
             .delete(
                 List.of(new Matcher(Matcher.Type.EQUAL, "i", "3")), Long.MIN_VALUE, Long.MAX_VALUE)
             .get(TestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS);

@@ -63,7 +63,7 @@ class ConsistencyCheckTest {
         .atMost(TestCluster.PATIENCE)
         .untilAsserted(() ->
             assertThat(cluster.running())
-                .allSatisfy(each -> assertThat(each.agreedIndex()).isGreaterThan(index)));
+                .allSatisfy(each -> assertThat(each.checks().agreedIndex()).isGreaterThan(index)));
   }
 
   /** What a node does that runs a replica. */
@@ -92,7 +92,7 @@ class ConsistencyCheckTest {
         .allSatisfy(each -> {
           assertThat(metric(each, "state_checks_agreed_total")).isGreaterThanOrEqualTo(2);
           assertThat(metric(each, "state_checks_diverged_total")).isZero();
-          assertThat(each.checkReport().hashes()).isNotEmpty();
+          assertThat(each.checks().checkReport().hashes()).isNotEmpty();
         });
   }
 

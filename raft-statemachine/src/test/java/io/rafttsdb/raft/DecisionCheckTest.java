@@ -221,12 +221,14 @@ class DecisionCheckTest {
     cluster.write(batch("temperature", 0, 20));
     cluster.write(batch("balance", 0, 5000));
     cluster.write(byRef(cluster.leader(), "temperature", 1000));
-    assertThat(cluster.leader().warning()).isEmpty();
+    assertThat(cluster.leader().checks().warning()).isEmpty();
     cluster.stop(0);
     deleteSnapshots(); // as after a kill
 
     ShardReplica replica = cluster.start(0);
-    await().atMost(PATIENCE).until(() -> replica.warning().contains("samples may be missing"));
+    await()
+        .atMost(PATIENCE)
+        .until(() -> replica.checks().warning().contains("samples may be missing"));
     cluster.awaitReady();
     assertThat(newestOffsetMs(replica, "balance")).isZero();
     assertThat(metric(replica, "raft_wrong_labels_total")).isOne();

@@ -130,7 +130,11 @@ class EverythingTest {
       case RESTART_OF_THE_LEADER -> restart(cluster.leaderIndex());
       case DELETE -> delete();
       case CLEAN_TOMBSTONES -> {
-        var _ = cluster.leader().cleanTombstones(); // done when it is done, or not by this leader
+        var _ =
+            cluster
+                .leader()
+                .proposals()
+                .cleanTombstones(); // done when it is done, or not by this leader
       }
       case LATE_WRITES -> writeLate();
       case LEFT_BEHIND -> leaveBehind();
@@ -195,6 +199,7 @@ class EverythingTest {
         CommandResult result =
             cluster
                 .leader()
+                .proposals()
                 .delete(List.of(matcher), minMs, maxMs)
                 .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         assertThat(result).isEqualTo(new CommandResult.Done());

@@ -98,7 +98,7 @@ class ImportClusterTest {
   }
 
   private void restore() throws Exception {
-    assertThat(result(cluster.leader().restore(END_MS, END_MS - 1)))
+    assertThat(result(cluster.leader().proposals().restore(END_MS, END_MS - 1)))
         .isEqualTo(new CommandResult.Done());
     await()
         .atMost(TestCluster.PATIENCE)
@@ -152,7 +152,8 @@ class ImportClusterTest {
         .stageBlock(block.ulid(), block.facts(), cluster.replica(other).on(here.self())); // again
     assertThat(cluster.replica(other).hasBlock(block.ulid())).isTrue();
     assertThat(samples(here)).isZero();
-    assertThat(result(cluster.leader().importBlock(block))).isEqualTo(new CommandResult.Done());
+    assertThat(result(cluster.leader().proposals().importBlock(block)))
+        .isEqualTo(new CommandResult.Done());
     await()
         .atMost(TestCluster.PATIENCE)
         .untilAsserted(() ->
@@ -161,13 +162,15 @@ class ImportClusterTest {
                   assertThat(each.hasBlock(block.ulid())).isTrue();
                   assertThat(samples(each)).isEqualTo(10);
                 }));
-    assertThat(result(cluster.leader().importBlock(block))).isEqualTo(new CommandResult.Done());
+    assertThat(result(cluster.leader().proposals().importBlock(block)))
+        .isEqualTo(new CommandResult.Done());
     assertThat(rewrite(here, foreignBlock(0)).pieces()).isEmpty();
     BlockFacts wrong = new BlockFacts(block.facts().checksum(), 1, 1, 1, 1);
     assertThat(
             result(
                 cluster
                     .leader()
+                    .proposals()
                     .importBlock(
                         new BackupBlock(block.ulid(), block.minMs(), block.endMs(), wrong))))
         .isInstanceOf(CommandResult.Refused.class);
@@ -212,7 +215,8 @@ class ImportClusterTest {
     await()
         .atMost(TestCluster.PATIENCE)
         .until(() -> !cluster.replica(lost).hasBlock(block.ulid())); // nobody's
-    assertThat(result(cluster.leader().importBlock(block))).isEqualTo(new CommandResult.Done());
+    assertThat(result(cluster.leader().proposals().importBlock(block)))
+        .isEqualTo(new CommandResult.Done());
     await()
         .atMost(TestCluster.PATIENCE)
         .until(() ->
@@ -240,11 +244,11 @@ class ImportClusterTest {
     ShardReplica follower = cluster.replica((cluster.leaderIndex() + 1) % 3);
     try (SnapshotRequests.Ticket ticket = follower.requestSnapshot()) {
       assertThatThrownBy(follower::requestSnapshot).isInstanceOf(IllegalStateException.class);
-      assertThat(result(cluster.leader().freeze(new Ulid(1, 1)))) // another's
+      assertThat(result(cluster.leader().proposals().freeze(new Ulid(1, 1)))) // another's
           .isEqualTo(new CommandResult.Done());
       assertThatThrownBy(() -> ticket.await(Duration.ofMillis(10)))
           .isInstanceOf(TimeoutException.class);
-      assertThat(result(cluster.leader().freeze(ticket.name())))
+      assertThat(result(cluster.leader().proposals().freeze(ticket.name())))
           .isEqualTo(new CommandResult.Done());
       ticket.await(TestCluster.PATIENCE);
       long index = cluster.leader().storage().publishedIndex();

@@ -43,7 +43,7 @@ final class ReplicaForkTest {
         .atMost(TestCluster.PATIENCE)
         .until(() ->
             cluster.running().stream()
-                .allMatch(each -> each.agreedIndex() >= index && each.status().ready()));
+                .allMatch(each -> each.checks().agreedIndex() >= index && each.status().ready()));
   }
 
   @Test
@@ -54,9 +54,10 @@ final class ReplicaForkTest {
       for (int i = 0; i < 10; i++) {
         cluster.write(batch("s" + i, 0, i));
       }
-      assertThat(cluster.leader().seal(SEAL).get()).isEqualTo(new CommandResult.Done());
+      assertThat(cluster.leader().proposals().seal(SEAL).get()).isEqualTo(new CommandResult.Done());
       assertThat(cluster.write(batch("a", 0, 1))).isEqualTo(new AppendResult.Sealed());
-      assertThat(cluster.leader().cleanTombstones().get()).isEqualTo(new CommandResult.Sealed());
+      assertThat(cluster.leader().proposals().cleanTombstones().get())
+          .isEqualTo(new CommandResult.Sealed());
       awaitAgreed(cluster, cluster.leader().storage().publishedIndex());
 
       int follower = (cluster.leaderIndex() + 1) % 3;
@@ -69,7 +70,7 @@ final class ReplicaForkTest {
         assertThat(fork(replica, List.of(2))).containsOnlyKeys(2).containsValue(hashes.get(2));
       }
 
-      assertThat(cluster.leader().release().get()).isEqualTo(new CommandResult.Done());
+      assertThat(cluster.leader().proposals().release().get()).isEqualTo(new CommandResult.Done());
       long released = cluster.leader().storage().publishedIndex();
       awaitAgreed(cluster, released);
       for (ShardReplica replica : cluster.running()) {
@@ -90,13 +91,13 @@ final class ReplicaForkTest {
       cluster.startAll().awaitReady();
       ShardReplica replica = cluster.leader();
       writeAndFlush(cluster, "before");
-      assertThat(replica.seal(SEAL).get()).isEqualTo(new CommandResult.Done());
+      assertThat(replica.proposals().seal(SEAL).get()).isEqualTo(new CommandResult.Done());
 
       Thread.currentThread().interrupt();
       assertThatThrownBy(() -> fork(replica, SEAL.children()))
           .isInstanceOf(InterruptedException.class);
 
-      assertThat(replica.unseal(SEAL).get()).isEqualTo(new CommandResult.Done());
+      assertThat(replica.proposals().unseal(SEAL).get()).isEqualTo(new CommandResult.Done());
       writeAndFlush(cluster, "after");
       assertThat(TestCluster.samples(replica)).isEqualTo(2000);
     }

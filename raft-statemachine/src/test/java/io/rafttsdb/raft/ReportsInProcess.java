@@ -25,16 +25,16 @@ class ReportsInProcess implements PeerReports {
 
   @Override
   public Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException {
-    return replicas.of(peer).builtBlocks();
+    return replicas.of(peer).checks().builtBlocks();
   }
 
   @Override
   public DigestReport digestReport(Member peer, Stamp own) throws IOException {
-    return replicas.of(peer).digestReport(own);
+    return replicas.of(peer).checks().digestReport(own);
   }
 
   @Override
   public ConsistencyReport checkReport(Member peer) throws IOException {
-    return replicas.of(peer).checkReport();
+    return replicas.of(peer).checks().checkReport();
   }
 }

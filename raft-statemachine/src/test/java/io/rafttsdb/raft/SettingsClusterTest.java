@@ -63,7 +63,11 @@ class SettingsClusterTest {
 
   private void change(SettingsChange change) throws Exception {
     CommandResult result =
-        cluster.leader().configure(change).get(TestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        cluster
+            .leader()
+            .proposals()
+            .configure(change)
+            .get(TestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS);
     assertThat(result).isEqualTo(new CommandResult.Done());
   }
 
@@ -193,7 +197,8 @@ class SettingsClusterTest {
   @Test
   void anInvalidValueChangesNothing() throws Exception {
     startOne();
-    assertThatThrownBy(() -> cluster.leader().configure(new SettingsChange(null, 0L, null, null)))
+    assertThatThrownBy(
+            () -> cluster.leader().proposals().configure(new SettingsChange(null, 0L, null, null)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("expected both above 0");
     change(THREE_DAYS); // nothing is left under way

@@ -65,7 +65,7 @@ public final class CommandEndpoints {
         .post(
             ENTER,
             Access.NODES,
-            opened((replica, request) -> reply(replica.importBlock(block(request)))))
+            opened((replica, request) -> reply(replica.proposals().importBlock(block(request)))))
         .post(DROP, Access.NODES, opened(CommandEndpoints::drop))
         .post(STAGE, Access.NODES, opened(this::stage));
   }
@@ -88,17 +88,17 @@ public final class CommandEndpoints {
 
   private static HttpReply freeze(ShardReplica replica, HttpRequest request)
       throws InterruptedException {
-    return reply(replica.freeze(Ulid.parse(text(request, "name"))));
+    return reply(replica.proposals().freeze(Ulid.parse(text(request, "name"))));
   }
 
   private static HttpReply restore(ShardReplica replica, HttpRequest request)
       throws InterruptedException {
-    return reply(replica.restore(number(request, "up_to"), number(request, "newest")));
+    return reply(replica.proposals().restore(number(request, "up_to"), number(request, "newest")));
   }
 
   private static HttpReply drop(ShardReplica replica, HttpRequest request)
       throws InterruptedException {
-    return reply(replica.dropBlock(Ulid.parse(text(request, "ulid"))));
+    return reply(replica.proposals().dropBlock(Ulid.parse(text(request, "ulid"))));
   }
 
   private static HttpReply reply(Future<CommandResult> proposed) throws InterruptedException {

@@ -6,11 +6,11 @@ import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.cluster.messages.PeerClient;
-import io.rafttsdb.node.cluster.messages.PeerClient.CommandAnswer;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.shard.ShardTable;
@@ -319,7 +319,7 @@ public final class LostBlocks {
   private static List<String> missingOn(
       PeerClient peers, Member member, ShardReplica shard, @Nullable Ulid searched)
       throws IOException, InterruptedException {
-    CommandAnswer answer =
+    PeerReply answer =
         searched == null
             ? peers.command(member, shard, MISSING, Map.of(), LIST_LIMIT)
             : peers.command(member, shard, MISSING, Map.of("ulid", "" + searched), SEARCH_LIMIT);
@@ -332,12 +332,12 @@ public final class LostBlocks {
    */
   static boolean isReportedMissing(PeerClient peers, Member member, ShardReplica shard, Ulid ulid)
       throws IOException, InterruptedException {
-    CommandAnswer answer = peers.command(member, shard, MISSING, Map.of(), LIST_LIMIT);
+    PeerReply answer = peers.command(member, shard, MISSING, Map.of(), LIST_LIMIT);
     boolean lacksRoute = answer.status() / 100 == 4;
     return !lacksRoute && missingIn(answer).contains(ulid.toString());
   }
 
-  private static List<String> missingIn(CommandAnswer answer) throws IOException {
+  private static List<String> missingIn(PeerReply answer) throws IOException {
     if (answer.status() != 200) {
       throw new IOException("status " + answer.status() + ": " + answer.text());
     }

@@ -4,8 +4,8 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.messages.PeerClient;
-import io.rafttsdb.node.cluster.messages.PeerClient.CommandAnswer;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
@@ -39,14 +39,17 @@ record ShardCommands(ShardTable table, PeerClient peers) {
 
   void freeze(ShardReplica replica, Ulid name) throws BackupFailure, InterruptedException {
     command(
-        replica, leader -> leader.freeze(name), CommandEndpoints.FREEZE, Map.of("name", "" + name));
+        replica,
+        leader -> leader.proposals().freeze(name),
+        CommandEndpoints.FREEZE,
+        Map.of("name", "" + name));
   }
 
   void restore(ShardReplica replica, long upToMs, long newestMs)
       throws BackupFailure, InterruptedException {
     command(
         replica,
-        leader -> leader.restore(upToMs, newestMs),
+        leader -> leader.proposals().restore(upToMs, newestMs),
         CommandEndpoints.RESTORE,
         Map.of("up_to", "" + upToMs, "newest", "" + newestMs));
   }
@@ -54,7 +57,7 @@ record ShardCommands(ShardTable table, PeerClient peers) {
   void enter(ShardReplica replica, BackupBlock block) throws BackupFailure, InterruptedException {
     command(
         replica,
-        leader -> leader.importBlock(block),
+        leader -> leader.proposals().importBlock(block),
         CommandEndpoints.ENTER,
         CommandEndpoints.blockParameters(block));
   }
@@ -62,7 +65,7 @@ record ShardCommands(ShardTable table, PeerClient peers) {
   void drop(ShardReplica replica, Ulid block) throws BackupFailure, InterruptedException {
     command(
         replica,
-        leader -> leader.dropBlock(block),
+        leader -> leader.proposals().dropBlock(block),
         CommandEndpoints.DROP,
         Map.of("ulid", block.toString()));
   }
@@ -109,7 +112,7 @@ record ShardCommands(ShardTable table, PeerClient peers) {
       throws IOException, InterruptedException {
     Map<String, String> parameters = new HashMap<>(CommandEndpoints.blockParameters(block));
     parameters.put("from", replica.self().id());
-    CommandAnswer answer;
+    PeerReply answer;
     do {
       answer = peers.command(node, replica, CommandEndpoints.STAGE, parameters, STAGE_LIMIT);
     } while (answer.status() == CommandEndpoints.UNDERWAY);

@@ -1,18 +1,15 @@
 package io.rafttsdb.node.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import java.io.IOException;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
 
@@ -34,10 +31,10 @@ record ShardHolder(PeerTransport peers, ShardMap cluster, Member node, List<Inte
       throws BackupFailure, IOException, InterruptedException {
     byte[] order =
         new JobEndpoint.Order(cluster.home().newUlid(), job, shards, arguments).toJson().toBytes();
-    HttpResponse<byte[]> answer;
+    PeerReply answer;
     do {
       answer = exchange("POST", JobEndpoint.PATH, order);
-    } while (answer.statusCode() == CommandEndpoints.UNDERWAY);
+    } while (answer.status() == CommandEndpoints.UNDERWAY);
     return JsonObject.parse(bodyOf(answer));
   }
 
@@ -47,23 +44,20 @@ record ShardHolder(PeerTransport peers, ShardMap cluster, Member node, List<Inte
     return bodyOf(exchange(method, target, body));
   }
 
-  private HttpResponse<byte[]> exchange(String method, String target, byte[] body)
+  private PeerReply exchange(String method, String target, byte[] body)
       throws IOException, InterruptedException {
-    return peers.send(
-        peers
-            .request(PeerAddress.of(cluster.clusterId(), node), target)
-            .timeout(ANSWER_LIMIT)
-            .header("Content-Type", HttpReply.BINARY)
-            .method(method, BodyPublishers.ofByteArray(body))
-            .build(),
-        BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX));
+    PeerRequest request =
+        PeerRequest.of(
+            PeerAddress.of(cluster.clusterId(), node), method, target, body, ANSWER_LIMIT);
+    return peers.stream(request.withHeader("Content-Type", HttpReply.BINARY))
+        .whole(ANSWER_BYTES_MAX);
   }
 
-  private byte[] bodyOf(HttpResponse<byte[]> answer) throws BackupFailure {
-    if (answer.statusCode() != 200) {
+  private byte[] bodyOf(PeerReply answer) throws BackupFailure {
+    if (answer.status() != 200) {
       throw new BackupFailure(
-          answer.statusCode() == CommandEndpoints.REFUSED ? Kind.REFUSED : Kind.NOT_NOW,
-          node.name() + ": " + new String(answer.body(), UTF_8).strip());
+          answer.status() == CommandEndpoints.REFUSED ? Kind.REFUSED : Kind.NOT_NOW,
+          node.name() + ": " + answer.text());
     }
     return answer.body();
   }

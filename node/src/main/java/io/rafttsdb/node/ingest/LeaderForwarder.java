@@ -19,7 +19,6 @@ import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.Snappy;
 import java.io.IOException;
-import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -239,7 +238,7 @@ final class LeaderForwarder {
         throw e;
       } catch (IOException e) {
         search.failed(member, e);
-        if (e instanceof HttpTimeoutException) {
+        if (PeerTransport.isTimeout(e)) {
           return unanswered(e);
         }
         if (PeerTransport.isUndelivered(e)) {

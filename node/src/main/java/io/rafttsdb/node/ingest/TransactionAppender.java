@@ -26,15 +26,19 @@ public record TransactionAppender(HeadGauge head) implements Proposer {
   public Proposal propose(ShardReplica leader, Transaction transaction) {
     SampleBatch samples = transaction.samples();
     if (samples == null) {
-      return new Proposal(leader.commit(transaction), 0);
+      return new Proposal(leader.proposals().commit(transaction), 0);
     }
     Reservation room = head.newReservation();
     try {
       SampleBatch kept = admitted(samples, leader.storage(), room);
       CompletableFuture<Outcome> outcome =
-          leader.commit(
-              new Transaction(
-                  transaction.conditions(), transaction.changes(), kept.isEmpty() ? null : kept));
+          leader
+              .proposals()
+              .commit(
+                  new Transaction(
+                      transaction.conditions(),
+                      transaction.changes(),
+                      kept.isEmpty() ? null : kept));
       var _ = outcome.whenComplete((_, _) -> room.close());
       return new Proposal(outcome, samples.sampleCount() - kept.sampleCount());
     } catch (RuntimeException e) {

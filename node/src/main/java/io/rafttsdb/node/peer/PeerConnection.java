@@ -16,6 +16,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.rafttsdb.node.http.PeerFilter;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -81,7 +82,7 @@ final class PeerConnection extends SimpleChannelInboundHandler<FullHttpResponse>
   protected void channelRead0(ChannelHandlerContext ctx, FullHttpResponse response) {
     CompletableFuture<PeerReply> reply = awaited;
     if (reply == null || response.decoderResult().isFailure()) {
-      fail(new IOException("the reply is malformed or incomplete"));
+      fail(new ProtocolException("the reply is malformed or incomplete"));
       return;
     }
     PeerReply received =

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.peer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.rafttsdb.node.http.HttpReply;
@@ -38,6 +40,10 @@ public final class PeerReply {
 
   public byte[] body() {
     return body;
+  }
+
+  public String text() {
+    return new String(body, UTF_8).strip();
   }
 
   /** The same as this node's own reply, with only the named headers. */

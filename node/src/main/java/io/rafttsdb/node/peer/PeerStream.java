@@ -1,5 +1,8 @@
 package io.rafttsdb.node.peer;
 
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -35,6 +38,7 @@ public final class PeerStream extends InputStream {
 
   private final CompletableFuture<Subscription> subscription = new CompletableFuture<>();
   private volatile int status;
+  private final HttpHeaders headers = new DefaultHttpHeaders();
   private Iterator<ByteBuffer> buffers = Collections.emptyIterator();
   private ByteBuffer current = ByteBuffer.allocate(0);
   private boolean hasEnded;
@@ -47,7 +51,27 @@ public final class PeerStream extends InputStream {
     return status;
   }
 
+  /** The name is case-insensitive. Null if the header is missing. */
+  public @Nullable String header(String name) {
+    return headers.get(name);
+  }
+
+  /** Reads the whole reply, and closes this. */
+  public PeerReply whole(int bytesMax) throws IOException, InterruptedException {
+    try (this) {
+      byte[] body = readNBytes(bytesMax);
+      if (hasMore()) {
+        throw new IOException("the reply has more than " + bytesMax + " bytes");
+      }
+      return new PeerReply(status, headers, body);
+    } catch (InterruptedIOException e) {
+      boolean _ = Thread.interrupted();
+      throw new InterruptedException(e.getMessage());
+    }
+  }
+
   BodySubscriber<PeerStream> subscriber(HttpResponse.ResponseInfo response) {
+    response.headers().map().forEach(headers::add);
     status = response.statusCode();
     return new Receiver();
   }
@@ -90,7 +114,7 @@ public final class PeerStream extends InputStream {
       throw new HttpTimeoutException("the node sent nothing for " + silenceMax.toMillis() + " ms");
     }
     if (next.failure != null) {
-      throw new IOException("the connection broke: " + next.failure.getMessage(), next.failure);
+      throw new IOException("the connection broke: " + FailureText.of(next.failure), next.failure);
     }
     buffers = next.buffers.iterator();
     hasEnded = next.isLast;

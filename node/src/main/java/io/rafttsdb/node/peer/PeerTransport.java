@@ -6,19 +6,18 @@ import io.rafttsdb.node.http.EventLoops;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.http.PeerName;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpTimeoutException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -26,8 +25,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * The HTTP client between nodes, with pooled connections and no proxy. Each request names its
  * addressee, and a reply from anything else at that address throws {@link WrongNode}. Thread-safe.
  *
- * <p>Frequent requests use {@link #call}, on the event loops that the node's server runs on too.
- * The JDK's clients, which wake more threads, serve rare and streamed ones.
+ * <p>{@link #call} is for replies of up to a megabyte, and runs on the event loops of the node's
+ * server. {@link #stream} is for longer ones.
  */
 public final class PeerTransport implements AutoCloseable {
 
@@ -47,14 +44,14 @@ public final class PeerTransport implements AutoCloseable {
 
   static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
-  /** For the reply to a request without a timeout. */
-  private static final Duration BODY_LIMIT = Duration.ofSeconds(30);
-
   private final @Nullable SSLContext tls;
   private final BooleanSupplier areAllNamed;
-  private final HttpClient client;
+
   private final EventLoopGroup loops = HttpServer.newLoops();
   private final List<PeerConnections> connections = new ArrayList<>();
+
+  /** Made on first use, since many nodes never stream. Guarded by this. */
+  private @Nullable HttpClient streams;
 
   /** The last wrong-node message that was logged, to avoid repeating it. */
   private final AtomicReference<String> lastLogged = new AtomicReference<>("");
@@ -66,13 +63,7 @@ public final class PeerTransport implements AutoCloseable {
   public PeerTransport(@Nullable SSLContext tls, BooleanSupplier areAllNamed) {
     this.tls = tls;
     this.areAllNamed = areAllNamed;
-    HttpClient.Builder builder =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .proxy(HttpClient.Builder.NO_PROXY)
-            .connectTimeout(CONNECT_LIMIT)
-            .followRedirects(HttpClient.Redirect.NEVER);
-    this.client = builder.sslContext(tls == null ? trustingNobody() : tls).build();
+
     HostLookups lookups = new HostLookups();
     loops.forEach(loop -> connections.add(new PeerConnections((EventLoop) loop, tls, lookups)));
   }
@@ -120,7 +111,7 @@ public final class PeerTransport implements AutoCloseable {
    */
   private boolean mayKeepConnection(PeerAddress asked, PeerReply reply) {
     String from = reply.header(PeerFilter.FROM);
-    return found(asked, from, reply.status()).isEmpty()
+    return impostor(asked, from, reply.status()).isEmpty()
         && (from != null || reply.status() / 100 == 2);
   }
 
@@ -139,6 +130,11 @@ public final class PeerTransport implements AutoCloseable {
         || (failure instanceof WrongNode wrong && wrong.isRefusal);
   }
 
+  /** Whether a {@link #call} failed because the node did not answer in time. */
+  public static boolean isTimeout(@Nullable Throwable failure) {
+    return failure instanceof HttpTimeoutException;
+  }
+
   private PeerConnections nearestConnections() {
     for (PeerConnections each : connections) {
       if (each.isOnThisThread()) {
@@ -148,74 +144,21 @@ public final class PeerTransport implements AutoCloseable {
     return connections.get(Math.floorMod(Thread.currentThread().threadId(), connections.size()));
   }
 
-  /** Begins a request for {@link #send}. */
-  public HttpRequest.Builder request(PeerAddress to, String path) {
-    return HttpRequest.newBuilder(uri(to, path)).header(PeerFilter.TO, to.name().toString());
-  }
-
   /**
-   * Like {@link HttpClient#send}, for a request built with {@link #request}. Its timeout holds for
-   * the reply's headers, and once more for the body; the connection is dropped after either.
+   * Sends a request whose reply may be long, and returns once its headers have arrived. The reply
+   * may take any time, as long as the peer is never silent for longer than the request's timeout.
    */
-  public <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> body)
-      throws IOException, InterruptedException {
-    String to =
-        request
-            .headers()
-            .firstValue(PeerFilter.TO)
-            .orElseThrow(
-                () -> new IllegalArgumentException(request + " does not name its target node"));
-    PeerAddress asked = new PeerAddress(request.uri().getRawAuthority(), PeerName.parse(to));
-    Duration limit = request.timeout().orElse(BODY_LIMIT);
-    HttpResponse<T> response =
-        client.send(request, headers -> new TimedBody<>(body.apply(headers), limit));
-    requireFrom(
-        asked, response.headers().firstValue(PeerFilter.FROM).orElse(null), response.statusCode());
-    return response;
-  }
-
-  /**
-   * Sends a GET on a dedicated connection, whose read timeout can tell a stalled peer from a long
-   * reply. {@code settings} is applied before connecting. Returns once the reply's headers have
-   * arrived.
-   */
-  public HttpURLConnection open(PeerAddress to, String path, Consumer<HttpURLConnection> settings)
-      throws IOException {
-    URI uri = uri(to, path);
-    if (!(uri.toURL().openConnection(Proxy.NO_PROXY) instanceof HttpURLConnection connection)) {
-      throw new IOException(uri + " is not an HTTP address");
-    }
-    if (tls != null && connection instanceof HttpsURLConnection secured) {
-      secured.setSSLSocketFactory(tls.getSocketFactory());
-    }
-    connection.setInstanceFollowRedirects(false);
-    connection.setRequestProperty(PeerFilter.TO, to.name().toString());
-    settings.accept(connection);
+  public PeerStream stream(PeerRequest request) throws IOException, InterruptedException {
+    HttpRequest.Builder builder =
+        HttpRequest.newBuilder(uri(request.to(), request.target()))
+            .header(PeerFilter.TO, request.to().name().toString())
+            .timeout(request.timeout())
+            .method(request.method(), HttpRequest.BodyPublishers.ofByteArray(request.body()));
+    request.headers().forEach(builder::header);
+    PeerStream stream = new PeerStream(request.timeout());
     try {
-      int status = connection.getResponseCode();
-      requireFrom(to, connection.getHeaderField(PeerFilter.FROM), status);
-      return connection;
-    } catch (IOException e) {
-      connection.disconnect();
-      throw e;
-    }
-  }
-
-  /**
-   * Sends a POST and returns once the reply's headers have arrived. The reply may take any time, as
-   * long as the peer is never silent for longer than {@code silenceMax}.
-   */
-  public PeerStream post(PeerAddress to, String path, byte[] body, Duration silenceMax)
-      throws IOException, InterruptedException {
-    HttpRequest request =
-        request(to, path)
-            .timeout(silenceMax)
-            .POST(HttpRequest.BodyPublishers.ofByteArray(body))
-            .build();
-    PeerStream stream = new PeerStream(silenceMax);
-    try {
-      HttpResponse<PeerStream> response = client.send(request, stream::subscriber);
-      requireFrom(to, response.headers().firstValue(PeerFilter.FROM).orElse(null), stream.status());
+      var _ = streamClient().send(builder.build(), stream::subscriber);
+      requireFrom(request.to(), stream.header(PeerFilter.FROM), stream.status());
       return stream;
     } catch (IOException | InterruptedException e) {
       stream.close();
@@ -223,10 +166,27 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
+  private synchronized HttpClient streamClient() throws IOException {
+    if (loops.isShuttingDown()) {
+      throw new IOException("this node is stopping");
+    }
+    if (streams == null) {
+      streams =
+          HttpClient.newBuilder()
+              .version(HttpClient.Version.HTTP_1_1)
+              .proxy(HttpClient.Builder.NO_PROXY)
+              .connectTimeout(CONNECT_LIMIT)
+              .followRedirects(HttpClient.Redirect.NEVER)
+              .sslContext(tls == null ? trustingNobody() : tls)
+              .build();
+    }
+    return streams;
+  }
+
   private void requireFrom(PeerAddress asked, @Nullable String from, int status) throws WrongNode {
-    String found = found(asked, from, status);
-    if (!found.isEmpty()) {
-      String message = "expected " + asked + ", got " + found;
+    Optional<String> found = impostor(asked, from, status);
+    if (found.isPresent()) {
+      String message = "expected " + asked + ", got " + found.get();
       if (!message.equals(lastLogged.getAndSet(message))) {
         // Callers only report that the node does not answer.
         if (PeerName.called(asked.name().member()).toString().equals(from)) {
@@ -239,18 +199,20 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
-  /** Describes what answered in place of the expected node; empty if it was that node. */
-  private String found(PeerAddress asked, @Nullable String from, int status) {
+  /** Describes what answered in place of the expected node. */
+  private Optional<String> impostor(PeerAddress asked, @Nullable String from, int status) {
     if (from == null) {
       return areAllNamed.getAsBoolean()
-          ? status + " from a server that is not a raft-tsdb node"
-          : "";
+          ? Optional.of(status + " from a server that is not a raft-tsdb node")
+          : Optional.empty();
     }
     try {
       PeerName answering = PeerName.parse(from);
-      return asked.name().means(answering) ? "" : "a response from " + answering.shown();
+      return asked.name().means(answering)
+          ? Optional.empty()
+          : Optional.of("a response from " + answering.shown());
     } catch (IllegalArgumentException e) {
-      return String.valueOf(e.getMessage());
+      return Optional.of(FailureText.of(e));
     }
   }
 
@@ -261,8 +223,13 @@ public final class PeerTransport implements AutoCloseable {
   /** Fails the requests in flight. */
   @Override
   public void close() {
-    client.shutdownNow();
-    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+    var stopped = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    synchronized (this) {
+      if (streams != null) {
+        streams.shutdownNow();
+      }
+    }
+    stopped.awaitUninterruptibly();
   }
 
   /** The reply came from another node than expected, or from something else, such as a proxy. */

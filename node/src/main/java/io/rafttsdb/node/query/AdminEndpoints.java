@@ -90,7 +90,7 @@ public final class AdminEndpoints {
     AdminFanOut.Work delete =
         shard -> {
           for (List<Matcher> matchers : matcherSets) {
-            if (!await(shard.delete(matchers, startMs, endMs), DELETE_LIMIT)) {
+            if (!await(shard.proposals().delete(matchers, startMs, endMs), DELETE_LIMIT)) {
               return false;
             }
           }
@@ -146,7 +146,7 @@ public final class AdminEndpoints {
 
   private HttpReply cleanTombstones(HttpRequest request) throws ApiError, InterruptedException {
     admin.requireEnabled();
-    AdminFanOut.Work clean = shard -> await(shard.cleanTombstones(), CLEAN_LIMIT);
+    AdminFanOut.Work clean = shard -> await(shard.proposals().cleanTombstones(), CLEAN_LIMIT);
     return new AdminFanOut(leaders, request, clean, CLEAN_LIMIT).answer();
   }
 

@@ -6,6 +6,7 @@ import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerStream;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.storage.api.FailureText;
@@ -51,8 +52,13 @@ final class ShardReadClient implements MetricSource {
       BudgetScope connection = new BudgetScope(charges);
       connection.charge(CONNECTION_BYTES);
       body =
-          transport.post(
-              node, ShardReadServer.PATH, request(target, question, connection), SILENCE_MAX);
+          transport.stream(
+              PeerRequest.of(
+                  node,
+                  "POST",
+                  ShardReadServer.PATH,
+                  request(target, question, connection),
+                  SILENCE_MAX));
       requireSuccess(body);
       FrameInput frames = new FrameInput(body, charges, receivedBytes);
       answer = read(frames, question.operation(), charges, body::close);

@@ -239,7 +239,9 @@ public record SettingsEndpoint(
     try {
       CommandResult result =
           ReplicaFailure.await(
-              replica.configure(change.ofShards(table.current().routes().leastPieceCount())),
+              replica
+                  .proposals()
+                  .configure(change.ofShards(table.current().routes().leastPieceCount())),
               CHANGE_LIMIT);
       if (result instanceof CommandResult.Sealed) {
         return askAgain("the settings can't be changed while shard 0 is being split");

@@ -3,12 +3,12 @@ package io.rafttsdb.node.shard;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,17 +42,15 @@ public record HolderRelay(ShardTable table, PeerTransport peers) {
     List<String> failures = new ArrayList<>();
     for (Member holder : shards.holders(shard)) {
       try {
-        HttpResponse<byte[]> answer =
-            peers.send(
-                peers
-                    .request(PeerAddress.of(shards.clusterId(), holder), target)
-                    .timeout(ANSWER_LIMIT)
-                    .build(),
-                BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX));
-        if (answer.statusCode() == 200) {
+        PeerReply answer =
+            peers.stream(
+                    PeerRequest.get(
+                        PeerAddress.of(shards.clusterId(), holder), target, ANSWER_LIMIT))
+                .whole(ANSWER_BYTES_MAX);
+        if (answer.status() == 200) {
           return HttpReply.of(200, HttpReply.JSON, answer.body());
         }
-        failures.add(holder.name() + ": status " + answer.statusCode());
+        failures.add(holder.name() + ": status " + answer.status());
       } catch (IOException e) {
         failures.add(holder.name() + ": " + FailureText.of(e));
       }

@@ -291,6 +291,7 @@ final class MovingHoldersTest {
                   Stream.concat(row.holders().stream(), Stream.of(toId)).toList());
           return shards
                   .home()
+                  .proposals()
                   .commit(PlacementFormat.update(shards.placement().withRow(changed)))
                   .get()
               instanceof Transaction.Outcome.Taken;

@@ -54,7 +54,7 @@ final class WritesAcrossSplitTest {
     assertStatus(delete(1, "deleted_before"), 204);
     eventually(() -> {
       ShardReplica leader = nodes.replica(nodes.leader()).orElseThrow();
-      var _ = leader.seal(new Seal(Piece.WHOLE, List.of(1, 2, 3, 4))).get();
+      var _ = leader.proposals().seal(new Seal(Piece.WHOLE, List.of(1, 2, 3, 4))).get();
       assertThat(leader.storage().seal()).isPresent();
     });
   }

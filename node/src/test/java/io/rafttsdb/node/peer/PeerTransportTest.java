@@ -14,7 +14,6 @@ import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerTransport.WrongNode;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -89,27 +88,27 @@ final class PeerTransportTest {
     return new PeerAddress("127.0.0.1:" + server.address().getPort(), name);
   }
 
-  private int ask(PeerAddress to) throws Exception {
-    return http.send(http.request(to, "/asked").build(), BodyHandlers.ofString()).statusCode();
+  private static PeerRequest request(PeerAddress to) {
+    return PeerRequest.get(to, "/asked", Duration.ofMinutes(1));
   }
 
-  private int askSlowly(PeerAddress to) throws IOException {
-    HttpURLConnection connection = http.open(to, "/asked", asked -> {});
-    try {
-      return connection.getResponseCode();
-    } finally {
-      connection.disconnect();
-    }
+  private int ask(PeerAddress to) throws Exception {
+    return http.call(request(to)).status();
+  }
+
+  private int askSlowly(PeerAddress to) throws Exception {
+    return http.stream(request(to)).whole(1000).status();
   }
 
   @Test
   void aConnectionThatGoesSilentWithinAReplyIsDropped() throws Exception {
     try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      HttpRequest request =
-          http.request(new PeerAddress("127.0.0.1:" + peer.getLocalPort(), NODE), "/asked")
-              .timeout(Duration.ofSeconds(2))
-              .build();
-      FutureTask<?> reply = new FutureTask<>(() -> http.send(request, BodyHandlers.ofString()));
+      PeerRequest request =
+          PeerRequest.get(
+              new PeerAddress("127.0.0.1:" + peer.getLocalPort(), NODE),
+              "/asked",
+              Duration.ofSeconds(2));
+      FutureTask<?> reply = new FutureTask<>(() -> http.stream(request).whole(9));
       Thread.startVirtualThread(reply);
       try (Socket connection = peer.accept()) {
         connection.setSoTimeout(30_000);
@@ -194,16 +193,6 @@ final class PeerTransportTest {
     }
   }
 
-  @Test
-  void aRequestWithoutATargetNodeIsNotSent() {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.address().getPort()))
-            .build();
-    assertThatThrownBy(() -> http.send(request, BodyHandlers.discarding()))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("does not name its target node");
-  }
-
   /** As the properties http.proxyHost and https.proxyHost make it. */
   @Test
   void jvmProxySettingsAreIgnored() throws Exception {
@@ -211,13 +200,8 @@ final class PeerTransportTest {
     ProxySelector.setDefault(new OneProxy(nobody.address()));
     try (PeerTransport direct = new PeerTransport(null, () -> true)) {
       PeerAddress to = at(server, NODE);
-      assertThat(
-              direct
-                  .send(direct.request(to, "/asked").build(), BodyHandlers.ofString())
-                  .headers()
-                  .firstValue(PeerFilter.FROM))
-          .hasValue(NODE.toString());
-      assertThat(direct.open(to, "/asked", asked -> {}).getHeaderField(PeerFilter.FROM))
+      assertThat(direct.call(request(to)).header(PeerFilter.FROM)).isEqualTo(NODE.toString());
+      assertThat(direct.stream(request(to)).whole(1000).header(PeerFilter.FROM))
           .isEqualTo(NODE.toString());
     } finally {
       ProxySelector.setDefault(before);

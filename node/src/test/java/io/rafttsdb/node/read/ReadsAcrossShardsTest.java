@@ -178,7 +178,7 @@ final class ReadsAcrossShardsTest {
                 .anyMatch(part -> part.encoding() == BlockEncoding.DENSE));
     List<Matcher> some = List.of(new Matcher(Matcher.Type.EQUAL, "tenant", "t1"));
     for (long agoMs : List.of(120_000L, 1_500_000L, 2_700_000L)) {
-      var _ = leader().delete(some, END_MS - agoMs, END_MS - agoMs + 60_000).get();
+      var _ = leader().proposals().delete(some, END_MS - agoMs, END_MS - agoMs + 60_000).get();
     }
   }
 
@@ -344,7 +344,7 @@ final class ReadsAcrossShardsTest {
     await()
         .atMost(LIMIT)
         .until(() ->
-            leader().seal(new Seal(Piece.WHOLE, List.of(1, 2))).get()
+            leader().proposals().seal(new Seal(Piece.WHOLE, List.of(1, 2))).get()
                 instanceof CommandResult.Done);
     assertSameAnswers(answers(LOCAL, admin), unsplit);
     assertSameAnswers(answers(REMOTE, admin), unsplit);

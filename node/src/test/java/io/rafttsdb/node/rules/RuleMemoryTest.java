@@ -63,7 +63,8 @@ final class RuleMemoryTest {
     load("stored", "{record: a, expr: vector(1)}, {record: b, expr: vector(2)}");
     ShardTable table = new ShardTable();
     table.running(List.of(nodes.replica(0).orElseThrow()));
-    Proposer proposer = (leader, transaction) -> new Proposal(leader.commit(transaction), 0);
+    Proposer proposer =
+        (leader, transaction) -> new Proposal(leader.proposals().commit(transaction), 0);
     ClusterStore store = new ClusterStore(table, peers, proposer);
     RuleStore smallHeap = new RuleStore(store, 1);
     RuleGroup shorter = RuleFile.parseGroup("{name: g, rules: [{record: a, expr: vector(1)}]}");

@@ -128,7 +128,7 @@ final class RulesAcrossSplitTest {
     }
     assertThat(alertmanager.sent("New")).isNotEmpty();
 
-    var _ = home().unseal(SEAL).get();
+    var _ = home().proposals().unseal(SEAL).get();
 
     awaitEverySlot("ALERTS{alertname='Old'}", firstMs, 30_000, SERIES);
   }
@@ -138,7 +138,7 @@ final class RulesAcrossSplitTest {
   }
 
   private void seal() throws Exception {
-    var _ = home().seal(SEAL).get();
+    var _ = home().proposals().seal(SEAL).get();
     assertThat(home().storage().seal()).isPresent();
   }
 

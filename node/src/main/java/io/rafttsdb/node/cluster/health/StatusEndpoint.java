@@ -108,8 +108,10 @@ public record StatusEndpoint(
           .with("blocks", blocks(shards).size())
           .with("bytesPerSample", bytesPerSample(shards))
           .with("blockEncoding", blockEncoding())
-          .with("agreedIndex", replica.agreedIndex())
-          .with("scrubbedMs", owners(shards).mapToLong(ShardReplica::scrubbedMs).min().orElse(0))
+          .with("agreedIndex", replica.checks().agreedIndex())
+          .with(
+              "scrubbedMs",
+              owners(shards).mapToLong(each -> each.checks().scrubbedMs()).min().orElse(0))
           .with("warning", warning(shards));
     }
     String version = StatusEndpoint.class.getPackage().getImplementationVersion();
@@ -173,8 +175,8 @@ public record StatusEndpoint(
 
   private static String warning(ShardMap shards) {
     return shards.localReplicas().stream()
-        .filter(shard -> !shard.warning().isEmpty())
-        .map(shard -> "shard " + shard.shard() + ": " + shard.warning())
+        .filter(shard -> !shard.checks().warning().isEmpty())
+        .map(shard -> "shard " + shard.shard() + ": " + shard.checks().warning())
         .collect(Collectors.joining("; "));
   }
 

@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
@@ -26,23 +27,18 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.ProtocolException;
 import java.net.Socket;
 import java.net.URLEncoder;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpTimeoutException;
-import java.nio.channels.UnresolvedAddressException;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -54,6 +50,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /** The client for requests to other nodes, with one method per request. Thread-safe. */
 public record PeerClient(PeerTransport transport) implements BootstrapPeers {
@@ -72,7 +69,6 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   /** How long to retry an unreachable node: it may be starting, or its address may be wrong. */
   private static final Duration ABSENCE_LIMIT = Duration.ofSeconds(10);
 
-  private static final int ANSWER_BYTES_MAX = 1 << 20;
   private static final int OK = 200;
   private static final int BAD_REQUEST = 400;
   private static final int NOT_FOUND = 404;
@@ -80,15 +76,17 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   @Override
   public Identity identityOf(MemberAddress member) throws IOException, InterruptedException {
-    return answer(PeerMessage.IDENTITY, askConfigured(request(member, PeerPaths.IDENTITY)));
+    return answer(
+        PeerMessage.IDENTITY,
+        askConfigured(PeerRequest.get(addressOf(member), PeerPaths.IDENTITY, BOOTSTRAP_LIMIT)));
   }
 
   @Override
   public PrepareAnswer prepare(MemberAddress member, PrepareRequest request)
       throws IOException, InterruptedException {
-    HttpResponse<byte[]> response = post(member, PeerPaths.PREPARE, PeerMessage.PREPARE, request);
-    if (response.statusCode() == CONFLICT) {
-      return new PrepareAnswer.Refused(text(response));
+    PeerReply response = post(member, PeerPaths.PREPARE, PeerMessage.PREPARE, request);
+    if (response.status() == CONFLICT) {
+      return new PrepareAnswer.Refused(response.text());
     }
     if (answer(PeerMessage.IDENTITY, response) instanceof Identity.Prepared prepared
         && prepared.attempt().equals(request.attempt())
@@ -99,36 +97,31 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   }
 
   /** The cluster version that a reply says its sender knows; the lowest if it does not say. */
-  static int knownVersion(HttpResponse<?> response) throws IOException {
-    String version = response.headers().firstValue(PeerPaths.VERSION_HEADER).orElse("0");
+  static int knownVersion(PeerReply response) throws IOException {
+    String version = Objects.requireNonNullElse(response.header(PeerPaths.VERSION_HEADER), "0");
     try {
       return Integer.parseInt(version);
     } catch (NumberFormatException e) {
-      throw new IOException(
-          response.uri().getAuthority()
-              + " reported the invalid cluster version \""
-              + version
-              + "\"",
-          e);
+      throw new IOException("the node reported the invalid cluster version \"" + version + "\"", e);
     }
   }
 
   /** Retries for a while, since the node may be busy or not up yet. An invitation is idempotent. */
   public PrepareAnswer invite(Invitation invitation, RetryPolicy retry)
       throws IOException, InterruptedException {
-    long start = System.nanoTime();
+    Deadline whileBusy = Deadline.after(BUSY_LIMIT);
+    Deadline whileAbsent = Deadline.after(ABSENCE_LIMIT);
     while (true) {
       try {
         return invite(invitation);
       } catch (WrongNode e) {
         throw e; // a retry would reach the same wrong node
       } catch (IOException e) {
-        if (e.getCause() instanceof SSLException) {
+        if (isCausedBy(e, SSLException.class)) {
           throw e; // the certificates don't match
         }
-        Duration limit = isBusy(e) ? BUSY_LIMIT : ABSENCE_LIMIT;
-        if (System.nanoTime() - start > limit.toNanos()
-            || !retry.shouldRetry(String.valueOf(e.getMessage()))) {
+        Deadline deadline = PeerTransport.isTimeout(e.getCause()) ? whileBusy : whileAbsent;
+        if (deadline.isOver() || !retry.shouldRetry(String.valueOf(e.getMessage()))) {
           throw e;
         }
       }
@@ -141,17 +134,11 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     boolean shouldRetry(String failure) throws InterruptedException;
   }
 
-  /** Whether the connection succeeded but the answer timed out. */
-  private static boolean isBusy(IOException failure) {
-    return failure.getCause() instanceof HttpTimeoutException timeout
-        && !(timeout instanceof HttpConnectTimeoutException);
-  }
-
   private PrepareAnswer invite(Invitation invitation) throws IOException, InterruptedException {
-    HttpResponse<byte[]> response =
+    PeerReply response =
         post(invitation.node(), PeerPaths.INVITATION, PeerMessage.INVITATION, invitation);
-    if (response.statusCode() == CONFLICT) {
-      return new PrepareAnswer.Refused(text(response));
+    if (response.status() == CONFLICT) {
+      return new PrepareAnswer.Refused(response.text());
     }
     if (answer(PeerMessage.IDENTITY, response) instanceof Identity.Joined joined
         && joined.clusterId().equals(invitation.clusterId())
@@ -161,30 +148,26 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     throw new IOException("unexpected response: the node did not confirm that it has joined");
   }
 
-  /** Addresses the node by name only, as it may not belong to a cluster yet. */
-  private HttpRequest.Builder request(MemberAddress member, String path) {
-    return transport
-        .request(new PeerAddress("" + member.http(), PeerName.called(member.name())), path)
-        .timeout(BOOTSTRAP_LIMIT);
+  /** By name only, as the node may not belong to a cluster yet. */
+  private static PeerAddress addressOf(MemberAddress member) {
+    return new PeerAddress("" + member.http(), PeerName.called(member.name()));
   }
 
   /** Posts JSON, and falls back to text for a node of the first release, which rejects JSON. */
-  private <Q> HttpResponse<byte[]> post(
-      MemberAddress member, String path, PeerMessage<Q> kind, Q question)
+  private <Q> PeerReply post(MemberAddress member, String path, PeerMessage<Q> kind, Q question)
       throws IOException, InterruptedException {
-    HttpResponse<byte[]> response =
+    PeerReply response =
         askConfigured(
-            request(member, path)
-                .header("Content-Type", HttpReply.JSON)
-                .POST(BodyPublishers.ofByteArray(kind.json(question))));
-    return response.statusCode() == BAD_REQUEST
-        ? askConfigured(request(member, path).POST(BodyPublishers.ofByteArray(kind.text(question))))
+            PeerRequest.of(addressOf(member), "POST", path, kind.json(question), BOOTSTRAP_LIMIT)
+                .withHeader("Content-Type", HttpReply.JSON));
+    return response.status() == BAD_REQUEST
+        ? askConfigured(
+            PeerRequest.of(addressOf(member), "POST", path, kind.text(question), BOOTSTRAP_LIMIT))
         : response;
   }
 
   /** Sends to an address that an operator gave; a failure explains what may be wrong with it. */
-  private HttpResponse<byte[]> askConfigured(HttpRequest.Builder request)
-      throws IOException, InterruptedException {
+  private PeerReply askConfigured(PeerRequest request) throws IOException, InterruptedException {
     try {
       return ask(request);
     } catch (WrongNode e) {
@@ -194,37 +177,29 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     }
   }
 
-  /** A readable reason; the JDK's exceptions often have no message. */
   private static String reason(IOException failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof UnresolvedAddressException) {
-        return "its host name can't be resolved";
-      }
-      if (cause instanceof ProtocolException) { // its message has the raw bytes received
-        return "the response is not HTTP; is it the Raft port?";
-      }
+    if (isCausedBy(failure, UnknownHostException.class)) {
+      return "its host name can't be resolved";
     }
-    String message = failure.getMessage();
-    if (message != null) {
-      return message;
+    if (failure instanceof ProtocolException) {
+      return "the response is not HTTP; is it the Raft port?";
     }
-    return failure instanceof ConnectException ? "connection refused" : failure.toString();
+    String text = FailureText.of(failure);
+    return text.startsWith("Connection refused") ? "connection refused" : text;
   }
 
-  private static String text(HttpResponse<byte[]> response) {
-    return new String(response.body(), UTF_8).strip();
+  private static boolean isCausedBy(@Nullable Throwable failure, Class<?> kind) {
+    return failure != null && (kind.isInstance(failure) || isCausedBy(failure.getCause(), kind));
   }
 
   /** Empty if the member runs an earlier release, which keeps no record of starts. */
   public Optional<StartMessage> exchangeStarts(PeerAddress member, StartMessage message)
       throws IOException, InterruptedException {
-    HttpResponse<byte[]> response =
+    PeerReply response =
         ask(
-            transport
-                .request(member, PeerPaths.STARTS)
-                .timeout(ANSWER_LIMIT)
-                .POST(BodyPublishers.ofByteArray(PeerJson.of(message).toBytes())));
-    return response.statusCode() == NOT_FOUND
+            PeerRequest.of(
+                member, "POST", PeerPaths.STARTS, PeerJson.of(message).toBytes(), ANSWER_LIMIT));
+    return response.status() == NOT_FOUND
         ? Optional.empty()
         : Optional.of(JsonObject.parse(checked(response).body(), PeerJson::startMessage));
   }
@@ -350,13 +325,9 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   public HeldBlocks blocks(UUID cluster, Member member, int shard)
       throws IOException, InterruptedException {
     String target = HeldBlocks.TARGET + "&" + ShardTable.SHARD_PARAMETER + "=" + shard;
-    HttpResponse<byte[]> response =
-        transport.send(
-            transport
-                .request(PeerAddress.of(cluster, member), target)
-                .timeout(ANSWER_LIMIT)
-                .build(),
-            BodyHandlers.limiting(BodyHandlers.ofByteArray(), HeldBlocks.ANSWER_BYTES_MAX));
+    PeerReply response =
+        transport.stream(PeerRequest.get(PeerAddress.of(cluster, member), target, ANSWER_LIMIT))
+            .whole(HeldBlocks.ANSWER_BYTES_MAX);
     return JsonObject.parse(checked(response).body(), HeldBlocks::read);
   }
 
@@ -406,46 +377,35 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     }
   }
 
-  public CommandAnswer command(
+  public PeerReply command(
       Member node, ShardReplica shard, String path, Map<String, String> parameters, Duration limit)
       throws IOException, InterruptedException {
     StringBuilder query = new StringBuilder("?" + ShardTable.SHARD_PARAMETER + "=" + shard.shard());
     new TreeMap<>(parameters)
         .forEach((name, value) ->
             query.append('&').append(name).append('=').append(URLEncoder.encode(value, UTF_8)));
-    HttpResponse<byte[]> response =
-        ask(
-            transport
-                .request(PeerAddress.of(shard.clusterId(), node), path + query)
-                .timeout(limit)
-                .POST(BodyPublishers.noBody()));
-    return new CommandAnswer(response.statusCode(), text(response));
+    return ask(
+        PeerRequest.of(
+            PeerAddress.of(shard.clusterId(), node), "POST", path + query, new byte[0], limit));
   }
-
-  public record CommandAnswer(int status, String text) {}
 
   private byte[] get(PeerAddress node, String path) throws IOException, InterruptedException {
-    return checked(ask(transport.request(node, path).timeout(ANSWER_LIMIT))).body();
+    return checked(ask(PeerRequest.get(node, path, ANSWER_LIMIT))).body();
   }
 
-  private HttpResponse<byte[]> ask(HttpRequest.Builder request)
-      throws IOException, InterruptedException {
-    return transport.send(
-        request.header("Accept", HttpReply.JSON).build(),
-        BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX));
+  private PeerReply ask(PeerRequest request) throws IOException, InterruptedException {
+    return transport.call(request.withHeader("Accept", HttpReply.JSON));
   }
 
-  private static <T> T answer(PeerMessage<T> kind, HttpResponse<byte[]> response)
-      throws IOException {
-    return kind.read(
-        response.headers().firstValue("Content-Type").orElse(null), checked(response).body());
+  private static <T> T answer(PeerMessage<T> kind, PeerReply response) throws IOException {
+    return kind.read(response.header("Content-Type"), checked(response).body());
   }
 
-  private static HttpResponse<byte[]> checked(HttpResponse<byte[]> response) throws IOException {
-    return switch (response.statusCode()) {
+  private static PeerReply checked(PeerReply response) throws IOException {
+    return switch (response.status()) {
       case OK -> response;
       case NOT_FOUND -> throw new IOException("the server at that address is not a raft-tsdb node");
-      default -> throw new IOException(response.statusCode() + ": " + text(response));
+      default -> throw new IOException(response.status() + ": " + response.text());
     };
   }
 }

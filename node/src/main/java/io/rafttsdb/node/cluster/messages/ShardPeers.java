@@ -7,6 +7,7 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerStream;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
@@ -19,20 +20,14 @@ import io.rafttsdb.storage.api.BlockFile;
 import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.HttpURLConnection;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
-import java.util.function.Consumer;
 
 /**
  * Fetches reports, snapshots and blocks from a shard's other replicas. The caller verifies them.
@@ -41,8 +36,8 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
     implements PeerReports, SnapshotSource {
 
   private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
-  private static final int REPORT_BYTES_MAX = 4 << 20;
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
+  private static final int OK = 200;
+  private static final int PARTIAL_CONTENT = 206;
 
   /** A file transfer is aborted when the peer sends nothing for this long. */
   private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
@@ -66,10 +61,7 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
   public DigestReport digestReport(Member peer, Stamp own)
       throws IOException, InterruptedException {
     String path = PeerPaths.DIGEST + "?index=" + own.index() + "&digest=" + own.digest();
-    PeerReply reply =
-        transport.call(
-            PeerRequest.get(PeerAddress.of(cluster, peer), path + "&" + ofShard(), REPORT_LIMIT));
-    requireStatus(peer, path, reply.status(), HttpURLConnection.HTTP_OK);
+    PeerReply reply = ask(peer, path, REPORT_LIMIT);
     return JsonObject.parse(reply.body(), ShardPeers::digestReport);
   }
 
@@ -82,18 +74,18 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       }
 
       @Override
-      public byte[] snapshotManifest() throws IOException {
+      public byte[] snapshotManifest() throws IOException, InterruptedException {
         return manifest(peer, PeerPaths.SNAPSHOT + "?" + ofShard());
       }
 
       @Override
-      public byte[] pinSnapshot() throws IOException {
+      public byte[] pinSnapshot() throws IOException, InterruptedException {
         return manifest(peer, PeerPaths.SNAPSHOT + "?pin=true&" + ofShard());
       }
 
       @Override
       public InputStream openSnapshotFile(String snapshot, String path, long offset)
-          throws IOException {
+          throws IOException, InterruptedException {
         String parameters =
             "?snapshot=" + encoded(snapshot) + "&path=" + encoded(path) + "&" + ofShard();
         return range(peer, PeerPaths.SNAPSHOT_FILE + parameters, offset);
@@ -113,7 +105,8 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       }
 
       @Override
-      public InputStream openBlockFile(Ulid ulid, String name, long offset) throws IOException {
+      public InputStream openBlockFile(Ulid ulid, String name, long offset)
+          throws IOException, InterruptedException {
         String path = blockPath(PeerPaths.BLOCK_FILE, ulid);
         return range(peer, path + "?name=" + encoded(name) + "&" + ofShard(), offset);
       }
@@ -137,60 +130,46 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
 
   private <T> T ask(Member peer, String path, Duration limit, PeerMessage<T> kind)
       throws IOException, InterruptedException {
-    HttpResponse<byte[]> response = ask(peer, path, limit);
+    PeerReply response = ask(peer, path, limit);
     try {
-      return kind.read(response.headers().firstValue("Content-Type").orElse(null), response.body());
+      return kind.read(response.header("Content-Type"), response.body());
     } catch (IOException e) {
       throw new IOException("invalid response from " + peer.name() + ": " + e.getMessage(), e);
     }
   }
 
-  private HttpResponse<byte[]> ask(Member peer, String path, Duration limit)
+  private PeerReply ask(Member peer, String path, Duration limit)
       throws IOException, InterruptedException {
-    HttpRequest request =
-        transport
-            .request(
-                PeerAddress.of(cluster, peer), path + (path.contains("?") ? "&" : "?") + ofShard())
-            .header("Accept", HttpReply.JSON)
-            .timeout(limit)
-            .build();
-    HttpResponse<byte[]> response =
-        transport.send(
-            request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), REPORT_BYTES_MAX));
-    requireStatus(peer, path, response.statusCode(), HttpURLConnection.HTTP_OK);
-    return response;
+    String target = path + (path.contains("?") ? "&" : "?") + ofShard();
+    PeerReply reply =
+        transport.call(
+            PeerRequest.get(PeerAddress.of(cluster, peer), target, limit)
+                .withHeader("Accept", HttpReply.JSON));
+    requireStatus(peer, path, reply.status(), OK);
+    return reply;
   }
 
-  private byte[] manifest(Member peer, String path) throws IOException {
-    HttpURLConnection connection = connect(peer, path, asked -> {});
-    try {
-      requireStatus(peer, path, connection.getResponseCode(), HttpURLConnection.HTTP_OK);
-      byte[] bytes = connection.getInputStream().readNBytes(RemoteShard.MANIFEST_BYTES_MAX + 1);
-      if (bytes.length > RemoteShard.MANIFEST_BYTES_MAX) {
-        throw new IOException(
-            peer.name()
-                + " answers "
-                + path
-                + " with more than "
-                + RemoteShard.MANIFEST_BYTES_MAX
-                + " bytes");
-      }
-      return bytes;
-    } finally {
-      connection.disconnect();
-    }
+  private byte[] manifest(Member peer, String path) throws IOException, InterruptedException {
+    PeerReply reply = transport.stream(download(peer, path)).whole(RemoteShard.MANIFEST_BYTES_MAX);
+    requireStatus(peer, path, reply.status(), OK);
+    return reply.body();
+  }
+
+  private PeerRequest download(Member peer, String path) {
+    return PeerRequest.get(PeerAddress.of(cluster, peer), path, STALL_LIMIT);
   }
 
   private static String encoded(String text) {
     return URLEncoder.encode(text, UTF_8);
   }
 
-  private InputStream range(Member peer, String path, long offset) throws IOException {
-    HttpURLConnection connection =
-        connect(peer, path, asked -> asked.setRequestProperty("Range", "bytes=" + offset + "-"));
+  private InputStream range(Member peer, String path, long offset)
+      throws IOException, InterruptedException {
+    PeerStream reply =
+        transport.stream(download(peer, path).withHeader("Range", "bytes=" + offset + "-"));
     try {
-      requireStatus(peer, path, connection.getResponseCode(), HttpURLConnection.HTTP_PARTIAL);
-      String range = connection.getHeaderField("Content-Range");
+      requireStatus(peer, path, reply.status(), PARTIAL_CONTENT);
+      String range = reply.header("Content-Range");
       if (range == null || !range.startsWith("bytes " + offset + "-")) {
         throw new IOException(
             peer.name()
@@ -201,29 +180,11 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
                 + ", got "
                 + range);
       }
-      return new FilterInputStream(connection.getInputStream()) {
-        @Override
-        public void close() {
-          connection.disconnect(); // avoids draining the rest, which may be gigabytes
-        }
-      };
+      return reply;
     } catch (IOException e) {
-      connection.disconnect();
+      reply.close();
       throw e;
     }
-  }
-
-  private HttpURLConnection connect(Member peer, String path, Consumer<HttpURLConnection> more)
-      throws IOException {
-    return transport.open(
-        PeerAddress.of(cluster, peer),
-        path,
-        connection -> {
-          connection.setConnectTimeout((int) CONNECT_LIMIT.toMillis());
-          connection.setReadTimeout((int) STALL_LIMIT.toMillis());
-          connection.setUseCaches(false);
-          more.accept(connection);
-        });
   }
 
   private static void requireStatus(Member peer, String path, int status, int expected)

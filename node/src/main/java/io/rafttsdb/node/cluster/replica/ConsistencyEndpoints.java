@@ -45,13 +45,16 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
         .get(PeerPaths.BUILT, Access.ADMIN, table.handler(ConsistencyEndpoints::built))
         .get(PeerPaths.CHECK, Access.ADMIN, table.handler(ConsistencyEndpoints::check))
         .get(PeerPaths.DIGEST, Access.ADMIN, table.handler(ConsistencyEndpoints::digest))
-        .get(SCRUB_PATH, Access.ADMIN, table.handler((replica, _) -> json(replica.scrubReport())))
+        .get(
+            SCRUB_PATH,
+            Access.ADMIN,
+            table.handler((replica, _) -> json(replica.checks().scrubReport())))
         .post(SCRUB_PATH, Access.ADMIN, table.handler((replica, _) -> scrub(replica)));
   }
 
   private static HttpReply built(ShardReplica replica, HttpRequest request) {
     return PeerMessage.BUILT_BLOCKS
-        .reply(request, replica.builtBlocks())
+        .reply(request, replica.checks().builtBlocks())
         .withHeader(PeerPaths.VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN));
   }
 
@@ -91,7 +94,7 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
   }
 
   private static HttpReply check(ShardReplica replica, HttpRequest request) {
-    return PeerMessage.CONSISTENCY.reply(request, replica.checkReport());
+    return PeerMessage.CONSISTENCY.reply(request, replica.checks().checkReport());
   }
 
   private static HttpReply digest(ShardReplica replica, HttpRequest request) {
@@ -104,7 +107,7 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
     } catch (NumberFormatException _) {
       return HttpReply.text(400, "the parameters index and digest must be integers");
     }
-    DigestReport report = replica.digestReport(theirs);
+    DigestReport report = replica.checks().digestReport(theirs);
     JsonObject json =
         new JsonObject()
             .with("appliedIndex", report.appliedIndex())
@@ -114,8 +117,8 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
   }
 
   private static HttpReply scrub(ShardReplica replica) {
-    replica.scrubNow();
-    return json(replica.scrubReport());
+    replica.checks().scrubNow();
+    return json(replica.checks().scrubReport());
   }
 
   private static HttpReply json(ScrubReport report) {

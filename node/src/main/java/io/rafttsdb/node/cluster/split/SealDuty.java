@@ -82,11 +82,11 @@ final class SealDuty {
         case SEAL -> {
           ShardSplit split = Objects.requireNonNull(placement.split());
           if (replica.storage().waiting().isEmpty()) {
-            await(replica.seal(new Seal(split.parent().piece(), split.children())));
+            await(replica.proposals().seal(new Seal(split.parent().piece(), split.children())));
           }
         }
-        case UNSEAL -> await(replica.unseal(seal.orElseThrow()));
-        case RELEASE -> await(replica.release());
+        case UNSEAL -> await(replica.proposals().unseal(seal.orElseThrow()));
+        case RELEASE -> await(replica.proposals().release());
       }
     } catch (StoreUnavailable | ReplicaFailure | TimeoutException e) {
       pause = Deadline.after(RETRY_PAUSE);

@@ -30,6 +30,8 @@ import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -37,9 +39,6 @@ import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.testing.FreePorts;
 import io.rafttsdb.testing.Integration;
 import java.io.IOException;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -323,13 +322,14 @@ final class PeerClientTest {
     MemberAddress node = members.get(1);
     Invitation invitation = new Invitation(new UUID(3, 4), SHAPE, node, List.of());
     PeerAddress to = new PeerAddress(node.http().toString(), PeerName.called("node2"));
-    HttpResponse<byte[]> answer =
-        transport.send(
-            transport
-                .request(to, "/api/v1/cluster/bootstrap/invitation")
-                .POST(BodyPublishers.ofByteArray(EarlierText.of(invitation)))
-                .build(),
-            BodyHandlers.ofByteArray());
+    PeerReply answer =
+        transport.call(
+            PeerRequest.of(
+                to,
+                "POST",
+                "/api/v1/cluster/bootstrap/invitation",
+                EarlierText.of(invitation),
+                Duration.ofMinutes(1)));
     assertThat(IdentityText.decode(answer.body())).isInstanceOf(Identity.Joined.class);
   }
 

@@ -10,6 +10,8 @@ import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.ServerSecurity;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.ServedFiles;
@@ -24,9 +26,6 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -167,11 +166,10 @@ class ShardPeersTest {
         .hasMessageContaining("404");
   }
 
-  private HttpResponse<String> get(String path, String... headers) throws Exception {
-    HttpRequest.Builder request = http.request(PeerAddress.of(new UUID(1, 2), peer), path);
-    return http.send(
-        (headers.length == 0 ? request : request.headers(headers)).build(),
-        BodyHandlers.ofString());
+  private PeerReply get(String path, String... headers) throws Exception {
+    PeerRequest request =
+        PeerRequest.get(PeerAddress.of(new UUID(1, 2), peer), path, Duration.ofMinutes(1));
+    return http.call(headers.length == 0 ? request : request.withHeader(headers[0], headers[1]));
   }
 
   @Test
@@ -188,14 +186,14 @@ class ShardPeersTest {
             "3_40&path=manifest",
             "3_40&path=head%00",
             "3_40&path=")) {
-      assertThat(get(file + bad).statusCode()).as(bad).isEqualTo(404);
+      assertThat(get(file + bad).status()).as(bad).isEqualTo(404);
     }
-    assertThat(get(file + "3_40").statusCode()).isEqualTo(400);
+    assertThat(get(file + "3_40").status()).isEqualTo(400);
     String block = "/api/v1/cluster/block/";
-    assertThat(get(block + "..%2F..%2Fsecret").statusCode()).isEqualTo(400);
-    assertThat(get(block + ULID + "/file").statusCode()).isEqualTo(400);
-    assertThat(get(block + ULID + "/file?name=../../../secret").statusCode()).isEqualTo(404);
-    assertThat(get(block + ULID + "/file?name=tombstones").statusCode()).isEqualTo(404);
+    assertThat(get(block + "..%2F..%2Fsecret").status()).isEqualTo(400);
+    assertThat(get(block + ULID + "/file").status()).isEqualTo(400);
+    assertThat(get(block + ULID + "/file?name=../../../secret").status()).isEqualTo(404);
+    assertThat(get(block + ULID + "/file?name=tombstones").status()).isEqualTo(404);
   }
 
   @Test
@@ -203,14 +201,14 @@ class ShardPeersTest {
     String path = "/api/v1/cluster/block/" + ULID + "/file?name=meta.json";
     String meta = new String(ofSnapshot("blocks/" + ULID + "/meta.json"), UTF_8);
     for (String range : List.of("bytes=0-1", "bytes=-1", "lines=1-", "bytes=1-,3-")) {
-      HttpResponse<String> answer = get(path, "Range", range);
-      assertThat(answer.statusCode()).as(range).isEqualTo(200);
-      assertThat(answer.body()).isEqualTo(meta);
+      PeerReply answer = get(path, "Range", range);
+      assertThat(answer.status()).as(range).isEqualTo(200);
+      assertThat(answer.body()).asString(UTF_8).isEqualTo(meta);
     }
-    HttpResponse<String> part = get(path, "Range", "bytes=1-");
-    assertThat(part.statusCode()).isEqualTo(206);
-    assertThat(part.headers().firstValue("Content-Range"))
-        .contains("bytes 1-" + (meta.length() - 1) + "/" + meta.length());
-    assertThat(part.body()).isEqualTo(meta.substring(1));
+    PeerReply part = get(path, "Range", "bytes=1-");
+    assertThat(part.status()).isEqualTo(206);
+    assertThat(part.header("Content-Range"))
+        .isEqualTo("bytes 1-" + (meta.length() - 1) + "/" + meta.length());
+    assertThat(part.body()).asString(UTF_8).isEqualTo(meta.substring(1));
   }
 }

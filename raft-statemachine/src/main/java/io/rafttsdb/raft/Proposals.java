@@ -1,0 +1,133 @@
+package io.rafttsdb.raft;
+
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Seal;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.Ulid;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * The commands, other than samples, that a leader appends to its log. Each future fails with a
+ * {@link ReplicaFailure} on another replica, and repeating a call is harmless. Thread-safe.
+ */
+public final class Proposals {
+
+  private final ShardReplica replica;
+  private final ShardSettings settings;
+  private final DeleteAdmission deletes;
+  private final LeaderDuties leaderDuties;
+  private final BlockTasks blockTasks;
+
+  Proposals(
+      ShardReplica replica,
+      ShardSettings settings,
+      DeleteAdmission deletes,
+      LeaderDuties leaderDuties,
+      BlockTasks blockTasks) {
+    this.replica = replica;
+    this.settings = settings;
+    this.deletes = deletes;
+    this.leaderDuties = leaderDuties;
+    this.blockTasks = blockTasks;
+  }
+
+  /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
+  public CompletableFuture<CommandResult> delete(List<Matcher> matchers, long minMs, long maxMs) {
+    LogCommand.Delete delete = new LogCommand.Delete(matchers, minMs, maxMs);
+    return ifLeading(() -> deletes.propose(delete, replica.raft()::propose));
+  }
+
+  /** Completes when samples deleted before the call are gone from all blocks of this shard. */
+  public CompletableFuture<CommandResult> cleanTombstones() {
+    blockTasks.endLeaderRest();
+    return ifLeading(leaderDuties::cleanTombstones);
+  }
+
+  /**
+   * Changes settings, one change at a time; throws IllegalArgumentException for an invalid value.
+   */
+  public CompletableFuture<CommandResult> configure(SettingsChange change) {
+    return ifLeading(() -> settings.change(change));
+  }
+
+  /** Changes nothing, so it also works while replicas differ, when backups are needed most. */
+  public CompletableFuture<CommandResult> freeze(Ulid name) {
+    LogCommand freeze = new LogCommand.Freeze(name);
+    return replica.isReadyLeader() && !replica.isStalled()
+        ? replica.raft().propose(freeze)
+        : propose(freeze);
+  }
+
+  /** Adds an external block that a majority has on disk. */
+  public CompletableFuture<CommandResult> importBlock(BackupBlock block) {
+    return propose(
+        new LogCommand.ImportBlock(
+            block.ulid(), block.minMs(), block.endMs(), block.facts(), block.encoding()));
+  }
+
+  /** Removes a block from the manifest, and with it its samples. */
+  public CompletableFuture<CommandResult> dropBlock(Ulid ulid) {
+    return propose(new LogCommand.DropBlocks(List.of(ulid)));
+  }
+
+  /** Makes the shard ready for the blocks of a backup, as {@link Shard#restore} says. */
+  public CompletableFuture<CommandResult> restore(long upToMs, long newestMs) {
+    return propose(new LogCommand.Restore(upToMs, newestMs));
+  }
+
+  /** Stops all changes to the series for a split, as {@link Shard#applySeal} says. */
+  public CompletableFuture<CommandResult> seal(Seal seal) {
+    return proposeSplitStep(new LogCommand.SealShard(seal));
+  }
+
+  /** Takes a seal back. The caller must know that its children will never run. */
+  public CompletableFuture<CommandResult> unseal(Seal seal) {
+    return proposeSplitStep(new LogCommand.UnsealShard(seal));
+  }
+
+  /** Drops a sealed shard's series and blocks. The caller must know that its children have them. */
+  public CompletableFuture<CommandResult> release() {
+    return proposeSplitStep(new LogCommand.ReleaseShard());
+  }
+
+  /** A member of an earlier release would stop at such an entry. */
+  private CompletableFuture<CommandResult> proposeSplitStep(LogCommand command) {
+    return ifLeading(() ->
+        replica.storage().clusterVersion() < ClusterVersions.SCALE_OUT
+            ? CompletableFuture.completedFuture(
+                new CommandResult.Refused("not all members can split shards: upgrade them"))
+            : replica.raft().propose(command));
+  }
+
+  /** Commits a transaction on the leader. It is safe to retry if the outcome is unknown. */
+  public CompletableFuture<Transaction.Outcome> commit(Transaction transaction) {
+    return propose(new LogCommand.Commit(transaction))
+        .thenApply(result ->
+            switch (result) {
+              case CommandResult.Committed(Transaction.Outcome outcome) -> outcome;
+              case CommandResult.Refused(String reason) -> new Transaction.Outcome.Refused(reason);
+              case CommandResult.Sealed _ -> new Transaction.Outcome.Sealed();
+              case CommandResult.Done done ->
+                  throw new IllegalStateException("expected the result of a transaction");
+            });
+  }
+
+  CompletableFuture<CommandResult> propose(LogCommand command) {
+    return ifLeading(() -> replica.raft().propose(command));
+  }
+
+  private CompletableFuture<CommandResult> ifLeading(
+      Supplier<CompletableFuture<CommandResult>> work) {
+    ReplicaFailure failure = replica.whyNotLeading();
+    return failure != null ? CompletableFuture.failedFuture(failure) : work.get();
+  }
+}
