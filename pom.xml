@@ -52,7 +52,8 @@
     <!-- Why these libraries, where the choice is not plain:
          aircompressor  in tests and benchmarks alone: the Snappy of ours is compared with it
          re2j           regular expressions by the rules that users know (RE2), in linear time: no query hangs a node
-         jackson-core   streams JSON; no reflection, no data binding
+         jackson-core   streams JSON
+         jackson-databind  binds the records that nodes and commands exchange; the client does without
          micrometer, metrics  optional in client-metrics: an application has the one that it uses
          No public type of the client shows anything but java.*. -->
     <airlift.compressor.version>3.16</airlift.compressor.version>
@@ -181,6 +182,11 @@
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
       </dependency>
       <dependency>

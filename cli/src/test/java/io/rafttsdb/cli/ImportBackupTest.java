@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.cli.backup.BlockUploader;
+import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupDescription;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardBackup;
@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -309,17 +310,16 @@ final class ImportBackupTest {
   @Test
   void anOlderNodesUploadIsOverwrittenOrElseRefused() throws Exception {
     Path block = new Backup().add("old 0 1");
-    assertThat(BlockUploader.resumable(leftover("tombstones", 9), block).has("tombstones"))
-        .isFalse();
-    for (JsonObject other : List.of(leftover("tombstones", 10), leftover("chunks/000002", 1))) {
+    assertThat(BlockUploader.resumable(leftover("tombstones", 9), block)).isEmpty();
+    for (AdminAnswer.Uploaded other :
+        List.of(leftover("tombstones", 10), leftover("chunks/000002", 1))) {
       assertThatThrownBy(() -> BlockUploader.resumable(other, block))
           .hasMessageContaining("another version of block");
     }
   }
 
-  private static JsonObject leftover(String file, long size) throws IOException {
-    return JsonObject.parse(
-        new JsonObject().with("files", new JsonObject().with(file, size)).toBytes());
+  private static AdminAnswer.Uploaded leftover(String file, long size) {
+    return new AdminAnswer.Uploaded(false, Map.of(file, size), false, false);
   }
 
   @Test

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,11 @@ public final class ReleasedMessages {
         message,
         each -> writer.apply(each).toBytes(),
         json -> JsonObject.parse(json, reader));
+  }
+
+  public static void assertRecord(String file, Record message) throws IOException {
+    assertMessage(
+        file, message, JsonRecords::toBytes, json -> JsonRecords.read(json, message.getClass()));
   }
 
   /** JSON may have gained fields; anything else must be equal. Returns the released bytes. */

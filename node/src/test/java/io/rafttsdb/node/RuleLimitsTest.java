@@ -197,7 +197,8 @@ final class RuleLimitsTest {
 
   private boolean store(List<Change> changes) throws Exception {
     Transaction transaction = new Transaction(List.of(), changes, null);
-    return nodes.replica(0).orElseThrow().commit(transaction).get() instanceof Outcome.Taken;
+    return nodes.replica(0).orElseThrow().proposals().commit(transaction).get()
+        instanceof Outcome.Taken;
   }
 
   private HttpResponse<String> postSetting(String setting) throws Exception {

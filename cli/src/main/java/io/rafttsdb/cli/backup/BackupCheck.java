@@ -5,8 +5,8 @@ import io.rafttsdb.cli.backup.RetentionCheck.Span;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupCatalog;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -95,13 +95,16 @@ final class BackupCheck {
       return retention.convertedSize(directory.resolve(block.ulid().toString()));
     }
     Request request = request().with("block", block.ulid()).with("encoding", retention.encoding());
-    return request.within(BlockUploader.IMPORT_LIMIT).data().number("sizeBytes");
+    return request
+        .within(BlockUploader.IMPORT_LIMIT)
+        .data(AdminAnswer.ConvertedSize.class)
+        .sizeBytes();
   }
 
   /** The node then reads its own files, which may be another copy under the same path. */
   private boolean isCompleteOnNode() throws InterruptedException {
     try {
-      return BackupCatalog.from(request().data()) instanceof BackupCatalog.One there
+      return request().data(BackupCatalog.class) instanceof BackupCatalog.One there
           && there.missing().isEmpty()
           && there.description().shards().equals(chosen.backup().description().shards());
     } catch (IOException e) {
@@ -111,10 +114,13 @@ final class BackupCheck {
 
   private Optional<String> damageOnNode(BackupBlock block, boolean isHere)
       throws IOException, InterruptedException {
-    JsonObject answer =
-        request().with("block", block.ulid()).within(BlockUploader.IMPORT_LIMIT).data();
-    if (answer.has("damage")) {
-      return Optional.of(answer.text("damage")).filter(why -> !why.isEmpty());
+    AdminAnswer.Verified answer =
+        request()
+            .with("block", block.ulid())
+            .within(BlockUploader.IMPORT_LIMIT)
+            .data(AdminAnswer.Verified.class);
+    if (answer.damage() != null) {
+      return Optional.of(answer.damage()).filter(why -> !why.isEmpty());
     }
     isAnyUnverified |= !isHere;
     return isHere ? block.damageIn(directory) : Optional.empty();

@@ -43,8 +43,10 @@ public record BackupChoice(ClusterOptions cluster, boolean takesLatest) {
       return here;
     }
     try {
-      return BackupCatalog.from(
-          cluster.request("GET", RestoreCommand.RESTORE).with("dir", directory).data());
+      return cluster
+          .request("GET", RestoreCommand.RESTORE)
+          .with("dir", directory)
+          .data(BackupCatalog.class);
     } catch (IOException e) {
       throw new IOException(
           "failed to list "

@@ -9,13 +9,13 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupCopies;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
 import io.rafttsdb.node.backup.PiecewiseStream;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.schedule.Pause;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
@@ -102,11 +102,14 @@ public final class BackupCommand implements Callable<Integer> {
   }
 
   /** Has a node make a backup on its own disk, and returns its answer. */
-  static JsonObject snapshot(
+  static AdminAnswer.Named snapshot(
       ClusterOptions cluster, URI node, boolean skipHead, boolean isTemporary)
       throws IOException, InterruptedException {
     Request request = cluster.request("POST", SNAPSHOT).to(node).with("skip_head", skipHead);
-    return request.with("temporary", isTemporary).within(SNAPSHOT_LIMIT).data();
+    return request
+        .with("temporary", isTemporary)
+        .within(SNAPSHOT_LIMIT)
+        .data(AdminAnswer.Named.class);
   }
 
   /** Has a node make a backup, copies the blocks missing here, then deletes it on the node. */
@@ -140,7 +143,7 @@ public final class BackupCommand implements Callable<Integer> {
       URI node = choose(members);
       try (Turn turn = claim(members.clusterId())) {
         progress.step("creating the backup on a node");
-        String name = snapshot(cluster, node, false, true).text("name");
+        String name = snapshot(cluster, node, false, true).name();
         // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
             HttpClient client = cluster.client()) {
@@ -240,7 +243,12 @@ public final class BackupCommand implements Callable<Integer> {
 
     private void delete(URI node, String name) throws InterruptedException {
       try {
-        var _ = cluster.request("DELETE", SNAPSHOT).to(node).with("name", name).data();
+        var _ =
+            cluster
+                .request("DELETE", SNAPSHOT)
+                .to(node)
+                .with("name", name)
+                .data(AdminAnswer.Named.class);
       } catch (IOException e) {
         progress.note(
             "failed to delete the temporary backup "
@@ -263,11 +271,13 @@ public final class BackupCommand implements Callable<Integer> {
         this.client = client;
         this.node = node;
         this.name = name;
-        JsonObject files =
-            cluster.request("GET", SNAPSHOT).to(node).with("name", name).data().object("files");
-        for (String file : files.texts().keySet()) {
-          sizes.put(file, files.number(file));
-        }
+        sizes.putAll(
+            cluster
+                .request("GET", SNAPSHOT)
+                .to(node)
+                .with("name", name)
+                .data(AdminAnswer.FileSizes.class)
+                .files());
       }
 
       @Override

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.terminal.Progress;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Sha256;
@@ -49,7 +49,11 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
   /** Whether the cluster is sure to have all samples of a block, without seeing it. */
   boolean isKnown(Path block, BlockLabels labels) throws IOException, InterruptedException {
     Ulid id = ShardFiles.importId(block, labels);
-    return cluster.request("GET", UPLOAD).with("block", id).data().bool("known");
+    return cluster
+        .request("GET", UPLOAD)
+        .with("block", id)
+        .data(AdminAnswer.Uploaded.class)
+        .known();
   }
 
   /** Names an upload. Two backups may have different files under one ULID. */
@@ -107,18 +111,19 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
     }
     progress.step("reading " + name);
     Upload upload = Upload.of(name, block);
-    JsonObject there = upload.addTo(cluster.request("GET", UPLOAD)).data();
-    if (!labels.isEmpty() && !there.has("takesLabels")) {
+    AdminAnswer.Uploaded there =
+        upload.addTo(cluster.request("GET", UPLOAD)).data(AdminAnswer.Uploaded.class);
+    if (!labels.isEmpty() && !there.takesLabels()) {
       throw new IOException(
           "runs an older release, which would drop the labels "
               + labels
               + " and so merge distinct series: upgrade the cluster first");
     }
     progress.step("sending " + name);
-    JsonObject sizes = resumable(there, block);
+    Map<String, Long> sizes = resumable(there, block);
     for (Path file : files(block)) {
       String path = nameIn(block, file);
-      long from = sizes.has(path) ? Math.min(sizes.number(path), Files.size(file)) : 0;
+      long from = Math.min(sizes.getOrDefault(path, 0L), Files.size(file));
       progress.add(from);
       send(upload, path, file, from);
     }
@@ -131,28 +136,29 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
    * The sizes from which to go on. A node of an older release may hold another version of the
    * block, so all of that is overwritten. It can't shorten or remove a file.
    */
-  public static JsonObject resumable(JsonObject there, Path block) throws IOException {
-    JsonObject sizes = there.object("files");
-    if (there.has("takesContent")) {
+  public static Map<String, Long> resumable(AdminAnswer.Uploaded there, Path block)
+      throws IOException {
+    Map<String, Long> sizes = there.files();
+    if (there.takesContent()) {
       return sizes;
     }
-    for (String path : sizes.texts().keySet()) {
-      Path file = block.resolve(path);
-      if (!Files.exists(file) || Files.size(file) < sizes.number(path)) {
+    for (Map.Entry<String, Long> held : sizes.entrySet()) {
+      Path file = block.resolve(held.getKey());
+      if (!Files.exists(file) || Files.size(file) < held.getValue()) {
         throw new IOException(
             "holds an unfinished upload of another version of block "
                 + block.getFileName()
                 + ", which its release can't discard: restart it, or use another node's --url");
       }
     }
-    return new JsonObject();
+    return Map.of();
   }
 
   /** Sends the request to import a single block, and returns the outcome. */
   static Outcome outcome(Request request) throws IOException, InterruptedException {
-    JsonObject block = request.within(IMPORT_LIMIT).data().list("blocks", each -> each).getFirst();
-    return new Outcome(
-        block.text("result"), block.has("conflicts") ? block.number("conflicts") : 0);
+    AdminAnswer.ImportedBlock block =
+        request.within(IMPORT_LIMIT).data(AdminAnswer.Imported.class).blocks().getFirst();
+    return new Outcome(block.result(), block.conflicts());
   }
 
   private void send(Upload upload, String path, Path file, long from)
@@ -164,7 +170,12 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
       do {
         piece = in.readNBytes(PIECE_BYTES);
         Request request = cluster.request("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
-        var _ = upload.addTo(request).with("file", path).with("offset", offset).data();
+        var _ =
+            upload
+                .addTo(request)
+                .with("file", path)
+                .with("offset", offset)
+                .data(AdminAnswer.Received.class);
         offset += piece.length;
         progress.add(piece.length);
       } while (piece.length == PIECE_BYTES);

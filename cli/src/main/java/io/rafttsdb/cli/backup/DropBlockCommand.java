@@ -1,11 +1,13 @@
 package io.rafttsdb.cli.backup;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.backup.LostBlock;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,36 +59,19 @@ public final class DropBlockCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
-  /** A block that no node is known to have. */
-  record LostBlock(
-      String ulid, List<Long> shards, long minMs, long endMs, long series, long samples) {
-
-    static LostBlock of(JsonObject json) throws IOException {
-      return new LostBlock(
-          json.text("ulid"),
-          json.has("shards") ? json.numbers("shards") : List.of(json.number("shard")),
-          json.number("minTimeMs"),
-          json.number("maxTimeMs"),
-          json.number("series"),
-          json.number("samples"));
-    }
-
-    @Override
-    public String toString() {
-      return "block "
-          + ulid
-          + (shards.size() == 1 ? " (shard " : " (shards ")
-          + shards.stream().map(String::valueOf).collect(Collectors.joining(", "))
-          + "): "
-          + Humanize.samples(samples)
-          + " of "
-          + Humanize.count(series)
-          + " series"
-          + " from "
-          + Instant.ofEpochMilli(minMs)
-          + " to "
-          + Instant.ofEpochMilli(endMs);
-    }
+  static String describe(LostBlock lost) {
+    return "block "
+        + lost.ulid()
+        + (lost.allShards().size() == 1 ? " (shard " : " (shards ")
+        + lost.allShards().stream().map(String::valueOf).collect(Collectors.joining(", "))
+        + "): "
+        + Humanize.samples(lost.samples())
+        + " of "
+        + Humanize.count(lost.series())
+        + " series from "
+        + Instant.ofEpochMilli(lost.minTimeMs())
+        + " to "
+        + Instant.ofEpochMilli(lost.maxTimeMs());
   }
 
   @Override
@@ -101,7 +86,7 @@ public final class DropBlockCommand implements Callable<Integer> {
       throw cluster.usage("expected the ULID of a block, got " + block);
     }
     LostBlock lost = ask(block, "false");
-    cluster.say("No node has an intact copy of " + lost);
+    cluster.say("No node has an intact copy of " + describe(lost));
     if (!acceptLoss) {
       cluster.say(
           "Nothing was dropped. If you have a backup, import it. To drop the block and"
@@ -118,18 +103,18 @@ public final class DropBlockCommand implements Callable<Integer> {
   private LostBlock ask(String ulid, String acceptsLoss) throws IOException, InterruptedException {
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
       progress.step("searching the nodes' disks");
-      return LostBlock.of(
-          cluster
-              .request("POST", DROP_BLOCK)
-              .with("block", ulid)
-              .with("accept_loss", acceptsLoss)
-              .within(SEARCH_LIMIT)
-              .data());
+      return cluster
+          .request("POST", DROP_BLOCK)
+          .with("block", ulid)
+          .with("accept_loss", acceptsLoss)
+          .within(SEARCH_LIMIT)
+          .data(LostBlock.class);
     }
   }
 
   private int list() throws IOException, InterruptedException {
-    List<JsonObject> blocks = cluster.request("GET", LOST_BLOCKS).data().list("blocks", b -> b);
+    List<LostBlock> blocks =
+        cluster.request("GET", LOST_BLOCKS).data(LostBlock.Listed.class).blocks();
     if (blocks.isEmpty()) {
       cluster.say(
           "No block is known to be lost. "
@@ -137,12 +122,12 @@ public final class DropBlockCommand implements Callable<Integer> {
               + " verify checks every block.");
       return ExitCode.OK;
     }
-    for (JsonObject each : blocks) {
-      List<String> silent = each.texts("unanswered");
+    for (LostBlock each : blocks) {
+      List<String> silent = requireNonNullElse(each.unanswered(), List.of());
       cluster.say(
           silent.isEmpty()
-              ? "lost: " + LostBlock.of(each)
-              : "lost unless it is on " + String.join(" or ", silent) + ": " + LostBlock.of(each));
+              ? "lost: " + describe(each)
+              : "lost unless it is on " + String.join(" or ", silent) + ": " + describe(each));
     }
     return ExitCode.NOT_DONE;
   }

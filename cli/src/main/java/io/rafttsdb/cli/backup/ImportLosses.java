@@ -3,7 +3,6 @@ package io.rafttsdb.cli.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.backup.BlockUploader.Outcome;
-import io.rafttsdb.cli.backup.DropBlockCommand.LostBlock;
 import io.rafttsdb.cli.backup.RetentionCheck.Loss;
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
 import io.rafttsdb.cli.command.ClusterOptions;
@@ -11,7 +10,9 @@ import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.backup.LostBlock;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
@@ -216,7 +217,7 @@ public final class ImportLosses {
     }
     List<LostBlock> lost = lostBlocks();
     for (LostBlock block : lost) {
-      progress.say("Queries still fail, because no node has " + block);
+      progress.say("Queries still fail, because no node has " + DropBlockCommand.describe(block));
       progress.say(
           "To keep what was imported of that range and give up the rest: "
               + ProgramName.calledAs()
@@ -243,12 +244,12 @@ public final class ImportLosses {
       throw new IOException(
           "can't tell whether the samples are readable: " + answer.body().strip());
     }
-    return JsonObject.parse(answer.body().getBytes(UTF_8))
-        .object("data")
-        .list("blocks", LostBlock::of)
+    return JsonRecords.readData(answer.body().getBytes(UTF_8), LostBlock.Listed.class)
+        .blocks()
         .stream()
         .filter(lost ->
-            imported.stream().anyMatch(b -> overlap(b, new Span(lost.minMs(), lost.endMs(), 0))))
+            imported.stream()
+                .anyMatch(b -> overlap(b, new Span(lost.minTimeMs(), lost.maxTimeMs(), 0))))
         .toList();
   }
 }

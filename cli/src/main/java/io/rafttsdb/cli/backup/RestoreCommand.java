@@ -1,5 +1,7 @@
 package io.rafttsdb.cli.backup;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.cli.backup.BackupChoice.Chosen;
 import io.rafttsdb.cli.backup.BlockUploader.Outcome;
 import io.rafttsdb.cli.backup.RetentionCheck.Loss;
@@ -9,11 +11,11 @@ import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.settings.RetentionFilterText;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.HistorySettings;
@@ -226,15 +228,14 @@ public final class RestoreCommand implements Callable<Integer> {
   /** Closes the time before the backup's end, and returns whether the node can read the backup. */
   private boolean prepare(Path directory, BackupDescription backup)
       throws IOException, InterruptedException {
-    return cluster
-        .request("POST", RESTORE)
-        .with("dir", directory)
-        .body(BodyPublishers.ofByteArray(backup.withoutState().toBytes()))
-        .within(BlockUploader.IMPORT_LIMIT)
-        .data()
-        .texts()
-        .getOrDefault("here", "true") // the first release reads only its own disk
-        .equals("true");
+    AdminAnswer.Restoring answer =
+        cluster
+            .request("POST", RESTORE)
+            .with("dir", directory)
+            .body(BodyPublishers.ofByteArray(backup.withoutState().toBytes()))
+            .within(BlockUploader.IMPORT_LIMIT)
+            .data(AdminAnswer.Restoring.class);
+    return requireNonNullElse(answer.here(), true);
   }
 
   private BlockUploader.Totals importBlocks(
@@ -287,15 +288,14 @@ public final class RestoreCommand implements Callable<Integer> {
     if (isSent) {
       return chosen.backup().description().outrankedSamples(block, chosen.directory());
     }
-    JsonObject answer =
-        cluster
-            .request("GET", RESTORE)
-            .with("dir", chosen.directory())
-            .with("block", block.ulid())
-            .with("outranked", true)
-            .within(BlockUploader.IMPORT_LIMIT)
-            .data();
-    return answer.has("outranked") ? answer.number("outranked") : 0;
+    return cluster
+        .request("GET", RESTORE)
+        .with("dir", chosen.directory())
+        .with("block", block.ulid())
+        .with("outranked", true)
+        .within(BlockUploader.IMPORT_LIMIT)
+        .data(AdminAnswer.Outranked.class)
+        .outranked();
   }
 
   private Outcome importBlock(Path block, boolean isSent, BlockUploader sender)

@@ -1,14 +1,16 @@
 package io.rafttsdb.cli.backup;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterShard;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.node.cluster.messages.BlocksReport;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.config.PrometheusSize;
 import io.rafttsdb.node.settings.RetentionFilterText;
 import io.rafttsdb.node.settings.SettingsTable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLimits;
@@ -70,7 +72,7 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
     Map<ClusterShard, List<Span>> byShard = blocksByShard(cluster);
     int shards = byShard.keySet().stream().mapToInt(ClusterShard::pieces).max().orElseThrow();
     List<Span> stored = byShard.values().stream().flatMap(List::stream).toList();
-    return new RetentionCheck(settings(cluster.settings().texts()), shards, stored, now);
+    return new RetentionCheck(settings(cluster.settings()), shards, stored, now);
   }
 
   /** Shards that share a block after a split each count their part of its size. */
@@ -81,14 +83,15 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
 
   private static List<Span> blocksOf(ClusterOptions cluster, int shard)
       throws IOException, InterruptedException {
-    JsonObject manifest = cluster.request("GET", BLOCKS).with("shard", shard).json();
-    return manifest.list("blocks", RetentionCheck::span);
+    BlocksReport manifest =
+        cluster.request("GET", BLOCKS).with("shard", shard).read(BlocksReport.class);
+    return manifest.blocks().stream().map(RetentionCheck::span).toList();
   }
 
-  private static Span span(JsonObject block) throws IOException {
-    long sizeBytes = block.has("sizeBytes") ? block.number("sizeBytes") : 0; // not built yet
-    long sharers = block.has("sharedBy") ? block.number("sharedBy") : 1;
-    return new Span(block.number("minTimeMs"), block.number("maxTimeMs"), sizeBytes / sharers);
+  private static Span span(BlocksReport.Part block) {
+    long ownBytes =
+        requireNonNullElse(block.sizeBytes(), 0L) / requireNonNullElse(block.sharedBy(), 1);
+    return new Span(block.minTimeMs(), block.maxTimeMs(), ownBytes);
   }
 
   private static Settings settings(Map<String, String> texts) throws IOException {

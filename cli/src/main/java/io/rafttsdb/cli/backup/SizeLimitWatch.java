@@ -31,9 +31,7 @@ final class SizeLimitWatch {
     if (limitBytes == Settings.UNLIMITED) {
       return;
     }
-    Map<String, String> status = cluster.request("GET", ClusterOptions.STATUS).json().texts();
-    boolean hasShares =
-        Integer.parseInt(status.getOrDefault("clusterVersion", "0")) < ClusterVersions.LONG_HISTORY;
+    boolean hasShares = !cluster.status().hasVersion(ClusterVersions.LONG_HISTORY);
     long totalBytes = 0;
     for (Map.Entry<ClusterShard, List<Span>> each :
         RetentionCheck.blocksByShard(cluster).entrySet()) {

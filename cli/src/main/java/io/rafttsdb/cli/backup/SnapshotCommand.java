@@ -4,7 +4,7 @@ import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.backup.AdminAnswer;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -34,16 +34,16 @@ public final class SnapshotCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-      JsonObject made = BackupCommand.snapshot(cluster, cluster.url(), skipHead, false);
-      progress.say(made.text("name"));
-      if (made.has("dense")) {
+      AdminAnswer.Named made = BackupCommand.snapshot(cluster, cluster.url(), skipHead, false);
+      progress.say(made.name());
+      if (made.dense() != null) {
         progress.note(
             "It has dense blocks. restore reads them, but Prometheus needs a converted copy:");
         progress.note(
             "  "
                 + ProgramName.calledAs()
                 + " convert DATA_DIR/backups/"
-                + made.text("name")
+                + made.name()
                 + " --to DIR");
       }
       return ExitCode.OK;

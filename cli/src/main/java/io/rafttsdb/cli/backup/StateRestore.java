@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
@@ -16,8 +17,10 @@ import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.node.settings.SettingsReport;
 import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
@@ -66,9 +69,10 @@ final class StateRestore {
     this.cluster = cluster;
     this.state = state;
     this.wanted = new LinkedHashMap<>(state.settingsToSet());
-    JsonObject answer = cluster.request("GET", ClusterOptions.SETTINGS).json();
-    this.present = answer.object("settings").texts();
-    this.explicit = answer.has("explicit") ? answer.texts("explicit") : List.of();
+    SettingsReport answer =
+        cluster.request("GET", ClusterOptions.SETTINGS).read(SettingsReport.class);
+    this.present = answer.settings();
+    this.explicit = requireNonNullElse(answer.explicit(), List.of());
     // The series of a backup without these settings must go on under the names that they have.
     if (present.keySet().containsAll(ProtocolSettings.NAMES)) {
       ProtocolSettings.LEGACY.texts().forEach(wanted::putIfAbsent);
@@ -190,8 +194,7 @@ final class StateRestore {
 
   private Settings settingsOf(int shard) throws IOException, InterruptedException {
     Request request = cluster.request("GET", ClusterOptions.SETTINGS).with("shard", shard);
-    JsonObject answer = JsonObject.parse(send(request).getBytes(UTF_8));
-    return SettingsTable.ofBlocks(answer.object("settings").texts());
+    return SettingsTable.ofBlocks(JsonRecords.read(send(request), SettingsReport.class).settings());
   }
 
   void restoreMetadata() throws IOException, InterruptedException {

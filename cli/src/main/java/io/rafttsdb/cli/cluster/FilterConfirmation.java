@@ -30,7 +30,7 @@ record FilterConfirmation(ClusterOptions cluster, Instant now) {
 
   /** True if the list is unchanged, or the user agrees on a terminal. */
   boolean confirms(String text) throws IOException, InterruptedException {
-    Map<String, String> settings = new HashMap<>(cluster.settings().texts());
+    Map<String, String> settings = new HashMap<>(cluster.settings());
     List<RetentionFilter> present;
     List<RetentionFilter> wanted;
     try {

@@ -1,14 +1,13 @@
 package io.rafttsdb.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.ha.HaEndpoint;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.ha.HaReport;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.model.HaSender;
 import java.io.IOException;
@@ -82,27 +81,27 @@ public final class HaCommand implements Callable<Integer> {
 
   static List<Line> lines(String answer) throws IOException {
     List<Line> lines = new ArrayList<>();
-    for (JsonObject group : JsonObject.parse(answer.getBytes(UTF_8)).list("clusters", it -> it)) {
-      for (JsonObject each : group.list("replicas", it -> it)) {
-        HaSender haSender = new HaSender(group.text("cluster"), each.text("replica"));
+    for (HaReport.Pair group : JsonRecords.read(answer, HaReport.class).clusters()) {
+      for (HaReport.Sender each : group.replicas()) {
+        HaSender haSender = new HaSender(group.cluster(), each.replica());
         lines.add(
             new Line(
                 haSender,
                 List.of(
                     haSender.cluster(),
                     haSender.name(),
-                    each.has("lastSeenMs") ? duration(each, "lastSeenMs") + " ago" : UNKNOWN,
-                    Long.toString(each.number("ownedSeries")),
-                    Long.toString(each.number("deduplicated")),
-                    takeovers(each.object("takeovers"))),
-                each.has("preferredForMs") ? duration(each, "preferredForMs") : ""));
+                    each.lastSeenMs() != null ? duration(each.lastSeenMs()) + " ago" : UNKNOWN,
+                    Long.toString(each.ownedSeries()),
+                    Long.toString(each.deduplicated()),
+                    takeovers(each.takeovers())),
+                each.preferredForMs() != null ? duration(each.preferredForMs()) : ""));
       }
     }
     return lines;
   }
 
-  private static String duration(JsonObject haSender, String field) throws IOException {
-    return Humanize.duration(Duration.ofMillis(haSender.number(field)));
+  private static String duration(long ms) {
+    return Humanize.duration(Duration.ofMillis(ms));
   }
 
   static String text(HaSender haSender) {
@@ -113,15 +112,15 @@ public final class HaCommand implements Callable<Integer> {
     return cluster.isEmpty() ? "" : " of " + cluster;
   }
 
-  private static String takeovers(JsonObject counts) {
-    return counts.texts().entrySet().stream()
+  private static String takeovers(Map<String, Long> counts) {
+    return counts.entrySet().stream()
         .map(reason -> reason.getValue() + " " + reason.getKey())
         .collect(Collectors.joining(", "));
   }
 
   /** Explains how to set up an HA pair, using the cluster's current label names. */
   private void howToBegin(PrintWriter out) throws IOException, InterruptedException {
-    Map<String, String> settings = cluster.settings().texts();
+    Map<String, String> settings = cluster.settings();
     String label = settings.getOrDefault(IngestSettings.REPLICA_LABEL, "");
     boolean isOff = label.isEmpty();
     if (isOff) {

@@ -1,15 +1,15 @@
 package io.rafttsdb.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.MembersReport.Line;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,7 +32,7 @@ public final class MembersCommand implements Callable<Integer> {
     if (json) {
       out.print(body);
     } else {
-      print(MembersReport.parse(body.getBytes(UTF_8)), out);
+      print(JsonRecords.read(body, MembersReport.class), out);
     }
     return ExitCode.OK;
   }
@@ -60,7 +60,7 @@ public final class MembersCommand implements Callable<Integer> {
     }
   }
 
-  static String number(long value, String unit) {
-    return value == MembersReport.UNKNOWN ? "?" : value + unit;
+  static String number(@Nullable Long value, String unit) {
+    return value == null ? "?" : value + unit;
   }
 }

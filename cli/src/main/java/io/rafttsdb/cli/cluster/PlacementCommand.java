@@ -1,9 +1,13 @@
 package io.rafttsdb.cli.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.node.cluster.moves.PlacementDetails;
 import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -25,20 +29,20 @@ public final class PlacementCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
-  static JsonObject details(ClusterOptions cluster) throws IOException, InterruptedException {
-    return cluster
-        .request("GET", PlacementEndpoint.PATH)
-        .with("details", true)
-        .with("fresh", true)
-        .json();
+  static PlacementDetails details(ClusterOptions cluster) throws IOException, InterruptedException {
+    return request(cluster).read(PlacementDetails.class);
+  }
+
+  private static ClusterOptions.Request request(ClusterOptions cluster) {
+    return cluster.request("GET", PlacementEndpoint.PATH).with("details", true).with("fresh", true);
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    JsonObject details = details(cluster);
-    PlacementOutput output = new PlacementOutput(details);
+    byte[] answer = request(cluster).text().getBytes(UTF_8);
+    PlacementOutput output = new PlacementOutput(JsonRecords.read(answer, PlacementDetails.class));
     if (isJson) {
-      cluster.out().println(details.toLine());
+      cluster.out().println(JsonObject.parse(answer).toLine());
     } else {
       output.print(cluster.out());
     }

@@ -3,60 +3,68 @@ package io.rafttsdb.cli.cluster;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.cli.terminal.TextTable;
-import io.rafttsdb.node.text.JsonObject;
-import java.io.IOException;
+import io.rafttsdb.node.cluster.moves.PlacementDetails;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfMove;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfNode;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfReplica;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfShard;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.ScaleOut;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Prints the placement with its details. The summary comes last, where a long output ends. */
 final class PlacementOutput {
 
-  private final JsonObject placement;
-  private final List<JsonObject> nodes;
-  private final List<JsonObject> shards;
-  private final List<JsonObject> moves;
+  private final PlacementDetails placement;
+  private final List<OfNode> nodes;
+  private final List<OfShard> shards;
+  private final List<OfMove> moves;
 
   /** With shard 0, even if it has no series. */
-  private final List<JsonObject> allShards = new ArrayList<>();
+  private final List<OfShard> allShards = new ArrayList<>();
 
-  PlacementOutput(JsonObject placement) throws IOException {
+  PlacementOutput(PlacementDetails placement) {
     this.placement = placement;
-    this.nodes = placement.list("nodes", each -> each);
-    this.shards = placement.list("shards", each -> each);
-    this.moves = placement.list("moves", each -> each);
-    if (placement.has("home")) {
-      allShards.add(placement.object("home"));
+    this.nodes = placement.nodes();
+    this.shards = placement.shards();
+    this.moves = placement.moves();
+    if (placement.home() != null) {
+      allShards.add(placement.home());
     }
     allShards.addAll(shards);
   }
 
-  boolean isHealthy() throws IOException {
-    for (JsonObject shard : allShards) {
-      if (!shard.has("leader") || isShort(shard)) {
+  boolean isHealthy() {
+    for (OfShard shard : allShards) {
+      if (shard.leader() == null || isShort(shard)) {
         return false;
       }
     }
-    return placement.has("leader");
+    return placement.leader() != null;
   }
 
   /** One sentence for each copy that runs but is unhealthy. */
-  List<String> unhealthyCopies() throws IOException {
+  List<String> unhealthyCopies() {
     List<String> found = new ArrayList<>();
-    for (JsonObject shard : allShards) {
-      for (JsonObject replica : shard.list("replicas", each -> each)) {
-        if (replica.text("state").equals("unhealthy")) {
+    for (OfShard shard : allShards) {
+      for (OfReplica replica : shard.replicas()) {
+        if (replica.state().equals("unhealthy")) {
           found.add(
               "In shard "
-                  + shard.number("shard")
+                  + shard.row().shard()
                   + ", "
-                  + replica.text("node")
+                  + replica.node()
                   + " "
-                  + replica.text("problem")
+                  + replica.problem()
                   + ".");
         }
       }
@@ -65,17 +73,17 @@ final class PlacementOutput {
   }
 
   /** Empty for a single node, and if a node of an older release has answered. */
-  Optional<String> whoMayStop() throws IOException {
-    if (nodes.size() == 1 || !nodes.getFirst().has("mayStop")) {
+  Optional<String> whoMayStop() {
+    if (nodes.size() == 1 || nodes.getFirst().mayStop() == null) {
       return Optional.empty();
     }
     List<String> spare = new ArrayList<>();
     String why = "none runs";
-    for (JsonObject node : nodes) {
-      if (!node.bool("mayStop")) {
-        why = Terminal.escaped(node.text("whyNeeded"));
-      } else if (node.bool("up")) {
-        spare.add(node.text("name"));
+    for (OfNode node : nodes) {
+      if (Objects.equals(node.mayStop(), false)) {
+        why = Terminal.escaped(node.whyNeeded());
+      } else if (node.up()) {
+        spare.add(node.name());
       }
     }
     return Optional.of(
@@ -84,11 +92,11 @@ final class PlacementOutput {
             : "Any one of these may be stopped now: " + String.join(", ", spare) + ".");
   }
 
-  private static boolean isShort(JsonObject shard) throws IOException {
-    return shard.number("copies") < shard.number("wantedCopies");
+  private static boolean isShort(OfShard shard) {
+    return shard.copies() < shard.wantedCopies();
   }
 
-  void print(PrintWriter out) throws IOException {
+  void print(PrintWriter out) {
     table(
         out,
         nodes,
@@ -109,103 +117,99 @@ final class PlacementOutput {
     printSummary(out);
   }
 
-  private static void table(
-      PrintWriter out,
-      List<JsonObject> rows,
-      JsonObject.Reader<List<String>> cells,
-      List<String> head)
-      throws IOException {
+  private static <T> void table(
+      PrintWriter out, List<T> rows, Function<T, List<String>> cells, List<String> head) {
     TextTable table = new TextTable(head);
-    for (JsonObject row : rows) {
-      table.add(cells.read(row));
+    for (T row : rows) {
+      table.add(cells.apply(row));
     }
     table.print(out);
     out.println();
   }
 
-  private static List<String> node(JsonObject node) throws IOException {
-    String drain = node.texts("shards").isEmpty() ? ", drained" : ", draining";
+  private static List<String> node(OfNode node) {
+    String drain = node.shards().isEmpty() ? ", drained" : ", draining";
     return List.of(
-        node.text("name"),
-        orDash(node.text("zone")),
-        (node.bool("up") ? "up" : "down") + (node.bool("draining") ? drain : ""),
-        node.texts().getOrDefault("series", "?"),
-        bytes(node, "headBytes"),
-        bytes(node, "blockBytes"),
-        bytes(node, "spareDiskBytes"),
-        orDash(String.join(", ", node.texts("shards"))));
+        node.name(),
+        orDash(node.zone()),
+        (node.up() ? "up" : "down") + (node.draining() ? drain : ""),
+        Objects.toString(node.load().series(), "?"),
+        bytes(node.load().headBytes()),
+        bytes(node.load().blockBytes()),
+        bytes(node.load().spareDiskBytes()),
+        orDash(node.shards().stream().map(String::valueOf).collect(Collectors.joining(", "))));
   }
 
-  private List<String> shard(JsonObject shard) throws IOException {
-    boolean isKnown = shard.number("copies") > 0;
+  private List<String> shard(OfShard shard) {
+    boolean isKnown = shard.copies() > 0;
     return List.of(
-        Long.toString(shard.number("shard")),
-        !shards.contains(shard) ? "-" : shard.number("piece") + "/" + shard.number("of"),
-        shard.has("leader") ? shard.text("leader") : "none",
+        Long.toString(shard.row().shard()),
+        !shards.contains(shard) ? "-" : shard.row().piece() + "/" + shard.row().of(),
+        shard.leader() != null ? shard.leader() : "none",
         copies(shard),
-        isKnown ? Long.toString(shard.number("series")) : "?",
-        isKnown ? bytes(shard, "blockBytes") : "?",
-        String.join(", ", shard.list("replicas", PlacementOutput::replica)));
+        isKnown ? Long.toString(shard.series()) : "?",
+        isKnown ? bytes(shard.blockBytes()) : "?",
+        shard.replicas().stream().map(PlacementOutput::replica).collect(Collectors.joining(", ")));
   }
 
-  private static String copies(JsonObject shard) throws IOException {
-    return shard.number("copies") + " of " + shard.number("wantedCopies");
+  private static String copies(OfShard shard) {
+    return shard.copies() + " of " + shard.wantedCopies();
   }
 
-  private static String replica(JsonObject replica) throws IOException {
-    String state = replica.text("state");
-    return replica.text("node")
+  private static String replica(OfReplica replica) {
+    String state = replica.state();
+    return replica.node()
         + switch (state) {
-          case "leader", "follower" -> replica.bool("leaving") ? " (leaving)" : "";
+          case "leader", "follower" -> replica.leaving() ? " (leaving)" : "";
           default -> " (" + state + ")";
         };
   }
 
-  private static List<String> move(JsonObject move) throws IOException {
-    String problem = move.text("problem");
+  private static List<String> move(OfMove move) {
+    String problem = move.problem();
     return List.of(
-        Long.toString(move.number("shard")),
-        orDash(String.join(", ", move.texts("from"))),
-        move.has("to") ? move.text("to") : "-",
-        move.has("to") ? bytes(move, "copiedBytes") + " of " + bytes(move, "totalBytes") : "-",
-        move.has("secondsLeft")
-            ? "about " + Humanize.duration(Duration.ofSeconds(move.number("secondsLeft")))
+        Long.toString(move.shard()),
+        orDash(String.join(", ", move.from())),
+        move.to() != null ? move.to() : "-",
+        move.to() != null ? bytes(move.copiedBytes()) + " of " + bytes(move.totalBytes()) : "-",
+        move.secondsLeft() != null
+            ? "about " + Humanize.duration(Duration.ofSeconds(move.secondsLeft()))
             : "-",
-        move.text("step") + (problem.isEmpty() ? "" : ": " + problem));
+        move.step() + (problem.isEmpty() ? "" : ": " + problem));
   }
 
-  void printSummary(PrintWriter out) throws IOException {
+  void printSummary(PrintWriter out) {
     out.println(
         Humanize.count(shards.size(), "shard")
             + " on "
             + Humanize.count(nodes.size(), "node")
             + ", replicas="
-            + placement.text("replicas")
+            + placement.replicas()
             + "."
             + (isHealthy() ? " Every shard has a leader and all its copies." : "")
             + (moves.isEmpty()
                 ? ""
                 : " " + Humanize.count(moves.size(), "move") + " in progress."));
-    if (placement.has("scaleOut")) {
-      JsonObject goal = placement.object("scaleOut");
+    if (placement.scaleOut() != null) {
+      ScaleOut goal = placement.scaleOut();
       out.println(
           "Scaling out to "
-              + Humanize.count(goal.number("shards"), "shard")
+              + Humanize.count(goal.shards(), "shard")
               + ": "
-              + Terminal.escaped(goal.text("step"))
+              + Terminal.escaped(goal.step())
               + ".");
     }
     Map<String, List<String>> shardsByProblem = new LinkedHashMap<>();
-    if (!placement.has("leader")) {
+    if (placement.leader() == null) {
       shardsByProblem.put(
           "no leader, so rules, moves and changes of members or settings have stopped",
           List.of("0"));
     }
-    for (JsonObject shard : allShards) {
+    for (OfShard shard : allShards) {
       for (String problem : problems(shard)) {
         shardsByProblem
             .computeIfAbsent(problem, _ -> new ArrayList<>())
-            .add(Long.toString(shard.number("shard")));
+            .add(Long.toString(shard.row().shard()));
       }
     }
     shardsByProblem.forEach((problem, numbers) ->
@@ -217,21 +221,21 @@ final class PlacementOutput {
                 + "."));
   }
 
-  private List<String> problems(JsonObject shard) throws IOException {
+  private List<String> problems(OfShard shard) {
     List<String> problems = new ArrayList<>();
-    if (shard.bool("paused")) {
+    if (shard.paused()) {
       problems.add("writes are paused for a split. Senders get 503 and retry");
-    } else if (!shard.has("leader") && shards.contains(shard)) {
+    } else if (shard.leader() == null && shards.contains(shard)) {
       problems.add("no leader, so writes and queries fail");
     }
-    if (isShort(shard) && !shard.bool("paused")) {
-      problems.add(copies(shard) + " copies, because " + shard.text("whyMissing"));
+    if (isShort(shard) && !shard.paused()) {
+      problems.add(copies(shard) + " copies, because " + shard.whyMissing());
     }
     return problems;
   }
 
-  private static String bytes(JsonObject json, String field) throws IOException {
-    return json.has(field) ? Humanize.bytes(Math.max(0, json.number(field))) : "?";
+  private static String bytes(@Nullable Long bytes) {
+    return bytes == null ? "?" : Humanize.bytes(Math.max(0, bytes));
   }
 
   private static String orDash(String text) {

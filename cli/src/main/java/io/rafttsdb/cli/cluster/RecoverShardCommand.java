@@ -1,12 +1,15 @@
 package io.rafttsdb.cli.cluster;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.cluster.recovery.RecoverShardEndpoint;
+import io.rafttsdb.node.cluster.recovery.RecoveryState;
 import io.rafttsdb.node.schedule.Pause;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ReplicaConfig;
 import java.io.IOException;
 import java.time.Duration;
@@ -55,14 +58,14 @@ public final class RecoverShardCommand implements Callable<Integer> {
     if (shard < 0 || shard >= ReplicaConfig.SHARD_NUMBERS) {
       throw cluster.usage("expected a shard number below " + ReplicaConfig.SHARD_NUMBERS);
     }
-    JsonObject state = ask("GET");
-    if (is(state, "done")) {
-      cluster.say("nothing to do: " + state.text("text"));
+    RecoveryState state = ask("GET");
+    if (state.is("done")) {
+      cluster.say("nothing to do: " + state.text());
       return ExitCode.OK;
     }
-    if (!is(state, "recovering") || from != null || acceptsLoss) {
-      cluster.say(state.text("text"));
-      if (is(state, "lost")) {
+    if (!state.is("recovering") || from != null || acceptsLoss) {
+      cluster.say(state.text());
+      if (state.is("lost")) {
         showLosses(state);
       }
       if (!isConfirmed && !Terminal.confirms("Continue?", cluster::say)) {
@@ -73,14 +76,14 @@ public final class RecoverShardCommand implements Callable<Integer> {
     return watch(state);
   }
 
-  private void showLosses(JsonObject plan) throws IOException {
-    String survivor = plan.text("from");
+  private void showLosses(RecoveryState plan) {
+    String survivor = requireNonNull(plan.from());
     if (survivor.isEmpty()) {
       cluster.say(
           "No replica has survived. An empty shard takes its place: all its samples are lost.");
     } else {
       TextTable table = new TextTable(List.of("SURVIVOR", "LOG INDEX", "SERIES", "MISSING BLOCKS"));
-      plan.list("survivors", RecoverShardCommand::cells).forEach(table::add);
+      requireNonNull(plan.survivors()).forEach(each -> table.add(cells(each)));
       cluster.say("");
       table.print(cluster.out());
       cluster.say("");
@@ -94,49 +97,44 @@ public final class RecoverShardCommand implements Callable<Integer> {
         "The removed nodes must never start on their old directories. This can't be undone.");
   }
 
-  private static List<String> cells(JsonObject survivor) throws IOException {
-    return survivor.number("appliedIndex") < 0
-        ? List.of(survivor.text("node"), "not running", "-", "-")
+  private static List<String> cells(RecoveryState.Survivor survivor) {
+    return survivor.appliedIndex() < 0
+        ? List.of(survivor.node(), "not running", "-", "-")
         : List.of(
-            survivor.text("node"),
-            Long.toString(
-                survivor.number(survivor.has("lastIndex") ? "lastIndex" : "appliedIndex")),
-            Long.toString(survivor.number("series")),
-            Long.toString(survivor.number("missingBlocks")));
+            survivor.node(),
+            Long.toString(requireNonNullElse(survivor.lastIndex(), survivor.appliedIndex())),
+            Long.toString(survivor.series()),
+            Long.toString(survivor.missingBlocks()));
   }
 
-  private int watch(JsonObject first) throws IOException, InterruptedException {
-    JsonObject state = first;
+  private int watch(RecoveryState first) throws IOException, InterruptedException {
+    RecoveryState state = first;
     String said = "";
-    while (is(state, "recovering")) {
-      if (!said.equals(state.text("text"))) { // a survivor with a newer log may take over
-        said = state.text("text");
+    while (state.is("recovering")) {
+      if (!said.equals(state.text())) { // a survivor with a newer log may take over
+        said = state.text();
         cluster.say(said);
       }
       Pause.of(POLL_PAUSE);
       state = ask("GET");
     }
-    if (!is(state, "done")) {
-      cluster.say("not done: " + state.text("text"));
+    if (!state.is("done")) {
+      cluster.say("not done: " + state.text());
       cluster.say("The old replicas are kept. Repeat the command to try again.");
       return ExitCode.NOT_DONE;
     }
-    cluster.say("done: " + state.text("text"));
+    cluster.say("done: " + state.text());
     cluster.say(
         "The cluster now restores the other copies; raft-tsdb placement shows how far it is.");
     return ExitCode.OK;
   }
 
-  private JsonObject ask(String method) throws IOException, InterruptedException {
+  private RecoveryState ask(String method) throws IOException, InterruptedException {
     return cluster
         .request(method, RecoverShardEndpoint.PATH)
         .with("shard", shard)
         .with("from", from)
         .with("accept_loss", acceptsLoss)
-        .json();
-  }
-
-  private static boolean is(JsonObject state, String name) throws IOException {
-    return state.text("state").equals(name);
+        .read(RecoveryState.class);
   }
 }

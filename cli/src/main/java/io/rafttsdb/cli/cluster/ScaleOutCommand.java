@@ -1,7 +1,5 @@
 package io.rafttsdb.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.command.ExitCode;
@@ -11,8 +9,13 @@ import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.OfSplit;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.OnNode;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.Shape;
+import io.rafttsdb.node.cluster.split.ScaleOutProgress;
 import io.rafttsdb.node.schedule.Pause;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -85,10 +88,10 @@ public final class ScaleOutCommand implements Callable<Integer> {
     if (cancels) {
       return cluster.request("DELETE", ScaleOutEndpoint.PATH).change();
     }
-    JsonObject plan = whenAvailable(start().with("dry_run", true));
-    JsonObject after = plan.object("after");
-    if (!plan.bool("inProgress")) {
-      if (plan.object("before").texts().equals(after.texts())) {
+    ScaleOutPlan plan = whenAvailable(start().with("dry_run", true));
+    Shape after = plan.after();
+    if (!plan.inProgress()) {
+      if (plan.before().equals(after)) {
         cluster.say("nothing to do: the cluster has " + shape(after));
         return ExitCode.OK;
       }
@@ -98,12 +101,12 @@ public final class ScaleOutCommand implements Callable<Integer> {
       }
       var _ = whenAvailable(start());
     }
-    JsonObject end = watch();
-    if (!end.text("failure").isEmpty()) {
-      cluster.say("not done: " + end.text("failure"));
+    ScaleOutProgress end = watch();
+    if (!end.failure().isEmpty()) {
+      cluster.say("not done: " + end.failure());
       cluster.say(
           "No data was lost. The cluster has "
-              + Humanize.count(end.number("shards"), "shard")
+              + Humanize.count(end.shards(), "shard")
               + "; repeat the command to try again.");
       return ExitCode.NOT_DONE;
     }
@@ -119,76 +122,75 @@ public final class ScaleOutCommand implements Callable<Integer> {
         .with("pause_max", pauseMax);
   }
 
-  private static String shape(JsonObject shape) throws IOException {
-    return Humanize.count(shape.number("shards"), "shard")
+  private static String shape(Shape shape) {
+    return Humanize.count(shape.shards(), "shard")
         + ", with a copy on "
-        + shape.text("replicas")
+        + shape.replicas()
         + " nodes";
   }
 
-  private void show(JsonObject plan) throws IOException {
-    cluster.say("nodes   " + plan.number("nodes"));
-    cluster.say("before  " + shape(plan.object("before")));
-    cluster.say("after   " + shape(plan.object("after")));
-    List<JsonObject> splits = plan.list("splits", each -> each);
+  private void show(ScaleOutPlan plan) {
+    cluster.say("nodes   " + plan.nodes());
+    cluster.say("before  " + shape(plan.before()));
+    cluster.say("after   " + shape(plan.after()));
+    List<OfSplit> splits = plan.splits();
     if (splits.isEmpty()) {
       return;
     }
     TextTable table =
         new TextTable(List.of("SHARD", "SERIES", "SPLIT INTO", "WRITES PAUSE", "EXTRA DISK"));
-    for (JsonObject split : splits) {
+    for (OfSplit split : splits) {
       table.add(
           List.of(
-              Long.toString(split.number("shard")),
-              Long.toString(split.number("series")),
-              Long.toString(split.number("children")),
-              "about " + Humanize.duration(Duration.ofSeconds(split.number("pauseSeconds"))),
-              Humanize.bytes(split.number("diskBytes"))));
+              Long.toString(split.shard()),
+              Long.toString(split.series()),
+              Long.toString(split.children()),
+              "about " + Humanize.duration(Duration.ofSeconds(split.pauseSeconds())),
+              Humanize.bytes(split.diskBytes())));
     }
     cluster.say("");
     table.print(cluster.out());
     cluster.say("");
-    if (plan.has("forecast")) {
-      showForecast(plan.list("forecast", each -> each));
+    if (plan.forecast() != null) {
+      showForecast(plan.forecast());
     }
-    if (plan.has("retention") && !plan.object("retention").text("warning").isEmpty()) {
-      cluster.say("Warning: " + plan.object("retention").text("warning") + ".");
+    if (plan.retention() != null && !plan.retention().warning().isEmpty()) {
+      cluster.say("Warning: " + plan.retention().warning() + ".");
     }
     cluster.say("During a pause senders get 503 and retry. Queries and alerts continue.");
     cluster.say("Shards can't be merged again.");
   }
 
-  private void showForecast(List<JsonObject> nodes) throws IOException {
+  private void showForecast(List<OnNode> nodes) {
     TextTable table =
         new TextTable(List.of("NODE", "HEAD NOW", "HEAD AFTER", "EXTRA DISK", "SPARE DISK"));
-    for (JsonObject node : nodes) {
-      String least = Humanize.bytes(node.number("diskBytes"));
-      String most = Humanize.bytes(node.number("diskBytesMax"));
+    for (OnNode node : nodes) {
+      String least = Humanize.bytes(node.diskBytes());
+      String most = Humanize.bytes(node.diskBytesMax());
       table.add(
           List.of(
-              node.text("node"),
-              head(node, "headBytes"),
-              head(node, "headBytesAfter"),
+              node.node(),
+              head(node, node.headBytes()),
+              head(node, node.headBytesAfter()),
               least.equals(most) ? least : least + " to " + most,
-              Humanize.bytes(Math.max(0, node.number("spareDiskBytes")))));
+              Humanize.bytes(Math.max(0, node.spareDiskBytes()))));
     }
     table.print(cluster.out());
     cluster.say("");
-    for (JsonObject node : nodes) {
-      if (node.bool("closesHead")) {
-        cluster.say("The Head of " + node.text("node") + " will be too full for new series.");
+    for (OnNode node : nodes) {
+      if (node.closesHead()) {
+        cluster.say("The Head of " + node.node() + " will be too full for new series.");
       }
     }
   }
 
-  private static String head(JsonObject node, String field) throws IOException {
-    long bytes = node.number(field);
-    double percent = 100.0 * bytes / node.number("headBytesMax");
+  private static String head(OnNode node, long bytes) {
+    double percent = 100.0 * bytes / node.headBytesMax();
     return String.format(Locale.ROOT, "%s (%.1f%%)", Humanize.bytes(bytes), percent);
   }
 
   /** Retries while the cluster answers that it can't begin yet. */
-  private JsonObject whenAvailable(Request request) throws IOException, InterruptedException {
+  private ScaleOutPlan whenAvailable(Request request) throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(UNAVAILABLE_MAX);
     String printed = "";
     while (true) {
@@ -203,7 +205,7 @@ public final class ScaleOutCommand implements Callable<Integer> {
       String text = answer.body().strip();
       switch (answer.statusCode()) {
         case 200 -> {
-          return JsonObject.parse(text.getBytes(UTF_8));
+          return JsonRecords.read(text, ScaleOutPlan.class);
         }
         case 400 -> throw cluster.usage(text);
         case 404 -> throw new IOException("can't split shards: upgrade all nodes first");
@@ -221,17 +223,17 @@ public final class ScaleOutCommand implements Callable<Integer> {
     }
   }
 
-  private JsonObject watch() throws IOException, InterruptedException {
+  private ScaleOutProgress watch() throws IOException, InterruptedException {
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
       String printed = "";
       while (true) {
-        JsonObject state = state(progress);
-        if (!state.bool("inProgress")) {
+        ScaleOutProgress state = state(progress);
+        if (!state.inProgress()) {
           return state;
         }
-        progress.step(state.number("shards") + " of " + shards + " shards");
-        if (!state.text("step").equals(printed)) {
-          printed = state.text("step");
+        progress.step(state.shards() + " of " + shards + " shards");
+        if (!state.step().equals(printed)) {
+          printed = state.step();
           progress.say(printed);
         }
         Pause.of(POLL_PAUSE);
@@ -239,11 +241,11 @@ public final class ScaleOutCommand implements Callable<Integer> {
     }
   }
 
-  private JsonObject state(Progress progress) throws IOException, InterruptedException {
+  private ScaleOutProgress state(Progress progress) throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(UNAVAILABLE_MAX);
     while (true) {
       try {
-        return cluster.request("GET", ScaleOutEndpoint.PATH).json();
+        return cluster.request("GET", ScaleOutEndpoint.PATH).read(ScaleOutProgress.class);
       } catch (IOException e) {
         if (deadline.isOver()) {
           progress.note(

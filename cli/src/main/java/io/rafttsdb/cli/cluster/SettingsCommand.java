@@ -1,13 +1,12 @@
 package io.rafttsdb.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.settings.Setting;
+import io.rafttsdb.node.settings.SettingsReport;
 import io.rafttsdb.node.settings.SettingsTable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.HistorySettings;
 import java.io.IOException;
@@ -105,10 +104,9 @@ public final class SettingsCommand implements Callable<Integer> {
     }
     Request request = cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
     changes.forEach(request::with);
-    Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.settings().texts();
+    Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.settings();
     String answer = request.text();
-    Map<String, String> settings =
-        JsonObject.parse(answer.getBytes(UTF_8), body -> body.object("settings").texts());
+    Map<String, String> settings = JsonRecords.read(answer, SettingsReport.class).settings();
     SettingsTable.differences(changes.keySet(), before, settings)
         .forEach(cluster.command().commandLine().getErr()::println);
     if (json) {

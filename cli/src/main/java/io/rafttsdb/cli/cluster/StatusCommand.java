@@ -1,5 +1,7 @@
 package io.rafttsdb.cli.cluster;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.ProgramName;
@@ -7,7 +9,8 @@ import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.MembersReport.Line;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.cluster.messages.StatusReport;
+import io.rafttsdb.node.cluster.moves.PlacementDetails;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
@@ -17,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -72,7 +76,7 @@ public final class StatusCommand implements Callable<Integer> {
     }
     PrintWriter out = cluster.out();
     MembersReport report = cluster.members();
-    Map<String, String> own = cluster.request("GET", ClusterOptions.STATUS).json().texts();
+    StatusReport own = cluster.status();
     TextTable table = new TextTable(HEAD);
     boolean allServe = true;
     for (Line line : report.members()) {
@@ -85,46 +89,37 @@ public final class StatusCommand implements Callable<Integer> {
       out.println(report.change());
     }
     // Nodes of earlier cluster versions report no copies.
-    if (Integer.parseInt(own.getOrDefault("clusterVersion", "0")) >= ClusterVersions.SCALE_OUT) {
-      allServe &= printCopies(out, own.containsKey("scaledOut"));
+    if (own.hasVersion(ClusterVersions.SCALE_OUT)) {
+      allServe &= printCopies(out, own.scaledOut() != null);
     }
-    if (!scrubs.isEmpty()) {
-      out.flush();
-      command.commandLine().getErr().println("Last full scrub: " + String.join(", ", scrubs));
-    }
-    String beginningMs = own.get("beginningMs");
-    if (beginningMs != null) {
-      out.flush();
-      command
-          .commandLine()
-          .getErr()
-          .println("History begins at " + Instant.ofEpochMilli(Long.parseLong(beginningMs)) + ".");
-    }
-    if ("prometheus".equals(own.get("blockEncoding"))
-        && !"null".equals(own.get("bytesPerSample"))) {
-      out.flush();
-      command
-          .commandLine()
-          .getErr()
-          .println(
-              "Dense blocks store the same samples in less space: "
-                  + ProgramName.calledAs()
-                  + " settings block_encoding=dense (see docs/history.md)");
-    }
-    if (report.members().size() == 1) {
-      out.flush();
-      command
-          .commandLine()
-          .getErr()
-          .println(
-              "This cluster has a single member, so its data is not replicated. To add members, see "
-                  + ProgramName.calledAs()
-                  + " add-node --help");
-    }
+    out.flush();
+    printNotes(report, own, command.commandLine().getErr());
     return allServe ? ExitCode.OK : ExitCode.NOT_DONE;
   }
 
-  private void printShards(PlacementOutput placement, PrintWriter out) throws IOException {
+  private void printNotes(MembersReport report, StatusReport own, PrintWriter err) {
+    if (!scrubs.isEmpty()) {
+      err.println("Last full scrub: " + String.join(", ", scrubs));
+    }
+    if (own.beginningMs() != null) {
+      err.println("History begins at " + Instant.ofEpochMilli(own.beginningMs()) + ".");
+    }
+    if ("prometheus".equals(own.stored().blockEncoding())
+        && own.stored().bytesPerSample() != null) {
+      err.println(
+          "Dense blocks store the same samples in less space: "
+              + ProgramName.calledAs()
+              + " settings block_encoding=dense (see docs/history.md)");
+    }
+    if (report.members().size() == 1) {
+      err.println(
+          "This cluster has a single member, so its data is not replicated. To add members, see "
+              + ProgramName.calledAs()
+              + " add-node --help");
+    }
+  }
+
+  private void printShards(PlacementOutput placement, PrintWriter out) {
     out.println();
     out.println(
         "ROLE to BEHIND describe shard 0; SERIES and BLOCKS count each node's own shards. See also "
@@ -156,22 +151,20 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private int mayStop(String name) throws IOException, InterruptedException {
-    List<JsonObject> named =
-        PlacementCommand.details(cluster).list("nodes", node -> node).stream()
-            .filter(node -> name.equals(node.texts().get("name")))
+    List<PlacementDetails.OfNode> named =
+        PlacementCommand.details(cluster).nodes().stream()
+            .filter(node -> name.equals(node.name()))
             .toList();
     if (named.isEmpty()) {
       throw cluster.usage("the cluster has no member " + name);
     }
-    for (JsonObject node : named) {
-      if (!node.has("mayStop")) {
+    for (PlacementDetails.OfNode node : named) {
+      if (node.mayStop() == null) {
         throw new IOException(
             "the node at --url runs an older release, which can't tell. Ask an upgraded node, or stop one node at a time while status exits with 0");
       }
-      if (!node.bool("mayStop")) {
-        cluster
-            .out()
-            .println(name + " must keep running: " + Terminal.escaped(node.text("whyNeeded")));
+      if (!node.mayStop()) {
+        cluster.out().println(name + " must keep running: " + Terminal.escaped(node.whyNeeded()));
         return ExitCode.NOT_DONE;
       }
     }
@@ -179,40 +172,43 @@ public final class StatusCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private List<String> row(Line line, Map<String, String> own) throws InterruptedException {
-    Map<String, String> status;
-    String health;
+  private List<String> row(Line line, StatusReport own) throws InterruptedException {
+    String lag = MembersCommand.number(line.lag(), "");
+    StatusReport status;
     try {
       status = status(line.member(), own);
-      noteScrub(line.member(), status);
-      health = status.getOrDefault("ready", "").equals("true") ? ready(status) : reason(status);
     } catch (IOException e) {
-      status = Map.of();
-      health = "does not answer";
+      Map<String, String> known =
+          Map.of(
+              "NODE", line.name(), "ROLE", line.role(), "BEHIND", lag, "HEALTH", "does not answer");
+      return HEAD.stream().map(column -> known.getOrDefault(column, UNKNOWN)).toList();
     }
+    StatusReport.Raft raft = status.raft();
+    StatusReport.Stored stored = status.stored();
+    noteScrub(line.member(), stored);
     return List.of(
-        line.member().name(),
-        status.getOrDefault("role", line.role()),
-        status.getOrDefault("term", UNKNOWN),
-        status.getOrDefault("commitIndex", UNKNOWN),
-        status.getOrDefault("appliedIndex", UNKNOWN),
-        MembersCommand.number(line.lag(), ""),
-        status.getOrDefault("series", UNKNOWN),
-        status.getOrDefault("blocks", UNKNOWN),
-        displayed(status.getOrDefault("disk", UNKNOWN)),
-        clock(status),
-        bytesPerSample(status),
-        status.getOrDefault("version", UNKNOWN),
-        health);
+        line.name(),
+        raft.role(),
+        Long.toString(raft.term()),
+        Long.toString(raft.commitIndex()),
+        Long.toString(raft.appliedIndex()),
+        lag,
+        Objects.toString(stored.series(), UNKNOWN),
+        Objects.toString(stored.blocks(), UNKNOWN),
+        displayed(status.machine().disk()),
+        clock(status.machine()),
+        Objects.toString(stored.bytesPerSample(), stored.blocks() == null ? UNKNOWN : "-"),
+        status.version(),
+        health(status));
   }
 
   /**
    * Goes through the node of {@code --url}: a member's address, such as a pod's, may be unreachable
    * from here.
    */
-  private Map<String, String> status(Member member, Map<String, String> own)
+  private StatusReport status(Member member, StatusReport own)
       throws IOException, InterruptedException {
-    if (member.incarnation().equals(own.get("incarnation"))) {
+    if (member.incarnation().equals(own.incarnation())) {
       return own;
     }
     try {
@@ -220,34 +216,30 @@ public final class StatusCommand implements Callable<Integer> {
       return cluster
           .request("GET", forwarded)
           .with("incarnation", member.incarnation())
-          .json()
-          .texts();
+          .read(StatusReport.class);
     } catch (IOException e) { // the node is too old to forward, or can't reach the member
       URI direct = cluster.member(member.httpAddress());
-      return cluster.request("GET", ClusterOptions.STATUS).to(direct).json().texts();
+      return cluster.request("GET", ClusterOptions.STATUS).to(direct).read(StatusReport.class);
     }
   }
 
-  private void noteScrub(Member node, Map<String, String> status) {
-    String scrubbedMs = status.get("scrubbedMs");
-    if (scrubbedMs != null && !"0".equals(status.get("blocks"))) {
-      long seconds = Long.parseLong(scrubbedMs) / 1000;
+  private void noteScrub(Member node, StatusReport.Stored stored) {
+    if (stored.scrubbedMs() != null && !Objects.equals(stored.blocks(), 0)) {
+      long seconds = stored.scrubbedMs() / 1000;
       scrubs.add(node.name() + " " + (seconds == 0 ? "none yet" : Instant.ofEpochSecond(seconds)));
     }
   }
 
-  private static String ready(Map<String, String> status) {
-    String warning = status.getOrDefault("warning", "");
+  private static String health(StatusReport status) {
+    if (!status.ready()) {
+      return status.reason().isEmpty() ? "not ready" : status.reason();
+    }
+    String warning = requireNonNullElse(status.stored().warning(), "");
     if (!warning.isEmpty()) {
       return "ready; " + warning;
     }
-    String filledBy = status.getOrDefault("headFilledBy", "");
+    String filledBy = requireNonNullElse(status.machine().headFilledBy(), "");
     return filledBy.isEmpty() ? "ready" : "ready; the Head is large: " + filledBy;
-  }
-
-  private static String reason(Map<String, String> status) {
-    String reason = status.getOrDefault("reason", "");
-    return reason.isEmpty() ? "not ready" : reason;
   }
 
   /** The API's values for disk and clock are released, so only the table rewords them. */
@@ -259,14 +251,8 @@ public final class StatusCommand implements Callable<Integer> {
     };
   }
 
-  private static String bytesPerSample(Map<String, String> status) {
-    String bytes = status.getOrDefault("bytesPerSample", UNKNOWN);
-    return bytes.equals("null") ? "-" : bytes;
-  }
-
-  private static String clock(Map<String, String> status) {
-    String offset = status.getOrDefault("clockOffsetMs", "null");
-    String clock = displayed(status.getOrDefault("clock", UNKNOWN));
-    return offset.equals("null") ? clock : clock + " " + offset + " ms";
+  private static String clock(StatusReport.Machine machine) {
+    Long offsetMs = machine.clockOffsetMs();
+    return displayed(machine.clock()) + (offsetMs == null ? "" : " " + offsetMs + " ms");
   }
 }

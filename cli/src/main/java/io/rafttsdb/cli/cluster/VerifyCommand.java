@@ -8,6 +8,8 @@ import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.messages.MembersReport;
+import io.rafttsdb.node.cluster.messages.StatusReport;
+import io.rafttsdb.node.cluster.replica.ScrubProgress;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.model.Ulid;
@@ -19,7 +21,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -186,7 +187,7 @@ public final class VerifyCommand implements Callable<Integer> {
     private long damagedBefore;
     private long bytesBefore;
     private @Nullable Deadline patience;
-    private Map<String, String> scrub = Map.of();
+    private ScrubProgress scrub = ScrubProgress.NONE;
     private String entry = "?";
     private String hash = "";
     private String failure = "";
@@ -208,12 +209,13 @@ public final class VerifyCommand implements Callable<Integer> {
     boolean begin() throws InterruptedException {
       try {
         if (!statesOnly) {
-          scrub = request("POST", SCRUB).json().texts();
-          scrubNumber = scrubbed("asked");
-          damagedBefore = scrubbed("damaged");
-          bytesBefore = scrubbed("readBytes");
+          scrub = request("POST", SCRUB).read(ScrubProgress.class);
+          scrubNumber = scrub.asked();
+          damagedBefore = scrub.damaged();
+          bytesBefore = scrub.readBytes();
         }
-        if (!"leader".equals(request("GET", ClusterOptions.STATUS).json().texts().get("role"))) {
+        if (!"leader"
+            .equals(request("GET", ClusterOptions.STATUS).read(StatusReport.class).raft().role())) {
           return false;
         }
         String _ = request("POST", FREEZE).with("name", name).text();
@@ -238,8 +240,8 @@ public final class VerifyCommand implements Callable<Integer> {
           }
         }
         if (!isScrubbed()) {
-          Map<String, String> report = request("GET", SCRUB).json().texts();
-          if (Long.parseLong(report.getOrDefault("asked", "0")) < scrubNumber) {
+          ScrubProgress report = request("GET", SCRUB).read(ScrubProgress.class);
+          if (report.asked() < scrubNumber) {
             failure = "restarted meanwhile; run the command again";
             return true;
           }
@@ -258,12 +260,8 @@ public final class VerifyCommand implements Callable<Integer> {
       }
     }
 
-    private long scrubbed(String field) {
-      return Long.parseLong(scrub.getOrDefault(field, "0"));
-    }
-
     private boolean isScrubbed() {
-      return scrubbed("done") >= scrubNumber;
+      return scrub.done() >= scrubNumber;
     }
 
     /** The cells under {@link #HEAD}; {@code all} includes this check. */
@@ -296,15 +294,15 @@ public final class VerifyCommand implements Callable<Integer> {
     }
 
     long blocksRead() {
-      return scrubbed("read");
+      return scrub.read();
     }
 
     long bytesRead() {
-      return scrubbed("readBytes") - bytesBefore;
+      return scrub.readBytes() - bytesBefore;
     }
 
     long damaged() {
-      return scrubbed("damaged") - damagedBefore;
+      return scrub.damaged() - damagedBefore;
     }
   }
 }

@@ -8,12 +8,16 @@ import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.Credentials;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.messages.MembersReport;
+import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.security.Authorities;
 import io.rafttsdb.node.security.Users;
+import io.rafttsdb.node.settings.SettingsReport;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
+import java.net.URL;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -26,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -162,11 +167,15 @@ public final class ClusterOptions {
   }
 
   public MembersReport members() throws IOException, InterruptedException {
-    return MembersReport.parse(get(MEMBERS).getBytes(UTF_8));
+    return request("GET", MEMBERS).read(MembersReport.class);
   }
 
-  public JsonObject settings() throws IOException, InterruptedException {
-    return request("GET", SETTINGS).json().object("settings");
+  public StatusReport status() throws IOException, InterruptedException {
+    return request("GET", STATUS).read(StatusReport.class);
+  }
+
+  public Map<String, String> settings() throws IOException, InterruptedException {
+    return request("GET", SETTINGS).read(SettingsReport.class).settings();
   }
 
   public CommandSpec command() {
@@ -299,14 +308,19 @@ public final class ClusterOptions {
       return answer.body();
     }
 
+    public <T> T read(Class<T> report) throws IOException, InterruptedException {
+      return JsonRecords.read(text(), report);
+    }
+
+    /** For an answer of Prometheus's API. */
     public JsonObject json() throws IOException, InterruptedException {
       return JsonObject.parse(text().getBytes(UTF_8));
     }
 
     /** The {@code data} of an answer of the admin API; throws with its error. */
-    public JsonObject data() throws IOException, InterruptedException {
+    public <T> T data(Class<T> type) throws IOException, InterruptedException {
       try (HttpClient client = client()) {
-        return JsonObject.parse(expect(DONE, client)).object("data");
+        return JsonRecords.readData(expect(DONE, client), type);
       }
     }
 

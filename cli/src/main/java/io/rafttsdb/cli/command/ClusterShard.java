@@ -1,10 +1,9 @@
 package io.rafttsdb.cli.command;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.cluster.moves.PlacementEndpoint;
+import io.rafttsdb.node.cluster.moves.PlacementRows;
 import io.rafttsdb.node.schedule.Pause;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.KeyValue;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -40,7 +39,7 @@ public record ClusterShard(int number, int pieces, List<String> holders) {
     if (placed.isPresent()) {
       return placed.get();
     }
-    int count = cluster.request("GET", ClusterOptions.STATUS).json().texts("shards").size();
+    int count = cluster.status().shards().size();
     if (count == 0) {
       throw notStarted();
     }
@@ -61,22 +60,20 @@ public record ClusterShard(int number, int pieces, List<String> holders) {
     if (answer.statusCode() == 503) {
       throw notStarted();
     }
-    JsonObject table =
-        answer.statusCode() == 200
-            ? JsonObject.parse(answer.body().getBytes(UTF_8))
-            : request.json();
-    return table.number("revision") == KeyValue.ABSENT
+    PlacementRows table =
+        JsonRecords.read(
+            answer.statusCode() == 200 ? answer.body() : request.text(), PlacementRows.class);
+    return table.revision() == KeyValue.ABSENT
         ? Optional.empty()
-        : Optional.of(table.list("shards", ClusterShard::of));
+        : Optional.of(table.shards().stream().map(ClusterShard::of).toList());
   }
 
   private static IOException notStarted() {
     return new IOException("has not started its shards yet; run the command again");
   }
 
-  private static ClusterShard of(JsonObject row) throws IOException {
-    return new ClusterShard(
-        (int) row.number("shard"), (int) row.number("of"), row.texts("holders"));
+  private static ClusterShard of(PlacementRows.Row row) {
+    return new ClusterShard(row.shard(), row.of(), row.holders());
   }
 
   /** Asks about every shard, and starts again if one was split meanwhile. */

@@ -122,7 +122,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
 
   /** The same times as those at which the cluster evaluates the group. */
   private Slots slots(RuleGroup group) throws IOException, InterruptedException {
-    RuleSettings settings = RuleSettings.DEFAULT.with(cluster.settings().texts());
+    RuleSettings settings = RuleSettings.DEFAULT.with(cluster.settings());
     RuleGroup.SampleTimes times = SlotPlan.sampleTimes(group, namespace, settings, clock.millis());
     long lastMs = end == null ? times.newestMs() : Math.min(times.newestMs(), end.toEpochMilli());
     long steps = (times.newestMs() - start.time().toEpochMilli()) / times.intervalMs();

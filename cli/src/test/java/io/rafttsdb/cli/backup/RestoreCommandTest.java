@@ -13,6 +13,7 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -377,11 +378,20 @@ final class RestoreCommandTest {
         .containsSubsequence(
             own.getFileName().toString(), "1 of its blocks missing", "20200102", "--latest");
     assertThat(
-            BackupCatalog.from(json(fresh, RestoreCommand.RESTORE + "?dir=" + many).object("data")))
+            JsonRecords.readData(
+                fresh
+                    .get(0, RestoreCommand.RESTORE + "?dir=" + many)
+                    .body()
+                    .getBytes(StandardCharsets.UTF_8),
+                BackupCatalog.class))
         .isEqualTo(BackupCatalog.of(many));
     assertThat(
-            BackupCatalog.from(
-                json(fresh, RestoreCommand.RESTORE + "?dir=" + incomplete).object("data")))
+            JsonRecords.readData(
+                fresh
+                    .get(0, RestoreCommand.RESTORE + "?dir=" + incomplete)
+                    .body()
+                    .getBytes(StandardCharsets.UTF_8),
+                BackupCatalog.class))
         .isEqualTo(read(incomplete));
     assertThat(refused(fresh, "restore", "--from", many + "/none")).contains("is not a backup");
     assertThat(refused(fresh, "restore", "--from", incomplete.toString()))

@@ -1,9 +1,9 @@
 package io.rafttsdb.cli.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.cluster.moves.PlacementDetails;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,15 +15,18 @@ final class PlacementOutputTest {
   void aMoveShowsItsProgressAndTheChildOfASplitIsPausedRatherThanBroken() throws IOException {
     String json =
         """
-        {"replicas": "3", "leader": "a", "nodes": [],
+        {"revision": 1, "replicas": "3", "leader": "a", "nodes": [],
          "shards": [{"shard": 7, "piece": 0, "of": 2, "leader": null, "paused": true, "copies": 0,
-                     "wantedCopies": 3, "replicas": [{"node": "a", "state": "splitting"}]}],
+                     "wanted": [], "holders": [], "series": 0, "headBytes": 0, "blockBytes": 0,
+                     "inheritedBlocks": 0, "whyMissing": "", "wantedCopies": 3,
+                     "replicas": [{"node": "a", "state": "splitting", "leaving": false}]}],
          "moves": [{"shard": 2, "from": ["a"], "to": "d", "step": "copying", "copiedBytes": 100,
                     "totalBytes": 400, "secondsLeft": 30, "problem": ""}]}
         """;
     StringWriter text = new StringWriter();
 
-    new PlacementOutput(JsonObject.parse(json.getBytes(UTF_8))).print(new PrintWriter(text));
+    new PlacementOutput(JsonRecords.read(json, PlacementDetails.class))
+        .print(new PrintWriter(text));
 
     assertThat(text.toString())
         .containsPattern("2 +a +d +100 B of 400 B +about 30 ?s +copying")

@@ -369,28 +369,8 @@ final class Mutants {
               new SourceEdit(
                   NODE,
                   "io.rafttsdb.node.shard.NodeReport",
-                  """
-                  .with("headLimitBytes", headLimitBytes)
-                  .with("replicas", replicas, ReplicaReport::toJson);
-                  }
-                  public static NodeReport of(JsonObject json) throws IOException {
-                  return new NodeReport(
-                  json.text("member"),
-                  json.number("revision"),
-                  json.number("spareDiskBytes"),
-                  json.number("headLimitBytes"),
-                  """,
-                  """
-                  .with("headBytesMax", headLimitBytes)
-                  .with("replicas", replicas, ReplicaReport::toJson);
-                  }
-                  public static NodeReport of(JsonObject json) throws IOException {
-                  return new NodeReport(
-                  json.text("member"),
-                  json.number("revision"),
-                  json.number("spareDiskBytes"),
-                  json.number("headBytesMax"),
-                  """),
+                  "long headLimitBytes, List<ReplicaReport> replicas, String zone",
+                  "@JsonProperty(\"headBytesMax\") long headLimitBytes, List<ReplicaReport> replicas, String zone"),
               Detector.of("io.rafttsdb.jepsen.MixedVersionsTest#underALeaderOfTheRelease")),
           new Mutant(
               "older-copy",

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.text.JsonObject;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ShardFiles;
@@ -12,6 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** What a directory offers for a restore: it is a backup, or it contains any number of them. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
+@JsonSubTypes({
+  @JsonSubTypes.Type(BackupCatalog.One.class),
+  @JsonSubTypes.Type(BackupCatalog.Many.class)
+})
 public sealed interface BackupCatalog {
 
   /**
@@ -66,42 +72,5 @@ public sealed interface BackupCatalog {
     } catch (IOException e) {
       return new Entry(name, "", 0, 0, "unreadable " + BackupDirectory.DESCRIPTION);
     }
-  }
-
-  default JsonObject toJson() {
-    return switch (this) {
-      case One one ->
-          new JsonObject()
-              .with("description", one.description.toJson())
-              .with("missing", one.missing);
-      case Many many -> new JsonObject().with("backups", many.backups, BackupCatalog::json);
-    };
-  }
-
-  private static JsonObject json(Entry backup) {
-    return new JsonObject()
-        .with("name", backup.name)
-        .with("clusterId", backup.clusterId)
-        .with("blocks", backup.blocks)
-        .with("sizeBytes", backup.sizeBytes)
-        .with("problem", backup.problem);
-  }
-
-  static BackupCatalog from(JsonObject json) throws IOException {
-    if (json.has("description")) {
-      return new One(
-          BackupDescription.from(json.object("description")),
-          json.texts("missing").stream().map(Ulid::parse).toList());
-    }
-    return new Many(
-        json.list(
-            "backups",
-            each ->
-                new Entry(
-                    each.text("name"),
-                    each.text("clusterId"),
-                    each.number("blocks"),
-                    each.number("sizeBytes"),
-                    each.text("problem"))));
   }
 }

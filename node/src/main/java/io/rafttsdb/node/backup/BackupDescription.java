@@ -3,13 +3,15 @@ package io.rafttsdb.node.backup;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -180,6 +182,7 @@ public record BackupDescription(
     return blocks().stream().allMatch(block -> block.isIn(backup));
   }
 
+  @JsonValue
   JsonObject toJson() {
     JsonObject json =
         new JsonObject()
@@ -217,7 +220,7 @@ public record BackupDescription(
 
   private static JsonObject json(BackupBlock block) {
     JsonObject json =
-        PeerJson.withFacts(
+        withFacts(
             new JsonObject()
                 .with("ulid", block.ulid())
                 .with("minTimeMs", block.minMs())
@@ -277,6 +280,7 @@ public record BackupDescription(
     return JsonObject.parse(bytes, tokensMax, BackupDescription::from);
   }
 
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   static BackupDescription from(JsonObject top) throws IOException {
     if (!top.text("format").equals(FORMAT)
         || !List.of(VERSION, DENSE_VERSION).contains(top.number("version"))) {
@@ -322,7 +326,7 @@ public record BackupDescription(
         Ulid.parse(block.text("ulid")),
         block.number("minTimeMs"),
         block.number("maxTimeMs"),
-        PeerJson.facts(block),
+        facts(block),
         block.has(ENCODING) ? BlockEncoding.parse(block.text(ENCODING)) : BlockEncoding.PROMETHEUS,
         block.has(SOURCE_CHECKSUM)
             ? new BackupBlock.Source(
@@ -332,5 +336,23 @@ public record BackupDescription(
 
   private static Digest digest(JsonObject block, String name) throws IOException {
     return Digest.of(HexFormat.of().parseHex(block.text(name)));
+  }
+
+  private static JsonObject withFacts(JsonObject block, BlockFacts facts) {
+    return block
+        .with("sizeBytes", facts.sizeBytes())
+        .with("series", facts.series())
+        .with("chunks", facts.chunks())
+        .with("samples", facts.samples())
+        .with("checksum", facts.checksum());
+  }
+
+  private static BlockFacts facts(JsonObject block) throws IOException {
+    return new BlockFacts(
+        Digest.of(HexFormat.of().parseHex(block.text("checksum"))),
+        block.number("sizeBytes"),
+        block.number("series"),
+        block.number("chunks"),
+        block.number("samples"));
   }
 }

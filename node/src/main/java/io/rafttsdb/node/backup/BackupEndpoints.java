@@ -19,7 +19,7 @@ import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -102,15 +102,15 @@ public final class BackupEndpoints {
   /** A scheduled backup on another node needs this one's share, with or without the admin API. */
   private void offer(JobEndpoint jobs, ShardTable table) {
     jobs.offer(
-        RemoteShares.JOB,
+        ShardJob.BACKUP,
         (shards, order) -> backups.writeShare(fit(ReadyShards.of(table)), shards, order));
-    jobs.offer(Imports.KNOWN_JOB, asAdmin(imports::answerKnown));
-    jobs.offer(Imports.RESTORE_JOB, asAdmin(imports::answerRestore));
-    jobs.offer(Imports.IMPORT_JOB, asAdmin(imports::answerImport));
-    jobs.offer(Imports.DISCARD_JOB, (_, order) -> imports.answerDiscard(order));
+    jobs.offer(ShardJob.KNOWN, asAdmin(imports::answerKnown));
+    jobs.offer(ShardJob.RESTORE, asAdmin(imports::answerRestore));
+    jobs.offer(ShardJob.IMPORT, asAdmin(imports::answerImport));
+    jobs.offer(ShardJob.DISCARD, (_, order) -> imports.answerDiscard(order));
   }
 
-  private JobEndpoint.Job asAdmin(JobEndpoint.Job job) {
+  private <A, R> JobEndpoint.Work<A, R> asAdmin(JobEndpoint.Work<A, R> job) {
     return (replicas, order) -> {
       var _ = shards();
       return job.run(replicas, order);
@@ -176,8 +176,8 @@ public final class BackupEndpoints {
     }
   }
 
-  private static HttpReply success(JsonObject data) {
-    String json = new JsonObject().with("status", "success").with("data", data).toLine();
+  private static HttpReply success(Object data) {
+    String json = JsonRecords.toLine(AdminAnswer.success(data));
     return HttpReply.streamed(200, HttpReply.JSON, out -> out.write(json.getBytes(UTF_8)));
   }
 
@@ -188,8 +188,7 @@ public final class BackupEndpoints {
       Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
       BackupDescription backup =
           flag(request, "temporary") ? backups.takeTemporary(extent) : backups.take(extent);
-      JsonObject data = new JsonObject().with("name", backup.name());
-      return success(backup.hasDenseBlocks() ? data.with("dense", true) : data);
+      return success(new AdminAnswer.Named(backup.name(), backup.hasDenseBlocks() ? true : null));
     } catch (IOException e) {
       throw new ApiError(
           ApiError.Type.INTERNAL, "the backup could not be written: " + FailureText.of(e));
@@ -212,15 +211,13 @@ public final class BackupEndpoints {
     boolean isSent = request.parameter("block") != null;
     List<Imports.Done> blocks =
         isSent ? importUploaded(request) : imports.run(directory(request), importOptions(request));
-    return success(new JsonObject().with("blocks", blocks, BackupEndpoints::json));
+    return success(
+        new AdminAnswer.Imported(blocks.stream().map(BackupEndpoints::describe).toList()));
   }
 
-  private static JsonObject json(Imports.Done block) {
+  private static AdminAnswer.ImportedBlock describe(Imports.Done block) {
     String result = block.result().name().toLowerCase(Locale.ROOT);
-    return new JsonObject()
-        .with("ulid", block.ulid())
-        .with("result", result)
-        .with("conflicts", block.conflicts());
+    return new AdminAnswer.ImportedBlock(block.ulid(), result, block.conflicts());
   }
 
   /** Imports an uploaded block, then deletes it unless the import may be retried. */
@@ -277,10 +274,7 @@ public final class BackupEndpoints {
     var _ = shards();
     try {
       boolean isKnown = imports.isKnown(upload.block());
-      JsonObject data =
-          new JsonObject().with("known", isKnown).with("files", uploads.sizes(upload));
-      // Tells the sender that this node will not drop a block's labels, or mix up two uploads.
-      return success(data.with("takesLabels", true).with("takesContent", true));
+      return success(new AdminAnswer.Uploaded(isKnown, uploads.sizes(upload), true, true));
     } catch (IOException e) {
       throw new ApiError(
           ApiError.Type.INTERNAL, "reading the uploaded files failed: " + FailureText.of(e));
@@ -294,7 +288,7 @@ public final class BackupEndpoints {
     long offset = offset(parameters);
     try {
       long size = uploads.take(upload, parameters.text("file"), offset, request.body());
-      return success(new JsonObject().with("size", size));
+      return success(new AdminAnswer.Received(size));
     } catch (IOException e) {
       throw new ApiError(
           ApiError.Type.INTERNAL, "writing to this node's disk failed: " + FailureText.of(e));
@@ -338,11 +332,11 @@ public final class BackupEndpoints {
       boolean isHere = !isSent || isHere(directory, backup);
       imports.restore(backup);
       return success(
-          new JsonObject()
-              .with("name", backup.name())
-              .with("upToMs", backup.upToMs())
-              .with("here", isHere)
-              .with("blocks", backup.blocks().stream().map(BackupBlock::ulid).toList()));
+          new AdminAnswer.Restoring(
+              backup.name(),
+              backup.upToMs(),
+              isHere,
+              backup.blocks().stream().map(BackupBlock::ulid).toList()));
     } catch (IOException e) {
       throw ApiError.badParameter("dir", "it can't be read on this node: " + FailureText.of(e));
     }
@@ -367,14 +361,14 @@ public final class BackupEndpoints {
           var _ = shards(); // refuses while the disk is low
           long sizeBytes =
               backups.sizeAs(encoding(request), directory.resolve(block.ulid().toString()));
-          return success(new JsonObject().with("sizeBytes", sizeBytes));
+          return success(new AdminAnswer.ConvertedSize(sizeBytes));
         }
         return success(
             flag(request, "outranked")
-                ? new JsonObject().with("outranked", backup.outrankedSamples(block, directory))
-                : new JsonObject().with("damage", block.damageIn(directory).orElse("")));
+                ? new AdminAnswer.Outranked(backup.outrankedSamples(block, directory))
+                : new AdminAnswer.Verified(block.damageIn(directory).orElse("")));
       }
-      return success(BackupCatalog.of(directory).toJson());
+      return success(BackupCatalog.of(directory));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.EXECUTION, directory + " can't be read: " + e.getMessage());
     }
@@ -446,8 +440,8 @@ public final class BackupEndpoints {
     String name = new ReadParameters(request).text("name");
     return success(
         name.isEmpty()
-            ? new JsonObject().with("names", backups.names())
-            : new JsonObject().with("files", backups.files(name)));
+            ? new AdminAnswer.Names(backups.names())
+            : new AdminAnswer.FileSizes(backups.files(name)));
   }
 
   private HttpReply piece(HttpRequest request) throws ApiError, IOException, InterruptedException {
@@ -469,13 +463,13 @@ public final class BackupEndpoints {
 
   private HttpReply deleteShare(HttpRequest request) throws ApiError, IOException {
     backups.pulled().delete(Backups.shareName(ulid(request, "id")));
-    return success(new JsonObject());
+    return success(Map.of());
   }
 
   private HttpReply delete(HttpRequest request) throws ApiError, IOException {
     var _ = shardsForBackup();
     String name = new ReadParameters(request).text("name");
     backups.delete(name);
-    return success(new JsonObject().with("name", name));
+    return success(new AdminAnswer.Named(name, null));
   }
 }

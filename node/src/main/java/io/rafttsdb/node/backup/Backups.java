@@ -7,7 +7,6 @@ import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
@@ -422,15 +421,15 @@ public final class Backups {
   }
 
   /** Writes some shards as a temporary backup, for {@link RemoteShares#order} on another node. */
-  JsonObject writeShare(ShardMap shards, List<HeldShard> local, JsonObject order)
+  ShardJob.Share writeShare(ShardMap shards, List<HeldShard> local, ShardJob.ShareOrder order)
       throws BackupFailure, IOException, InterruptedException {
     if (pulled.count() >= SHARES_MAX) {
       throw new BackupFailure(
           Kind.NOT_NOW,
           SHARES_MAX + " temporary backups are already waiting to be copied from this node");
     }
-    String name = shareName(Ulid.parse(order.text("id")));
-    Extent extent = Extent.valueOf(order.text("extent"));
+    String name = shareName(order.id());
+    Extent extent = order.extent();
     Files.createDirectories(root);
     try (ShareWriter.Frozen frozen =
         writer.freeze(local.stream().map(HeldShard::replica).toList())) {
@@ -441,7 +440,7 @@ public final class Backups {
               name, shards.clusterId().toString(), shards.self().name(), written, null);
       var _ = staged.publish(name, share.toBytes());
       pulled.add(name);
-      return new JsonObject().with("description", share.toJson()).with("files", files(name));
+      return new ShardJob.Share(share, files(name));
     } finally {
       staged.abandon(name);
     }

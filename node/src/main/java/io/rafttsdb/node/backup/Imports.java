@@ -3,11 +3,17 @@ package io.rafttsdb.node.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.backup.ShardJob.ImportEnd;
+import io.rafttsdb.node.backup.ShardJob.ImportId;
+import io.rafttsdb.node.backup.ShardJob.ImportOrder;
+import io.rafttsdb.node.backup.ShardJob.Known;
+import io.rafttsdb.node.backup.ShardJob.Nothing;
+import io.rafttsdb.node.backup.ShardJob.RestoreOrder;
+import io.rafttsdb.node.backup.ShardJob.UploadName;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport.Staged;
@@ -43,11 +49,6 @@ final class Imports {
 
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
 
-  static final String KNOWN_JOB = "known";
-  static final String RESTORE_JOB = "restore";
-  static final String IMPORT_JOB = "import";
-  static final String DISCARD_JOB = "discard";
-
   private final ShardJobs jobs;
   private final Uploads uploads;
   private final ShardCommands commands;
@@ -74,27 +75,22 @@ final class Imports {
    * ShardFiles#importId}.
    */
   boolean isKnown(Ulid id) throws BackupFailure, IOException, InterruptedException {
-    for (JsonObject answer : jobs.run(KNOWN_JOB, new JsonObject().with("id", id))) {
-      if (!answer.bool("known")) {
-        return false;
-      }
-    }
-    return true;
+    return jobs.run(ShardJob.KNOWN, new ImportId(id)).stream().allMatch(Known::known);
   }
 
-  JsonObject answerKnown(List<HeldShard> shards, JsonObject order)
+  Known answerKnown(List<HeldShard> shards, ImportId order)
       throws BackupFailure, IOException, InterruptedException {
-    Ulid id = Ulid.parse(order.text("id"));
+    Ulid id = order.id();
 
     for (HeldShard shard : shards) {
       shard.catchUp(); // a delete may just have been acknowledged
       List<ManifestPart> blocks =
           shard.isSealed() ? List.of() : shard.replica().files().importedInto(id, shard.piece());
       if (blocks.isEmpty() || !majority.has(shard, blocks)) {
-        return new JsonObject().with("known", false);
+        return new Known(false);
       }
     }
-    return new JsonObject().with("known", true);
+    return new Known(true);
   }
 
   /** Where shards differ, the first of these is the block's result. */
@@ -141,19 +137,16 @@ final class Imports {
   /** Prepares all shards for the blocks of a backup. Idempotent. */
   void restore(BackupDescription backup) throws BackupFailure, IOException, InterruptedException {
     if (backup.upToMs() != Long.MIN_VALUE) {
-      var _ =
-          jobs.run(
-              RESTORE_JOB,
-              new JsonObject().with("upToMs", backup.upToMs()).with("newestMs", backup.newestMs()));
+      var _ = jobs.run(ShardJob.RESTORE, new RestoreOrder(backup.upToMs(), backup.newestMs()));
     }
   }
 
-  JsonObject answerRestore(List<HeldShard> shards, JsonObject order)
+  Nothing answerRestore(List<HeldShard> shards, RestoreOrder order)
       throws BackupFailure, IOException, InterruptedException {
     for (HeldShard shard : shards) {
-      commands.restore(shard.replica(), order.number("upToMs"), order.number("newestMs"));
+      commands.restore(shard.replica(), order.upToMs(), order.newestMs());
     }
-    return new JsonObject();
+    return new Nothing();
   }
 
   static BackupDescription read(Path directory) throws BackupFailure, IOException {
@@ -282,25 +275,23 @@ final class Imports {
     Ulid content =
         ShardFiles.importId(directory, BlockLabels.NONE)
             .derived((self.id() + holder.shards()).getBytes(UTF_8));
-    JsonObject order =
-        new JsonObject()
-            .with("block", ulid)
-            .with("content", content)
-            .with("labels", options.extraLabels())
-            .with("checksSize", options.checksSize());
+    ImportOrder order = new ImportOrder(ulid, content, options.extraLabels(), options.checksSize());
     try {
       Uploads.send(directory, new Uploads.Upload(ulid, content), holder);
-      JsonObject answer = holder.run(IMPORT_JOB, order);
-      return new Done(ulid, Result.valueOf(answer.text("result")), answer.number("conflicts"));
+      ImportEnd answer = holder.run(ShardJob.IMPORT, order);
+      return new Done(ulid, answer.result(), answer.conflicts());
     } catch (BackupFailure e) {
-      discard(holder, order); // the job may not have started, as when a replica is not running yet
+      discard(
+          holder,
+          new UploadName(
+              ulid, content)); // the job may not have started, as when a replica is not running yet
       throw e;
     }
   }
 
-  private static void discard(ShardHolder holder, JsonObject order) throws InterruptedException {
+  private static void discard(ShardHolder holder, UploadName order) throws InterruptedException {
     try {
-      var _ = holder.withoutShards().run(DISCARD_JOB, order);
+      var _ = holder.withoutShards().run(ShardJob.DISCARD, order);
     } catch (BackupFailure | IOException e) {
       log.warn(
           "failed to delete an upload on {}; a restart removes it: {}",
@@ -309,21 +300,17 @@ final class Imports {
     }
   }
 
-  JsonObject answerDiscard(JsonObject order) throws IOException {
-    uploads.delete(uploadOf(order));
-    return new JsonObject();
-  }
-
-  private static Uploads.Upload uploadOf(JsonObject order) throws IOException {
-    return new Uploads.Upload(Ulid.parse(order.text("block")), Ulid.parse(order.text("content")));
+  Nothing answerDiscard(UploadName order) throws IOException {
+    uploads.delete(new Uploads.Upload(order.block(), order.content()));
+    return new Nothing();
   }
 
   /** Imports a block that another node has uploaded, and deletes the upload. */
-  JsonObject answerImport(List<HeldShard> shards, JsonObject order)
+  ImportEnd answerImport(List<HeldShard> shards, ImportOrder order)
       throws BackupFailure, IOException, InterruptedException {
-    Uploads.Upload upload = uploadOf(order);
+    Uploads.Upload upload = new Uploads.Upload(order.block(), order.content());
     Ulid ulid = upload.block();
-    Options options = new Options(order.object("labels").texts(), order.bool("checksSize"));
+    Options options = new Options(order.labels(), order.checksSize());
     Path directory = uploads.of(upload);
     try {
       if (!Files.isDirectory(directory)) {
@@ -333,7 +320,7 @@ final class Imports {
       Done done =
           local.run(
               shards, ulid, directory, labelsOf(ulid, directory, options), options.checksSize());
-      return new JsonObject().with("result", done.result()).with("conflicts", done.conflicts());
+      return new ImportEnd(done.result(), done.conflicts());
     } catch (IOException e) {
       throw new BackupFailure(Kind.REFUSED, "block " + ulid + ": " + why(e));
     } finally {

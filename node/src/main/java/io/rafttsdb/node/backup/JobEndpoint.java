@@ -10,7 +10,7 @@ import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -45,34 +45,21 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
   private static final Duration POLL_LIMIT = Duration.ofSeconds(10);
 
   private final ShardTable table;
-  private final Map<String, Job> offered = new ConcurrentHashMap<>();
+  private final Map<String, Work<Object, Record>> offered = new ConcurrentHashMap<>();
 
   /** Until their results are fetched. Guarded by this. */
-  private final Map<Ulid, FutureTask<JsonObject>> started = new HashMap<>();
+  private final Map<Ulid, FutureTask<Record>> started = new HashMap<>();
 
   /** Must be safe to repeat. */
   @FunctionalInterface
-  interface Job {
-    JsonObject run(List<HeldShard> shards, JsonObject arguments)
+  interface Work<A, R> {
+    R run(List<HeldShard> shards, A arguments)
         throws ApiError, BackupFailure, IOException, InterruptedException;
   }
 
-  record Order(Ulid id, String job, List<Integer> shards, JsonObject arguments) {
-
-    static Order of(JsonObject json) throws IOException {
-      return new Order(
-          Ulid.parse(json.text("id")),
-          json.text("job"),
-          json.numbers("shards").stream().map(Long::intValue).distinct().toList(),
-          json.object("arguments"));
-    }
-
-    JsonObject toJson() {
-      return new JsonObject()
-          .with("id", id)
-          .with("job", job)
-          .with("shards", shards)
-          .with("arguments", arguments);
+  record Order(Ulid id, String job, List<Integer> shards, Object arguments) {
+    Order {
+      shards = shards.stream().distinct().toList();
     }
   }
 
@@ -80,23 +67,25 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
     this.table = table;
   }
 
-  void offer(String name, Job job) {
-    offered.put(name, job);
+  <A extends Record, R extends Record> void offer(ShardJob<A, R> job, Work<A, R> work) {
+    offered.put(
+        job.name(),
+        (shards, arguments) ->
+            work.run(shards, JsonRecords.read(JsonRecords.toLine(arguments), job.arguments())));
   }
 
   public void register(Router.Builder router) {
     router.post(PATH, Access.NODES, this::answer);
   }
 
-  /** Arguments and result pass through JSON, to be read as those of other nodes are. */
-  JsonObject runHere(String name, List<HeldShard> shards, JsonObject arguments)
+  Record runHere(String name, List<HeldShard> shards, Object arguments)
       throws BackupFailure, IOException, InterruptedException {
-    Job job = offered.get(name);
+    Work<Object, Record> job = offered.get(name);
     if (job == null) {
       throw new BackupFailure(Kind.REFUSED, "unknown job \"" + name + "\"");
     }
     try {
-      return JsonObject.parse(job.run(shards, JsonObject.parse(arguments.toBytes())).toBytes());
+      return job.run(shards, arguments);
     } catch (ApiError e) {
       throw new BackupFailure(
           e.type() == ApiError.Type.UNAVAILABLE ? Kind.NOT_NOW : Kind.REFUSED,
@@ -109,7 +98,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
       return HttpReply.text(413, "a job may have at most " + ORDER_BYTES_MAX + " bytes");
     }
     try {
-      Order order = JsonObject.parse(request.body(), Order::of);
+      Order order = JsonRecords.read(request.body(), Order.class);
       return await(order, start(order));
     } catch (IOException | IllegalArgumentException e) {
       return HttpReply.text(400, "invalid job: " + e.getMessage());
@@ -118,7 +107,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
     }
   }
 
-  private HttpReply await(Order order, FutureTask<JsonObject> task) throws InterruptedException {
+  private HttpReply await(Order order, FutureTask<Record> task) throws InterruptedException {
     HttpReply reply;
     try {
       reply = HttpReply.json(task.get(POLL_LIMIT.toNanos(), TimeUnit.NANOSECONDS));
@@ -147,8 +136,8 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
         : HttpReply.unavailable(reason);
   }
 
-  private synchronized FutureTask<JsonObject> start(Order order) throws BackupFailure {
-    FutureTask<JsonObject> known = started.get(order.id);
+  private synchronized FutureTask<Record> start(Order order) throws BackupFailure {
+    FutureTask<Record> known = started.get(order.id);
     if (known != null) {
       return known;
     }
@@ -157,8 +146,7 @@ public final class JobEndpoint implements MetricSource, AutoCloseable {
           Kind.NOT_NOW, JOBS_MAX + " jobs for other nodes are already running; try again later");
     }
     List<HeldShard> shards = replicas(order.shards);
-    FutureTask<JsonObject> task =
-        new FutureTask<>(() -> runHere(order.job, shards, order.arguments));
+    FutureTask<Record> task = new FutureTask<>(() -> runHere(order.job, shards, order.arguments));
     started.put(order.id, task);
     Thread.ofPlatform().name("shard-job").daemon().start(task);
     return task;

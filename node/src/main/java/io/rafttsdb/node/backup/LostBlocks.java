@@ -1,7 +1,5 @@
 package io.rafttsdb.node.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
@@ -14,27 +12,22 @@ import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.FailureText;
-import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,9 +51,6 @@ public final class LostBlocks {
   /** Between nodes: the blocks that a node lacks, after a search for the one in {@code ulid}. */
   private static final String MISSING = "/api/v1/cluster/blocks/missing";
 
-  private static final String LIST_JOB = "list-lost";
-  private static final String DROP_JOB = "drop-lost";
-
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
   private static final Duration LIST_LIMIT = Duration.ofSeconds(20);
 
@@ -81,8 +71,8 @@ public final class LostBlocks {
   }
 
   public void register(Router.Builder router) {
-    jobs.endpoint().offer(LIST_JOB, (shards, _) -> listIn(shards));
-    jobs.endpoint().offer(DROP_JOB, this::dropIn);
+    jobs.endpoint().offer(ShardJob.LIST_LOST, (shards, _) -> listIn(shards));
+    jobs.endpoint().offer(ShardJob.DROP_LOST, this::dropIn);
     router
         .get(
             LIST,
@@ -97,24 +87,16 @@ public final class LostBlocks {
 
   private HttpReply list() throws ApiError, InterruptedException {
     var _ = admin.shards();
-    return success(new JsonObject().with("blocks", inAllShards(LIST_JOB, new JsonObject())));
+    return success(new LostBlock.Listed(inAllShards(ShardJob.LIST_LOST, new ShardJob.Nothing())));
   }
 
   /** The blocks that a job has found, each once, with all shards in which it was found. */
-  private List<JsonObject> inAllShards(String job, JsonObject order)
+  private <A extends Record> List<LostBlock> inAllShards(ShardJob<A, LostBlock.Listed> job, A order)
       throws ApiError, InterruptedException {
     try {
-      Map<String, JsonObject> blocks = new LinkedHashMap<>();
-      Map<String, SortedSet<Long>> shards = new HashMap<>();
-      for (JsonObject answer : jobs.run(job, order)) {
-        for (JsonObject block : answer.list("blocks", each -> each)) {
-          SortedSet<Long> its = shards.computeIfAbsent(block.text("ulid"), _ -> new TreeSet<>());
-          its.add(block.number("shard"));
-          JsonObject first = blocks.putIfAbsent(block.text("ulid"), block);
-          if (first != null) {
-            first.with("shards", List.copyOf(its));
-          }
-        }
+      Map<Ulid, LostBlock> blocks = new LinkedHashMap<>();
+      for (LostBlock.Listed answer : jobs.run(job, order)) {
+        answer.blocks().forEach(block -> blocks.merge(block.ulid(), block, LostBlock::alsoIn));
       }
       return List.copyOf(blocks.values());
     } catch (BackupFailure e) {
@@ -125,8 +107,8 @@ public final class LostBlocks {
     }
   }
 
-  private JsonObject listIn(List<HeldShard> shards) throws ApiError, InterruptedException {
-    List<JsonObject> lost = new ArrayList<>();
+  private LostBlock.Listed listIn(List<HeldShard> shards) throws ApiError, InterruptedException {
+    List<LostBlock> lost = new ArrayList<>();
     for (HeldShard each : shards) {
       ShardReplica shard = each.replica();
       awaitReadable(shard);
@@ -140,11 +122,11 @@ public final class LostBlocks {
               .storage()
               .manifest()
               .part(ulid)
-              .ifPresent(part -> lost.add(json(shard, part).with("unanswered", silent)));
+              .ifPresent(part -> lost.add(LostBlock.of(shard.shard(), part, silent)));
         }
       }
     }
-    return new JsonObject().with("blocks", lost);
+    return new LostBlock.Listed(lost);
   }
 
   private HttpReply drop(HttpRequest request) throws ApiError, InterruptedException {
@@ -153,36 +135,36 @@ public final class LostBlocks {
     Ulid ulid = block(parameters);
     boolean acceptsLoss = acceptsLoss(parameters);
     // No shard drops it before all have confirmed that it is lost.
-    JsonObject order = new JsonObject().with("block", ulid);
-    List<JsonObject> found = inAllShards(DROP_JOB, order.with("drops", false));
+
+    List<LostBlock> found = inAllShards(ShardJob.DROP_LOST, new ShardJob.DropOrder(ulid, false));
     if (found.isEmpty()) {
       throw new ApiError(ApiError.Type.EXECUTION, "the cluster has no block " + ulid);
     }
     if (acceptsLoss) {
-      var _ = inAllShards(DROP_JOB, order.with("drops", true));
+      var _ = inAllShards(ShardJob.DROP_LOST, new ShardJob.DropOrder(ulid, true));
     }
-    return success(found.getFirst().with("dropped", acceptsLoss));
+    return success(found.getFirst().afterDrop(acceptsLoss));
   }
 
-  private JsonObject dropIn(List<HeldShard> shards, JsonObject order)
-      throws ApiError, IOException, InterruptedException {
+  private LostBlock.Listed dropIn(List<HeldShard> shards, ShardJob.DropOrder order)
+      throws ApiError, InterruptedException {
     admin.requireEnabled();
-    Ulid ulid = Ulid.parse(order.text("block"));
-    List<JsonObject> found = new ArrayList<>();
+    Ulid ulid = order.block();
+    List<LostBlock> found = new ArrayList<>();
     for (HeldShard each : shards) {
       ShardReplica shard = each.replica();
       awaitReadable(shard);
       Optional<ManifestPart> part = shard.storage().manifest().part(ulid);
       if (part.isPresent()) {
         requireLost(shard, part.get());
-        if (order.bool("drops")) {
+        if (order.drops()) {
           drop(shard, part.get());
         }
-        found.add(json(shard, part.get()));
+        found.add(LostBlock.of(shard.shard(), part.get(), null));
       }
       requireNotReleased(shard);
     }
-    return new JsonObject().with("blocks", found);
+    return new LostBlock.Listed(found);
   }
 
   /** If so, the manifest that was read may have been empty, and the children must be asked. */
@@ -337,11 +319,13 @@ public final class LostBlocks {
     return !lacksRoute && missingIn(answer).contains(ulid.toString());
   }
 
+  private record Missing(List<String> missing) {}
+
   private static List<String> missingIn(PeerReply answer) throws IOException {
     if (answer.status() != 200) {
       throw new IOException("status " + answer.status() + ": " + answer.text());
     }
-    return JsonObject.parse(answer.text().getBytes(UTF_8)).texts("missing");
+    return JsonRecords.read(answer.body(), Missing.class).missing();
   }
 
   /** Catches up first, since a node that lags behind does not know the block. */
@@ -365,7 +349,7 @@ public final class LostBlocks {
     }
     try {
       List<String> missing = missingHere(shard, ulid == null ? null : Ulid.parse(ulid));
-      return HttpReply.json(new JsonObject().with("missing", missing));
+      return HttpReply.json(new Missing(missing));
     } catch (IOException | ReplicaFailure.Unavailable e) {
       return HttpReply.text(503, FailureText.of(e));
     }
@@ -379,18 +363,7 @@ public final class LostBlocks {
     }
   }
 
-  private static JsonObject json(ShardReplica shard, ManifestPart part) {
-    BlockFacts facts = Objects.requireNonNull(part.facts());
-    return new JsonObject()
-        .with("ulid", part.ulid())
-        .with("shard", shard.shard())
-        .with("minTimeMs", part.minMs())
-        .with("maxTimeMs", part.endMs())
-        .with("series", facts.series())
-        .with("samples", facts.samples());
-  }
-
-  private static HttpReply success(JsonObject data) {
-    return HttpReply.json(new JsonObject().with("status", "success").with("data", data));
+  private static HttpReply success(Record data) {
+    return HttpReply.json(AdminAnswer.success(data));
   }
 }

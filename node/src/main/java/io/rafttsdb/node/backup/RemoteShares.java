@@ -1,7 +1,6 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.schedule.Pause;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.ShardBackup;
@@ -30,7 +29,6 @@ final class RemoteShares implements BackupSource, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RemoteShares.class);
 
-  static final String JOB = "backup";
   static final String PATH = "/api/v1/cluster/backup-share";
 
   private static final int TRIES = 4;
@@ -55,19 +53,20 @@ final class RemoteShares implements BackupSource, AutoCloseable {
   Map<Integer, ShardBackup> order(ShardHolder holder, Ulid id, Backups.Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     Share share = new Share(holder, id);
-    JsonObject answer = holder.run(JOB, new JsonObject().with("id", id).with("extent", extent));
+    ShardJob.Share answer = holder.run(ShardJob.BACKUP, new ShardJob.ShareOrder(id, extent));
     shares.add(share);
-    List<ShardBackup> written = BackupDescription.from(answer.object("description")).shards();
+    List<ShardBackup> written = answer.description().shards();
     Map<Integer, ShardBackup> byShard = new HashMap<>();
     for (int i = 0; i < holder.shards().size(); i++) {
       byShard.put(holder.shards().get(i), written.get(i));
     }
-    JsonObject sizes = answer.object("files");
-    for (String file : sizes.texts().keySet()) {
-      if (!file.equals(BackupDirectory.DESCRIPTION)) {
-        files.put(file, new ShareFile(share, sizes.number(file)));
-      }
-    }
+    answer
+        .files()
+        .forEach((file, sizeBytes) -> {
+          if (!file.equals(BackupDirectory.DESCRIPTION)) {
+            files.put(file, new ShareFile(share, sizeBytes));
+          }
+        });
     return byShard;
   }
 

@@ -7,7 +7,7 @@ import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,15 +27,16 @@ record ShardHolder(PeerTransport peers, ShardMap cluster, Member node, List<Inte
   }
 
   /** Starts a job of its {@link JobEndpoint}, and polls until it is done. */
-  JsonObject run(String job, JsonObject arguments)
+  <A extends Record, R extends Record> R run(ShardJob<A, R> job, A arguments)
       throws BackupFailure, IOException, InterruptedException {
     byte[] order =
-        new JobEndpoint.Order(cluster.home().newUlid(), job, shards, arguments).toJson().toBytes();
+        JsonRecords.toBytes(
+            new JobEndpoint.Order(cluster.home().newUlid(), job.name(), shards, arguments));
     PeerReply answer;
     do {
       answer = exchange("POST", JobEndpoint.PATH, order);
     } while (answer.status() == CommandEndpoints.UNDERWAY);
-    return JsonObject.parse(bodyOf(answer));
+    return JsonRecords.read(bodyOf(answer), job.result());
   }
 
   /** Returns the body of a successful answer. */

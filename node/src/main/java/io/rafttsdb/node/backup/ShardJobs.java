@@ -7,7 +7,6 @@ import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
@@ -114,12 +113,12 @@ public final class ShardJobs {
   }
 
   /** Runs a job that all nodes {@linkplain JobEndpoint#offer offer}, and returns their answers. */
-  List<JsonObject> run(String job, JsonObject arguments)
+  <A extends Record, R extends Record> List<R> run(ShardJob<A, R> job, A arguments)
       throws BackupFailure, IOException, InterruptedException {
     return acrossSplits(shards ->
         run(
             shards,
-            local -> endpoint.runHere(job, local, arguments),
+            local -> job.result().cast(endpoint.runHere(job.name(), local, arguments)),
             holder -> holder.run(job, arguments)));
   }
 

@@ -1,8 +1,12 @@
 package io.rafttsdb.node.ha;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.ha.HaActivity.Known;
+import io.rafttsdb.node.ha.HaReport.Pair;
+import io.rafttsdb.node.ha.HaReport.Sender;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
@@ -12,7 +16,6 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.settings.SettingsEndpoint;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.HaVerdict.Takeover;
@@ -91,16 +94,15 @@ public final class HaEndpoint implements MetricSource {
     Map<HaSender, Known> known = local();
     ShardReplica replica = table.home().orElse(null);
     if (replica != null && !"true".equals(request.parameter("local"))) {
-      for (Map<HaSender, Known> other :
-          peers.askOthers(replica, PATH + "?local=true", HaEndpoint::read)) {
-        other.forEach((name, more) -> known.merge(name, more, Known::and));
+      for (HaReport other : peers.askOthers(replica, PATH + "?local=true", HaReport.class)) {
+        read(other).forEach((name, more) -> known.merge(name, more, Known::and));
       }
     }
     Map<HaSender, Long> preferredForMs = preferredForMs();
     preferredForMs
         .keySet()
         .forEach(each -> known.putIfAbsent(each, new Known(Long.MAX_VALUE, 0, 0, Map.of())));
-    return HttpReply.json(new JsonObject().with("clusters", clusters(known, preferredForMs)));
+    return HttpReply.json(new HaReport(clusters(known, preferredForMs)));
   }
 
   /** The remaining time of each preference. */
@@ -117,45 +119,45 @@ public final class HaEndpoint implements MetricSource {
     return preferred;
   }
 
-  private static List<JsonObject> clusters(
+  private static List<Pair> clusters(
       Map<HaSender, Known> known, Map<HaSender, Long> preferredForMs) {
-    Map<String, List<JsonObject>> clusters = new LinkedHashMap<>();
+    Map<String, List<Sender>> clusters = new LinkedHashMap<>();
     known.forEach((sender, each) -> {
-      JsonObject takeovers = new JsonObject();
-      each.takeovers().forEach((reason, count) -> takeovers.with(word(reason), count));
+      Map<String, Long> takeovers = new LinkedHashMap<>();
+      each.takeovers().forEach((reason, count) -> takeovers.put(word(reason), count));
       clusters
           .computeIfAbsent(sender.cluster(), _ -> new ArrayList<>())
           .add(
-              new JsonObject()
-                  .with("replica", sender.name())
-                  .with("lastSeenMs", each.silentMs() == Long.MAX_VALUE ? null : each.silentMs())
-                  .with("ownedSeries", each.ownedSeries())
-                  .with("deduplicated", each.duplicates())
-                  .with("takeovers", takeovers)
-                  .with("preferredForMs", preferredForMs.get(sender)));
+              new Sender(
+                  sender.name(),
+                  each.silentMs() == Long.MAX_VALUE ? null : each.silentMs(),
+                  each.ownedSeries(),
+                  each.duplicates(),
+                  takeovers,
+                  preferredForMs.get(sender)));
     });
-    List<JsonObject> list = new ArrayList<>();
-    clusters.forEach((cluster, senders) ->
-        list.add(new JsonObject().with("cluster", cluster).with("replicas", senders)));
+    List<Pair> list = new ArrayList<>();
+    clusters.forEach((cluster, senders) -> list.add(new Pair(cluster, senders)));
     return list;
   }
 
-  private static Map<HaSender, Known> read(JsonObject answer) throws IOException {
+  private static Map<HaSender, Known> read(HaReport answer) {
     Map<HaSender, Known> known = new TreeMap<>(HaActivity.ORDER);
-    for (JsonObject cluster : answer.list("clusters", each -> each)) {
-      for (JsonObject sender : cluster.list("replicas", each -> each)) {
+    for (Pair cluster : answer.clusters()) {
+      for (Sender sender : cluster.replicas()) {
         Map<Takeover, Long> takeovers = new TreeMap<>();
         for (Takeover reason : Takeover.values()) {
-          if (sender.object("takeovers").has(word(reason))) {
-            takeovers.put(reason, sender.object("takeovers").number(word(reason)));
+          Long count = sender.takeovers().get(word(reason));
+          if (count != null) {
+            takeovers.put(reason, count);
           }
         }
         known.put(
-            new HaSender(cluster.text("cluster"), sender.text("replica")),
+            new HaSender(cluster.cluster(), sender.replica()),
             new Known(
-                sender.has("lastSeenMs") ? sender.number("lastSeenMs") : Long.MAX_VALUE,
-                sender.number("deduplicated"),
-                sender.number("ownedSeries"),
+                requireNonNullElse(sender.lastSeenMs(), Long.MAX_VALUE),
+                sender.deduplicated(),
+                sender.ownedSeries(),
                 takeovers));
       }
     }

@@ -2,7 +2,7 @@ package io.rafttsdb.node.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.LinkedHashMap;
@@ -73,8 +73,8 @@ public record HttpReply(
     return text(503, reason).withHeader("Retry-After", "1");
   }
 
-  public static HttpReply json(JsonObject object) {
-    return of(200, JSON, object.toBytes());
+  public static HttpReply json(Record report) {
+    return of(200, JSON, JsonRecords.toBytes(report));
   }
 
   public static HttpReply noContent() {

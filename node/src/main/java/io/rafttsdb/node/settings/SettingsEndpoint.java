@@ -14,7 +14,6 @@ import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
@@ -84,13 +83,8 @@ public record SettingsEndpoint(
     if (shards.isEmpty()) {
       return HttpReply.unavailable(table.refusal());
     }
-    JsonObject values = new JsonObject();
-    texts(settings, ruleSettings(), shards.placement()).forEach(values::with);
     return HttpReply.json(
-        new JsonObject()
-            .with("appliedIndex", index)
-            .with("settings", values)
-            .with("explicit", explicit()));
+        new SettingsReport(index, texts(settings, ruleSettings(), shards.placement()), explicit()));
   }
 
   private RuleSettings ruleSettings() {

@@ -1,7 +1,6 @@
 package io.rafttsdb.node.shard;
 
-import io.rafttsdb.node.text.JsonObject;
-import java.io.IOException;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Optional;
 
@@ -13,7 +12,7 @@ import java.util.Optional;
  * @param zone from the node's configuration; empty for none
  */
 public record NodeReport(
-    String memberId,
+    @JsonProperty("member") String memberId,
     long revision,
     long spareDiskBytes,
     long headLimitBytes,
@@ -38,25 +37,5 @@ public record NodeReport(
 
   public Optional<ReplicaReport> replica(int shard) {
     return replicas.stream().filter(each -> each.shard() == shard).findFirst();
-  }
-
-  public JsonObject toJson() {
-    return new JsonObject()
-        .with("member", memberId)
-        .with("zone", zone)
-        .with("revision", revision)
-        .with("spareDiskBytes", spareDiskBytes)
-        .with("headLimitBytes", headLimitBytes)
-        .with("replicas", replicas, ReplicaReport::toJson);
-  }
-
-  public static NodeReport of(JsonObject json) throws IOException {
-    return new NodeReport(
-        json.text("member"),
-        json.number("revision"),
-        json.number("spareDiskBytes"),
-        json.number("headLimitBytes"),
-        json.list("replicas", ReplicaReport::of),
-        json.text("zone"));
   }
 }

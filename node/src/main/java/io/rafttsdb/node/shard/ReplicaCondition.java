@@ -1,7 +1,6 @@
 package io.rafttsdb.node.shard;
 
-import io.rafttsdb.node.text.JsonObject;
-import java.io.IOException;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.time.Duration;
 import java.util.List;
 
@@ -19,7 +18,7 @@ public record ReplicaCondition(
     long unreadableBlocks,
     List<String> unreadable,
     long fetchedBytes,
-    boolean isDiskFull) {
+    @JsonProperty("diskFull") boolean isDiskFull) {
 
   /** A replica keeps up if it is at most this far behind its leader. */
   public static final Duration LAG_MAX = Duration.ofSeconds(10);
@@ -31,25 +30,5 @@ public record ReplicaCondition(
     return unreadableBlocks > other.unreadableBlocks
         || (other.unreadable.size() == other.unreadableBlocks
             && !other.unreadable.containsAll(unreadable));
-  }
-
-  JsonObject toJson() {
-    return new JsonObject()
-        .with("dueIndex", dueIndex)
-        .with("leaderSilenceMs", leaderSilenceMs)
-        .with("unreadableBlocks", unreadableBlocks)
-        .with("unreadable", unreadable)
-        .with("fetchedBytes", fetchedBytes)
-        .with("diskFull", isDiskFull);
-  }
-
-  static ReplicaCondition of(JsonObject json) throws IOException {
-    return new ReplicaCondition(
-        json.number("dueIndex"),
-        json.number("leaderSilenceMs"),
-        json.number("unreadableBlocks"),
-        json.texts("unreadable"),
-        json.number("fetchedBytes"),
-        json.bool("diskFull"));
   }
 }

@@ -1,7 +1,11 @@
 package io.rafttsdb.node.shard;
 
-import io.rafttsdb.node.text.JsonObject;
-import java.io.IOException;
+import static java.util.Objects.requireNonNullElse;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.rafttsdb.node.text.JsonRecords;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -20,23 +24,23 @@ public record ReplicaReport(
     State state,
     String forkHash,
     String problem,
-    Group group,
-    Size size,
-    ReplicaCondition condition,
+    @JsonUnwrapped Group group,
+    @JsonUnwrapped Size size,
+    @JsonRecords.MayBeAbsent ReplicaCondition condition,
     @Nullable Log log) {
+
+  public ReplicaReport {
+    condition = requireNonNullElse(condition, conditionOf(size));
+  }
+
+  private static ReplicaCondition conditionOf(Size size) {
+    return new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), -1, false);
+  }
 
   /** As release 0.2.0 reports it. */
   public ReplicaReport(
       int shard, State state, String forkHash, String problem, Group group, Size size) {
-    this(
-        shard,
-        state,
-        forkHash,
-        problem,
-        group,
-        size,
-        new ReplicaCondition(-1, 0, size.missingBlocks, List.of(), -1, false),
-        null);
+    this(shard, state, forkHash, problem, group, size, conditionOf(size), null);
   }
 
   public ReplicaReport withLog(@Nullable Log known) {
@@ -48,19 +52,7 @@ public record ReplicaReport(
   }
 
   /** The log's last entry, and for how long a running replica has heard from no leader. */
-  public record Log(long term, long index, long leaderSilenceMs) {
-
-    private JsonObject toJson() {
-      return new JsonObject()
-          .with("term", term)
-          .with("index", index)
-          .with("leaderSilenceMs", leaderSilenceMs);
-    }
-
-    private static Log of(JsonObject json) throws IOException {
-      return new Log(json.number("term"), json.number("index"), json.number("leaderSilenceMs"));
-    }
-  }
+  public record Log(long term, long index, long leaderSilenceMs) {}
 
   public enum State {
     /** A child of the split in progress that this node has yet to make. */
@@ -73,7 +65,12 @@ public record ReplicaReport(
     STARTING,
     RUNNING,
     /** The group counts on this node, which has no usable files. It must leave the group first. */
-    LOST
+    LOST;
+
+    @JsonValue
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 
   /**
@@ -83,12 +80,12 @@ public record ReplicaReport(
    * @param isSettled whether there is no listener, and no change of members in progress
    */
   public record Group(
-      boolean isLeader,
-      boolean isReady,
-      boolean isSealed,
+      @JsonProperty("leader") boolean isLeader,
+      @JsonProperty("ready") boolean isReady,
+      @JsonProperty("sealed") boolean isSealed,
       long appliedIndex,
       List<String> voters,
-      boolean isSettled) {
+      @JsonProperty("settled") boolean isSettled) {
 
     public static final Group NONE = new Group(false, false, false, -1, List.of(), false);
 
@@ -114,7 +111,7 @@ public record ReplicaReport(
       long inheritedBlocks,
       long missingBlocks,
       long ownBlockBytes,
-      long repeatedBytes) {
+      @JsonRecords.MayBeAbsent long repeatedBytes) {
 
     public static final Size NONE = new Size(0, 0, 0, 0, 0, 0);
 
@@ -136,58 +133,5 @@ public record ReplicaReport(
           blockBytes,
           0);
     }
-  }
-
-  public JsonObject toJson() {
-    return new JsonObject()
-        .with("shard", shard)
-        .with("state", state.name().toLowerCase(Locale.ROOT))
-        .with("forkHash", forkHash)
-        .with("problem", problem)
-        .with("log", log == null ? null : log.toJson())
-        .with("leader", group.isLeader)
-        .with("ready", group.isReady)
-        .with("sealed", group.isSealed)
-        .with("appliedIndex", group.appliedIndex)
-        .with("voters", group.voters)
-        .with("settled", group.isSettled)
-        .with("series", size.series)
-        .with("headBytes", size.headBytes)
-        .with("blockBytes", size.blockBytes)
-        .with("largestBlockBytes", size.largestBlockBytes)
-        .with("inheritedBlocks", size.inheritedBlocks)
-        .with("missingBlocks", size.missingBlocks)
-        .with("ownBlockBytes", size.ownBlockBytes)
-        .with("repeatedBytes", size.repeatedBytes)
-        .with("condition", condition.toJson());
-  }
-
-  public static ReplicaReport of(JsonObject json) throws IOException {
-    ReplicaReport report =
-        new ReplicaReport(
-                (int) json.number("shard"),
-                State.valueOf(json.text("state").toUpperCase(Locale.ROOT)),
-                json.text("forkHash"),
-                json.text("problem"),
-                new Group(
-                    json.bool("leader"),
-                    json.bool("ready"),
-                    json.bool("sealed"),
-                    json.number("appliedIndex"),
-                    json.texts("voters"),
-                    json.bool("settled")),
-                new Size(
-                    json.number("series"),
-                    json.number("headBytes"),
-                    json.number("blockBytes"),
-                    json.number("largestBlockBytes"),
-                    json.number("inheritedBlocks"),
-                    json.number("missingBlocks"),
-                    json.number("ownBlockBytes"),
-                    json.has("repeatedBytes") ? json.number("repeatedBytes") : 0))
-            .withLog(json.has("log") ? Log.of(json.object("log")) : null);
-    return json.has("condition")
-        ? report.with(ReplicaCondition.of(json.object("condition")))
-        : report;
   }
 }

@@ -18,8 +18,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small in-memory JSON object that keeps its field order, for messages between nodes, responses
- * to operators and small files. Query results are streamed instead. Not thread-safe.
+ * A small in-memory JSON object that keeps its field order, for stored files and the formats of
+ * other programs. Messages and reports are records: see {@link JsonRecords}. Query results are
+ * streamed instead. Not thread-safe.
  */
 public final class JsonObject {
 
@@ -64,7 +65,7 @@ public final class JsonObject {
     return text.toString();
   }
 
-  private static void write(JsonGenerator json, @Nullable Object value) throws IOException {
+  static void write(JsonGenerator json, @Nullable Object value) throws IOException {
     switch (value) {
       case null -> json.writeNull();
       case JsonObject object -> write(json, object.fields);
@@ -110,10 +111,8 @@ public final class JsonObject {
 
   private static JsonObject parse(JsonFactory factory, byte[] text) throws IOException {
     try (JsonParser parser = factory.createParser(text)) {
-      if (parser.nextToken() == JsonToken.START_OBJECT) {
-        return object(parser);
-      }
-      throw new IOException("expected a JSON object");
+      parser.nextToken();
+      return object(parser);
     }
   }
 
@@ -138,9 +137,15 @@ public final class JsonObject {
     }
   }
 
-  private static JsonObject object(JsonParser parser) throws IOException {
+  /** The parser is at the object's start or, if Jackson has looked ahead, at its first field. */
+  static JsonObject object(JsonParser parser) throws IOException {
+    JsonToken first =
+        parser.isExpectedStartObjectToken() ? parser.nextToken() : parser.currentToken();
+    if (first != JsonToken.FIELD_NAME && first != JsonToken.END_OBJECT) {
+      throw new IOException("expected a JSON object");
+    }
     JsonObject object = new JsonObject();
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    for (JsonToken token = first; token == JsonToken.FIELD_NAME; token = parser.nextToken()) {
       String name = parser.currentName();
       parser.nextToken();
       object.fields.put(name, value(parser));
@@ -220,8 +225,7 @@ public final class JsonObject {
   private <T> T value(String name, Class<T> type) throws IOException {
     Object value = fields.get(name);
     if (!type.isInstance(value)) {
-      throw new IOException(
-          "expected a " + type.getSimpleName() + " in the field " + name + ", got " + value);
+      throw new IOException("the field " + name + " is missing or invalid");
     }
     return type.cast(value);
   }

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.backup;
 
-import static io.rafttsdb.node.ReleasedMessages.assertJson;
 import static io.rafttsdb.node.ReleasedMessages.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.ReleasedMessages;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.ShardBackup;
@@ -14,6 +14,7 @@ import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -37,23 +38,18 @@ final class ReleasedBackupMessagesTest {
     ShardBackup shard =
         new ShardBackup(
             3, 17, new Settings(7_200_000, 60_000), 20, 19, List.of(BLOCK), List.of(ULID));
-    assertJson(
+    ReleasedMessages.assertRecord(
         "backup/share.json",
         new BackupDescription(
-            "share-" + ULID, new UUID(3, 4).toString(), "node1", List.of(shard), null),
-        BackupDescription::toJson,
-        BackupDescription::from);
+            "share-" + ULID, new UUID(3, 4).toString(), "node1", List.of(shard), null));
   }
 
   @Test
   void anOrder() throws IOException {
-    JobEndpoint.Order order =
+    ReleasedMessages.assertRecord(
+        "backup/order.json",
         new JobEndpoint.Order(
-            ULID, Imports.KNOWN_JOB, List.of(1, 2), new JsonObject().with("id", ULID.toString()));
-    byte[] released = assertWritten("backup/order.json", order.toJson().toBytes());
-    assertThat(JsonObject.parse(released, JobEndpoint.Order::of))
-        .usingRecursiveComparison()
-        .isEqualTo(order);
+            ULID, ShardJob.KNOWN.name(), List.of(1, 2), Map.of("id", ULID.toString())));
   }
 
   @Test

@@ -52,7 +52,7 @@ final class HeldSplitTest {
           table
               .withSplit(new ShardSplit(table.rows().getFirst(), List.of(1, 2), false))
               .withGoal(new ScaleGoal(2, Placement.ALL_NODES, ScaleGoal.PAUSE_MAX_DEFAULT, ""));
-      var _ = nodes.shards(leader).home().commit(PlacementFormat.update(planned)).get();
+      var _ = nodes.shards(leader).home().proposals().commit(PlacementFormat.update(planned)).get();
 
       await().atMost(LIMIT).until(() -> headBytes(nodes, leader) > HEAD_LIMIT);
       await()

@@ -1,12 +1,12 @@
 package io.rafttsdb.node.shard;
 
-import static io.rafttsdb.node.ReleasedMessages.assertJson;
 import static io.rafttsdb.node.ReleasedMessages.assertMessage;
 import static io.rafttsdb.node.ReleasedMessages.assertWritten;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.node.ReleasedMessages;
 import io.rafttsdb.node.shard.ReplicaReport.Group;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
 import io.rafttsdb.node.shard.ReplicaReport.State;
@@ -45,11 +45,9 @@ final class ReleasedPlacementMessagesTest {
             new ReplicaReport(4, State.FORKING, "", "", Group.NONE, Size.NONE),
             new ReplicaReport(5, State.COPYING, "", "", Group.NONE, Size.NONE),
             new ReplicaReport(6, State.LOST, "", "it is gone", Group.NONE, Size.NONE));
-    assertJson(
+    ReleasedMessages.assertRecord(
         "placement/report.json",
-        new NodeReport("node1-a1", REVISION, 1L << 40, 1L << 32, replicas, "rack1"),
-        NodeReport::toJson,
-        NodeReport::of);
+        new NodeReport("node1-a1", REVISION, 1L << 40, 1L << 32, replicas, "rack1"));
   }
 
   @Test

@@ -7,9 +7,9 @@ import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.identity.StartsFile;
+import io.rafttsdb.node.cluster.messages.FoundingJson;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.cluster.messages.PeerMessage;
-import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.messages.PeerPaths;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
@@ -95,7 +95,7 @@ public final class StartExchange implements AutoCloseable {
   private HttpReply answer(HttpRequest request) {
     StartMessage message;
     try {
-      message = JsonObject.parse(PeerMessage.body(request), PeerJson::startMessage);
+      message = JsonObject.parse(PeerMessage.body(request), FoundingJson::startMessage);
     } catch (IOException e) {
       return HttpReply.text(400, "invalid start history message: " + e.getMessage());
     }
@@ -104,7 +104,8 @@ public final class StartExchange implements AutoCloseable {
     }
     detector.receive(message);
     messages.release();
-    return HttpReply.json(PeerJson.of(detector.message(self, message.from())));
+    return HttpReply.of(
+        200, HttpReply.JSON, FoundingJson.of(detector.message(self, message.from())).toBytes());
   }
 
   /**

@@ -6,12 +6,18 @@ import io.rafttsdb.node.admission.CpuGauge;
 import io.rafttsdb.node.admission.CpuGauge.CpuWait;
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.HeadGauge;
-import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.messages.BriefStatus;
 import io.rafttsdb.node.cluster.messages.PeerPaths;
-import io.rafttsdb.node.cluster.messages.ShardSummary;
+import io.rafttsdb.node.cluster.messages.StatusReport;
+import io.rafttsdb.node.cluster.messages.StatusReport.Leader;
+import io.rafttsdb.node.cluster.messages.StatusReport.Machine;
+import io.rafttsdb.node.cluster.messages.StatusReport.OfShard;
+import io.rafttsdb.node.cluster.messages.StatusReport.Peer;
+import io.rafttsdb.node.cluster.messages.StatusReport.Raft;
+import io.rafttsdb.node.cluster.messages.StatusReport.Stored;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
@@ -19,7 +25,6 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
@@ -62,25 +67,21 @@ public record StatusEndpoint(
                 : status(request));
   }
 
-  /** What each voter asks of every other once a second. */
   private HttpReply brief(HttpRequest request) {
     ReplicaStatus raft = table.replica(request).map(ShardReplica::status).orElse(null);
-    JsonObject brief =
-        new JsonObject()
-            .with(
-                "incarnation",
-                bootstrap.identity() instanceof Identity.Joined joined
-                    ? joined.self().incarnation()
-                    : null)
-            .with("role", raft == null ? "none" : name(raft.role()))
-            .with("appliedIndex", raft == null ? -1 : raft.appliedIndex())
-            .with("ready", table.isReady())
-            .with("leaderPriority", leaderPriority)
-            .with("disk", name(disk.state().level()))
-            .with("headBytesMax", head.ownLimitBytes())
-            .with("timeMs", clock.timeMs());
-    monitor.shardView().ifPresent(view -> brief.with(ShardSummary.FIELD, view.toJson()));
-    return HttpReply.json(brief);
+    return HttpReply.json(
+        new BriefStatus(
+            bootstrap.identity() instanceof Identity.Joined joined
+                ? joined.self().incarnation()
+                : null,
+            raft == null ? "none" : name(raft.role()),
+            raft == null ? -1 : raft.appliedIndex(),
+            table.isReady(),
+            leaderPriority,
+            name(disk.state().level()),
+            head.ownLimitBytes(),
+            clock.timeMs(),
+            monitor.shardView().orElse(null)));
   }
 
   private HttpReply status(HttpRequest request) {
@@ -88,84 +89,77 @@ public record StatusEndpoint(
     ShardMap shards = table.current();
     Identity identity = bootstrap.identity();
     Identity.Joined joined = identity instanceof Identity.Joined here ? here : null;
-    JsonObject status =
-        new JsonObject()
-            .with("node", bootstrap.name())
-            .with("clusterId", joined == null ? null : joined.clusterId())
-            .with("incarnation", joined == null ? null : joined.self().incarnation());
-    if (replica == null) {
-      noReplica(status);
-    } else {
-      raft(status, replica.status());
-    }
     String reason = table.notReadyReason();
-    status.with("ready", reason.isEmpty()).with("reason", reason);
-    if (replica != null) {
-      status
-          .with("clusterVersion", replica.storage().clusterVersion())
-          .with("series", sum(shards, HeadStats::seriesCount))
-          .with("samples", sum(shards, HeadStats::sampleCount))
-          .with("blocks", blocks(shards).size())
-          .with("bytesPerSample", bytesPerSample(shards))
-          .with("blockEncoding", blockEncoding())
-          .with("agreedIndex", replica.checks().agreedIndex())
-          .with(
-              "scrubbedMs",
-              owners(shards).mapToLong(each -> each.checks().scrubbedMs()).min().orElse(0))
-          .with("warning", warning(shards));
-    }
     String version = StatusEndpoint.class.getPackage().getImplementationVersion();
-    HeadRoom room = head.room();
+    return HttpReply.json(
+        new StatusReport(
+            bootstrap.name(),
+            joined == null ? null : joined.clusterId().toString(),
+            joined == null ? null : joined.self().incarnation(),
+            replica == null ? noReplica(null) : raft(replica.status()),
+            reason.isEmpty(),
+            reason,
+            replica == null ? Stored.NONE : stored(replica, shards),
+            version == null ? "(not from a jar)" : version,
+            leaderPriority,
+            machine(),
+            shards(shards),
+            replica == null ? members(identity) : members(replica),
+            beginningMs(shards),
+            shards.hasStoredPlacement() ? true : null));
+  }
+
+  private Stored stored(ShardReplica replica, ShardMap shards) {
+    return new Stored(
+        replica.storage().clusterVersion(),
+        sum(shards, HeadStats::seriesCount),
+        sum(shards, HeadStats::sampleCount),
+        blocks(shards).size(),
+        bytesPerSample(shards),
+        blockEncoding(),
+        replica.checks().agreedIndex(),
+        owners(shards).mapToLong(each -> each.checks().scrubbedMs()).min().orElse(0),
+        warning(shards));
+  }
+
+  private Machine machine() {
     ClockVerdict verdict = clock.verdict();
     CpuWait wait = cpu.measured();
-    status
-        .with("version", version == null ? "(not from a jar)" : version)
-        .with("leaderPriority", leaderPriority)
-        .with("disk", name(disk.state().level()))
-        .with("head", name(room.level()))
-        .with("headBytes", head.ownBytes())
-        .with("headBytesMax", head.ownLimitBytes())
-        .with("headFilledBy", head.filledBy())
-        .with("clock", name(verdict.kind()))
-        .with(
-            "clockOffsetMs",
-            verdict.kind() == ClockVerdict.Kind.UNKNOWN ? null : verdict.offsetMs())
-        .with("timeMs", clock.timeMs())
-        .with("cpu", wait.isStarved() ? "starved" : "enough")
-        .with("cpuWait", Math.round(wait.share() * 100) / 100.0)
-        .with("shards", shards(shards))
-        .with("members", replica == null ? members(identity) : members(replica));
-    owners(shards)
-        .mapToLong(shard -> shard.storage().manifest().beginning().atMs())
+    return new Machine(
+        name(disk.state().level()),
+        name(head.room().level()),
+        head.ownBytes(),
+        head.ownLimitBytes(),
+        head.filledBy(),
+        name(verdict.kind()),
+        verdict.kind() == ClockVerdict.Kind.UNKNOWN ? null : verdict.offsetMs(),
+        clock.timeMs(),
+        wait.isStarved() ? "starved" : "enough",
+        Math.round(wait.share() * 100) / 100.0);
+  }
+
+  private static @Nullable Long beginningMs(ShardMap shards) {
+    return owners(shards)
+        .map(shard -> shard.storage().manifest().beginning().atMs())
         .filter(ms -> ms != Long.MIN_VALUE)
-        .min()
-        .ifPresent(ms -> status.with("beginningMs", ms));
-    if (shards.hasStoredPlacement()) {
-      status.with("scaledOut", true);
-    }
-    return HttpReply.json(status);
+        .min(Long::compare)
+        .orElse(null);
   }
 
   /** A shard's position in the list is its number, so the list has gaps after a split. */
-  private static List<JsonObject> shards(ShardMap shards) {
+  private static List<OfShard> shards(ShardMap shards) {
     int last = shards.routes().shards().stream().max(Integer::compare).orElse(-1);
     return IntStream.rangeClosed(0, last).mapToObj(shard -> shard(shards, shard)).toList();
   }
 
-  private static JsonObject shard(ShardMap shards, int shard) {
-    return shards
-        .replica(shard)
-        .map(replica -> raft(new JsonObject(), replica.status()))
-        .orElseGet(() -> noReplica(new JsonObject()).with("snapshotIndex", -1))
-        .with("piece", shards.routes().pieceOf(shard).orElse(null));
+  private static OfShard shard(ShardMap shards, int shard) {
+    return new OfShard(
+        shards.replica(shard).map(replica -> raft(replica.status())).orElse(noReplica(-1L)),
+        shards.routes().pieceOf(shard).map(Object::toString).orElse(null));
   }
 
-  private static JsonObject noReplica(JsonObject json) {
-    return json.with("role", "none")
-        .with("leader", null)
-        .with("term", 0)
-        .with("commitIndex", -1)
-        .with("appliedIndex", -1);
+  private static Raft noReplica(@Nullable Long snapshotIndex) {
+    return new Raft("none", null, 0, -1, -1, snapshotIndex);
   }
 
   /** Without the parent of a split, whose series would count twice. */
@@ -214,37 +208,30 @@ public record StatusEndpoint(
     return owners(shards).mapToLong(shard -> of.applyAsLong(shard.storage().stats())).sum();
   }
 
-  private static JsonObject member(String name, String http, String raft) {
-    return new JsonObject().with("name", name).with("http", http).with("raft", raft);
-  }
-
-  private static JsonObject raft(JsonObject json, ReplicaStatus status) {
+  private static Raft raft(ReplicaStatus status) {
     Member leader = status.leader();
-    return json.with("role", name(status.role()))
-        .with(
-            "leader",
-            leader == null
-                ? null
-                : new JsonObject().with("name", leader.name()).with("http", leader.httpAddress()))
-        .with("term", status.term())
-        .with("commitIndex", status.commitIndex())
-        .with("appliedIndex", status.appliedIndex())
-        .with("snapshotIndex", status.snapshotIndex());
+    return new Raft(
+        name(status.role()),
+        leader == null ? null : new Leader(leader.name(), leader.httpAddress()),
+        status.term(),
+        status.commitIndex(),
+        status.appliedIndex(),
+        status.snapshotIndex());
   }
 
-  private static List<JsonObject> members(ShardReplica replica) {
+  private static List<Peer> members(ShardReplica replica) {
     return replica.membership().present().all().stream()
-        .map(member -> member(member.name(), member.httpAddress(), member.raftAddress()))
+        .map(member -> new Peer(member.name(), member.httpAddress(), member.raftAddress()))
         .toList();
   }
 
-  private List<JsonObject> members(Identity identity) {
+  private List<Peer> members(Identity identity) {
     List<MemberAddress> members =
         identity instanceof Identity.Joined joined
             ? joined.members().stream().map(ClusterMember::address).toList()
             : bootstrap.configuredMembers();
     return members.stream()
-        .map(member -> member(member.name(), "" + member.http(), "" + member.raft()))
+        .map(member -> new Peer(member.name(), "" + member.http(), "" + member.raft()))
         .toList();
   }
 }

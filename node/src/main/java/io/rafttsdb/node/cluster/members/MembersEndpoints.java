@@ -129,11 +129,11 @@ public final class MembersEndpoints implements AutoCloseable {
         // what this node knows is better than nothing
       }
     }
-    return HttpReply.json(MembersReport.local(shards).toJson());
+    return HttpReply.json(MembersReport.local(shards));
   }
 
   private HttpReply fullReport(ShardMap shards) throws InterruptedException {
-    return HttpReply.json(MembersReport.full(peers, shards, changes.text()).toJson());
+    return HttpReply.json(MembersReport.full(peers, shards, changes.text()));
   }
 
   /**

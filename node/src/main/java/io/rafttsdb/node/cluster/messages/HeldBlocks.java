@@ -1,14 +1,14 @@
 package io.rafttsdb.node.cluster.messages;
 
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's blocks, by ULID.
@@ -42,24 +42,16 @@ public record HeldBlocks(List<String> built, List<String> missing) {
     return held;
   }
 
-  public JsonObject toJson() {
-    return new JsonObject().with("built", built).with("missing", missing);
-  }
-
-  static HeldBlocks read(JsonObject json) throws IOException {
-    if (json.has("built")) {
-      return new HeldBlocks(json.texts("built"), json.texts("missing"));
+  static HeldBlocks read(byte[] answer) throws IOException {
+    record Form(@Nullable List<BlocksReport.Part> blocks) {}
+    List<BlocksReport.Part> described = JsonRecords.read(answer, Form.class).blocks();
+    if (described == null) {
+      return JsonRecords.read(answer, HeldBlocks.class);
     }
-    List<String> built = new ArrayList<>();
-    List<String> missing = new ArrayList<>();
-    for (JsonObject block : json.list("blocks", each -> each)) {
-      if (block.has("checksum")) {
-        built.add(block.text("ulid"));
-        if (!block.bool("here")) {
-          missing.add(block.text("ulid"));
-        }
-      }
-    }
-    return new HeldBlocks(built, missing);
+    List<BlocksReport.Part> built =
+        described.stream().filter(each -> each.checksum() != null).toList();
+    return new HeldBlocks(
+        built.stream().map(each -> each.ulid().toString()).toList(),
+        built.stream().filter(each -> !each.here()).map(each -> each.ulid().toString()).toList());
   }
 }

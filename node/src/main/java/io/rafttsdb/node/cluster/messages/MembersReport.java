@@ -1,14 +1,13 @@
 package io.rafttsdb.node.cluster.messages;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.rafttsdb.node.placement.MembershipLag;
 import io.rafttsdb.node.shard.ShardMap;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,25 +22,30 @@ import org.jspecify.annotations.Nullable;
 public record MembersReport(
     String clusterId, long index, boolean settled, String change, List<Line> members) {
 
-  /** Stands for a number that the node does not know. */
-  public static final long UNKNOWN = -1;
-
   public MembersReport {
     members = List.copyOf(members);
   }
 
   /**
    * One member. The commit index is as the leader knows it; the applied index is reported by the
-   * member.
+   * member. What this node does not know is null.
    */
   public record Line(
-      Member member,
+      String name,
+      String incarnation,
+      String http,
+      String raft,
       String role,
-      boolean leads,
-      long commitIndex,
-      long appliedIndex,
-      long lag,
-      long silentMs) {}
+      @JsonProperty("leader") boolean leads,
+      @Nullable Long commitIndex,
+      @Nullable Long appliedIndex,
+      @Nullable Long lag,
+      @Nullable Long silentMs) {
+
+    public Member member() {
+      return new Member(name, incarnation, raft, http);
+    }
+  }
 
   public boolean contains(String memberId) {
     return members.stream().anyMatch(line -> line.member().id().equals(memberId));
@@ -90,18 +94,22 @@ public record MembersReport(
     for (Member member : present.all()) {
       boolean isSelf = member.id().equals(replica.self().id());
       RaftGroupAdmin.Contact contact = contacts.get(member.id());
-      long appliedIndex =
-          isSelf ? status.appliedIndex() : applied.getOrDefault(member.id(), UNKNOWN);
-      boolean known = appliedIndex != UNKNOWN;
+      long appliedIndex = isSelf ? status.appliedIndex() : applied.getOrDefault(member.id(), -1L);
+      long commitIndex =
+          isSelf ? status.commitIndex() : contact == null ? -1 : contact.commitIndex();
+      long silentMs = isSelf ? 0 : contact == null ? -1 : contact.silentMs();
       lines.add(
           new Line(
-              member,
+              member.name(),
+              member.incarnation(),
+              member.httpAddress(),
+              member.raftAddress(),
               present.isVoter(member) ? "voter" : "listener",
               member.equals(status.leader()),
-              isSelf ? status.commitIndex() : contact == null ? UNKNOWN : contact.commitIndex(),
-              appliedIndex,
-              known ? Math.max(0, status.commitIndex() - appliedIndex) : UNKNOWN,
-              isSelf ? 0 : contact == null ? UNKNOWN : contact.silentMs()));
+              known(commitIndex),
+              known(appliedIndex),
+              appliedIndex == -1 ? null : Math.max(0, status.commitIndex() - appliedIndex),
+              known(silentMs)));
     }
     return new MembersReport(
         replica.clusterId().toString(),
@@ -111,58 +119,7 @@ public record MembersReport(
         lines);
   }
 
-  public JsonObject toJson() {
-    return new JsonObject()
-        .with("clusterId", clusterId)
-        .with("index", index)
-        .with("settled", settled)
-        .with("change", change)
-        .with("members", members, MembersReport::json);
-  }
-
-  private static JsonObject json(Line line) {
-    return new JsonObject()
-        .with("name", line.member.name())
-        .with("incarnation", line.member.incarnation())
-        .with("http", line.member.httpAddress())
-        .with("raft", line.member.raftAddress())
-        .with("role", line.role)
-        .with("leader", line.leads)
-        .with("commitIndex", known(line.commitIndex))
-        .with("appliedIndex", known(line.appliedIndex))
-        .with("lag", known(line.lag))
-        .with("silentMs", known(line.silentMs));
-  }
-
   private static @Nullable Long known(long value) {
-    return value == UNKNOWN ? null : value;
-  }
-
-  public static MembersReport parse(byte[] body) throws IOException {
-    return JsonObject.parse(
-        body,
-        json ->
-            new MembersReport(
-                json.text("clusterId"),
-                json.number("index"),
-                json.bool("settled"),
-                json.text("change"),
-                json.list("members", MembersReport::line)));
-  }
-
-  private static Line line(JsonObject json) throws IOException {
-    return new Line(
-        new Member(
-            json.text("name"), json.text("incarnation"), json.text("raft"), json.text("http")),
-        json.text("role"),
-        json.bool("leader"),
-        numberOrUnknown(json, "commitIndex"),
-        numberOrUnknown(json, "appliedIndex"),
-        numberOrUnknown(json, "lag"),
-        numberOrUnknown(json, "silentMs"));
-  }
-
-  private static long numberOrUnknown(JsonObject json, String name) throws IOException {
-    return json.has(name) ? json.number(name) : UNKNOWN;
+    return value == -1 ? null : value;
   }
 }

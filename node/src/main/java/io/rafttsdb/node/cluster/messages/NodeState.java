@@ -1,10 +1,11 @@
 package io.rafttsdb.node.cluster.messages;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 
 /**
  * A peer's parsed status, with the round-trip time. Until its replica runs, the role is "none" and
@@ -34,25 +35,19 @@ public record NodeState(
     return runs() && (shards.equals(ShardSummary.NONE) || shards.headBytes().containsKey(shard));
   }
 
-  /** Reads an answer; nodes of earlier releases leave fields out. */
-  static NodeState parse(byte[] status, long askedNanos, long arrivedNanos) throws IOException {
-    JsonObject json = JsonObject.parse(status);
-    Map<String, String> fields = json.texts();
-    String timeMs = fields.get("timeMs");
+  static NodeState parse(byte[] answer, long askedNanos, long arrivedNanos) throws IOException {
+    BriefStatus status = JsonRecords.read(answer, BriefStatus.class);
     return new NodeState(
-        fields.getOrDefault("incarnation", ""),
-        fields.getOrDefault("role", ""),
-        fields.getOrDefault("ready", "true").equals("true"),
-        Long.parseLong(fields.getOrDefault("appliedIndex", "-1")),
-        fields.getOrDefault("disk", "room").equals("room"),
-        Long.parseLong(fields.getOrDefault("headBytesMax", "0")),
-        Integer.parseInt(
-            fields.getOrDefault("leaderPriority", "" + NodeConfig.LEADER_PRIORITY_DEFAULT)),
-        timeMs == null ? NO_TIME : Long.parseLong(timeMs),
+        requireNonNullElse(status.incarnation(), ""),
+        requireNonNullElse(status.role(), ""),
+        requireNonNullElse(status.ready(), true),
+        requireNonNullElse(status.appliedIndex(), -1L),
+        requireNonNullElse(status.disk(), "room").equals("room"),
+        status.headBytesMax(),
+        requireNonNullElse(status.leaderPriority(), NodeConfig.LEADER_PRIORITY_DEFAULT),
+        requireNonNullElse(status.timeMs(), NO_TIME),
         arrivedNanos,
         Duration.ofNanos(arrivedNanos - askedNanos),
-        json.has(ShardSummary.FIELD)
-            ? ShardSummary.of(json.object(ShardSummary.FIELD))
-            : ShardSummary.NONE);
+        requireNonNullElse(status.shardView(), ShardSummary.NONE));
   }
 }

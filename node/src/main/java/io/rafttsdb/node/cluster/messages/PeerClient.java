@@ -8,7 +8,6 @@ import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareRequest;
-import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
@@ -24,6 +23,7 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
@@ -198,10 +198,14 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     PeerReply response =
         ask(
             PeerRequest.of(
-                member, "POST", PeerPaths.STARTS, PeerJson.of(message).toBytes(), ANSWER_LIMIT));
+                member,
+                "POST",
+                PeerPaths.STARTS,
+                FoundingJson.of(message).toBytes(),
+                ANSWER_LIMIT));
     return response.status() == NOT_FOUND
         ? Optional.empty()
-        : Optional.of(JsonObject.parse(checked(response).body(), PeerJson::startMessage));
+        : Optional.of(JsonObject.parse(checked(response).body(), FoundingJson::startMessage));
   }
 
   /** Empty if the member does not answer, or answers with another incarnation. */
@@ -255,7 +259,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
       return reply.status() == OK
           ? Optional.of(NodeState.parse(reply.body(), askedNanos, System.nanoTime()))
           : Optional.empty();
-    } catch (IOException | NumberFormatException e) {
+    } catch (IOException e) {
       return Optional.empty();
     }
   }
@@ -291,7 +295,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   }
 
   /** Gets {@code path} from all other members in parallel; those that don't answer are left out. */
-  public <A> List<A> askOthers(ShardReplica replica, String path, JsonObject.Reader<A> reader)
+  public <A> List<A> askOthers(ShardReplica replica, String path, Class<A> answer)
       throws InterruptedException {
     List<Member> others =
         replica.membership().present().all().stream()
@@ -299,7 +303,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
             .toList();
     UUID cluster = replica.clusterId();
     Question<Member, A> question =
-        member -> JsonObject.parse(get(PeerAddress.of(cluster, member), path), reader);
+        member -> JsonRecords.read(get(PeerAddress.of(cluster, member), path), answer);
     return List.copyOf(askAll(others, question).values());
   }
 
@@ -307,15 +311,9 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   public Map<String, NodeReport> reports(UUID cluster, List<Member> members)
       throws InterruptedException {
     Question<Member, NodeReport> question =
-        member -> {
-          PeerReply reply =
-              transport.call(
-                  PeerRequest.get(PeerAddress.of(cluster, member), NodeReport.PATH, ANSWER_LIMIT));
-          if (reply.status() != OK) {
-            throw new IOException(member.name() + " answered with status " + reply.status());
-          }
-          return JsonObject.parse(reply.body(), NodeReport::of);
-        };
+        member ->
+            JsonRecords.read(
+                get(PeerAddress.of(cluster, member), NodeReport.PATH), NodeReport.class);
     Map<String, NodeReport> reports = new TreeMap<>();
     askAll(members, question).values().forEach(report -> reports.put(report.memberId(), report));
     return reports;
@@ -328,7 +326,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     PeerReply response =
         transport.stream(PeerRequest.get(PeerAddress.of(cluster, member), target, ANSWER_LIMIT))
             .whole(HeldBlocks.ANSWER_BYTES_MAX);
-    return JsonObject.parse(checked(response).body(), HeldBlocks::read);
+    return HeldBlocks.read(checked(response).body());
   }
 
   /**
@@ -361,7 +359,8 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   public Optional<MembersReport> members(UUID cluster, String http) throws InterruptedException {
     try {
       PeerAddress member = new PeerAddress(http, PeerName.anyOf(cluster));
-      return Optional.of(MembersReport.parse(get(member, PeerPaths.MEMBERS + "?local=true")));
+      return Optional.of(
+          JsonRecords.read(get(member, PeerPaths.MEMBERS + "?local=true"), MembersReport.class));
     } catch (IOException e) {
       return Optional.empty();
     }

@@ -2,27 +2,22 @@ package io.rafttsdb.node.cluster.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.rafttsdb.node.cluster.identity.CheckedText;
 import io.rafttsdb.node.cluster.identity.CheckedText.Malformed;
 import io.rafttsdb.node.cluster.identity.Identity;
-import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.identity.Identity.IdentityText;
-import io.rafttsdb.node.cluster.identity.StartHistory;
-import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
-import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareRequest;
-import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
-import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.check.ConsistencyReport;
 import io.rafttsdb.raft.check.ConsistencyReport.StateHash;
 import io.rafttsdb.storage.api.BlockFile;
-import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
@@ -39,13 +34,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The encodings of one type of message between nodes: {@link PeerJson}, or {@link EarlierText} for
- * nodes of the first release. Those send no {@code Accept: application/json} and reject JSON
- * requests, which are then repeated as text.
+ * The encodings of one type of message between nodes: JSON, or {@link EarlierText} for nodes of the
+ * first release. Those send no {@code Accept: application/json} and reject JSON requests, which are
+ * then repeated as text.
  */
 public record PeerMessage<T>(
-    Function<T, JsonObject> toJson,
-    JsonObject.Reader<T> fromJson,
+    Function<T, byte[]> toJson,
+    JsonReader<T> fromJson,
     Function<T, byte[]> toText,
     CheckedText.Reader<byte[], T> fromText) {
 
@@ -54,28 +49,86 @@ public record PeerMessage<T>(
 
   public static final PeerMessage<Identity> IDENTITY =
       new PeerMessage<>(
-          PeerJson::of, PeerJson::identity, IdentityText::encode, IdentityText::decode);
+          message -> FoundingJson.of(message).toBytes(),
+          json -> JsonObject.parse(json, FoundingJson::identity),
+          IdentityText::encode,
+          IdentityText::decode);
   public static final PeerMessage<PrepareRequest> PREPARE =
       new PeerMessage<>(
-          PeerJson::of, PeerJson::prepareRequest, EarlierText::of, EarlierText::prepareRequest);
+          message -> FoundingJson.of(message).toBytes(),
+          json -> JsonObject.parse(json, FoundingJson::prepareRequest),
+          EarlierText::of,
+          EarlierText::prepareRequest);
   public static final PeerMessage<Invitation> INVITATION =
       new PeerMessage<>(
-          PeerJson::of, PeerJson::invitation, EarlierText::of, EarlierText::invitation);
+          message -> FoundingJson.of(message).toBytes(),
+          json -> JsonObject.parse(json, FoundingJson::invitation),
+          EarlierText::of,
+          EarlierText::invitation);
   public static final PeerMessage<ConsistencyReport> CONSISTENCY =
       new PeerMessage<>(
-          PeerJson::of,
-          PeerJson::consistencyReport,
+          report -> JsonRecords.toBytes(Check.of(report)),
+          json -> JsonRecords.read(json, Check.class).report(),
           EarlierText::of,
           EarlierText::consistencyReport);
   public static final PeerMessage<Map<Ulid, BlockFacts>> BUILT_BLOCKS =
       new PeerMessage<>(
-          PeerJson::ofBuilt, PeerJson::built, EarlierText::ofBuilt, EarlierText::built);
+          built -> JsonRecords.toBytes(Built.of(built)),
+          json -> JsonRecords.read(json, Built.class).byUlid(),
+          EarlierText::ofBuilt,
+          EarlierText::built);
   public static final PeerMessage<List<BlockFile>> BLOCK_FILES =
       new PeerMessage<>(
-          PeerJson::ofFiles, PeerJson::files, EarlierText::ofFiles, EarlierText::files);
+          files -> JsonRecords.toBytes(new FileList(files)),
+          json -> JsonRecords.read(json, FileList.class).files(),
+          EarlierText::ofFiles,
+          EarlierText::files);
+
+  @FunctionalInterface
+  public interface JsonReader<T> {
+    T read(byte[] json) throws IOException;
+  }
+
+  private record Check(long appliedIndex, long settledIndex, List<Hash> hashes) {
+    record Hash(long index, Ulid name, Digest sha256) {}
+
+    static Check of(ConsistencyReport report) {
+      return new Check(
+          report.appliedIndex(),
+          report.settledIndex(),
+          report.hashes().stream()
+              .map(each -> new Hash(each.index(), each.name(), each.hash()))
+              .toList());
+    }
+
+    ConsistencyReport report() {
+      return new ConsistencyReport(
+          appliedIndex,
+          settledIndex,
+          hashes.stream().map(each -> new StateHash(each.index, each.name, each.sha256)).toList());
+    }
+  }
+
+  private record Built(List<One> blocks) {
+    record One(Ulid ulid, @JsonUnwrapped BlockFacts facts) {}
+
+    static Built of(Map<Ulid, BlockFacts> built) {
+      return new Built(
+          new TreeMap<>(built)
+              .entrySet().stream().map(each -> new One(each.getKey(), each.getValue())).toList());
+    }
+
+    Map<Ulid, BlockFacts> byUlid() {
+      Map<Ulid, BlockFacts> built = new TreeMap<>();
+      blocks.forEach(each -> built.put(each.ulid, each.facts));
+      return built;
+    }
+  }
+
+  private record FileList(List<BlockFile> files) {}
 
   byte[] json(T message) {
-    return toJson.apply(message).toBytes();
+    return toJson.apply(message);
   }
 
   byte[] text(T message) {
@@ -93,7 +146,7 @@ public record PeerMessage<T>(
 
   public T read(@Nullable String type, byte[] message) throws IOException {
     if (type != null && type.startsWith(HttpReply.JSON)) {
-      return JsonObject.parse(message, fromJson);
+      return fromJson.read(message);
     }
     try {
       return fromText.read(message);
@@ -239,213 +292,6 @@ public record PeerMessage<T>(
         files.add(new BlockFile(file.group(2), Long.parseLong(file.group(1))));
       }
       return files;
-    }
-  }
-
-  /** The JSON form of the messages between nodes. Addresses are {@code HOST:PORT}. */
-  public static final class PeerJson {
-
-    private PeerJson() {}
-
-    private static JsonObject json(MemberAddress member) {
-      return new JsonObject()
-          .with("name", member.name())
-          .with("http", member.http())
-          .with("raft", member.raft());
-    }
-
-    private static MemberAddress address(JsonObject json) throws IOException {
-      return new MemberAddress(
-          json.text("name"), Address.parse(json.text("http")), Address.parse(json.text("raft")));
-    }
-
-    private static JsonObject json(ClusterMember member) {
-      return json(member.address()).with("incarnation", member.incarnation());
-    }
-
-    private static List<ClusterMember> members(JsonObject json) throws IOException {
-      return json.list(
-          "members", member -> new ClusterMember(address(member), member.text("incarnation")));
-    }
-
-    private static JsonObject with(ClusterShape shape, JsonObject json) {
-      ShardCounts counts = shape.counts();
-      JsonObject plain =
-          json.with("blockRangeMs", shape.blockRangeMs()).with("shards", shape.shards());
-      return counts.isOnAllNodes()
-          ? plain
-          : plain.with("splitInto", counts.shards()).with("replicas", counts.replicas());
-    }
-
-    private static ClusterShape shape(JsonObject json) throws IOException {
-      long rangeMs = json.number("blockRangeMs");
-      return json.has("replicas")
-          ? new ClusterShape(
-              rangeMs,
-              new ShardCounts((int) json.number("splitInto"), (int) json.number("replicas")))
-          : new ClusterShape(rangeMs, (int) json.number("shards"));
-    }
-
-    public static JsonObject of(Identity identity) {
-      JsonObject json = new JsonObject().with("name", identity.name());
-      return switch (identity) {
-        case Identity.Empty _ -> json.with("state", "empty");
-        case Identity.Prepared(_, String incarnation, String attempt) ->
-            json.with("state", "prepared")
-                .with("incarnation", incarnation)
-                .with("attempt", attempt);
-        case Identity.Joined joined ->
-            with(joined.shape(), json.with("state", "joined").with("cluster", joined.clusterId()))
-                .with("members", joined.members(), PeerJson::json)
-                .with("origin", joined.origin())
-                .with("foundersVersion", joined.foundersVersion());
-        case Identity.Removed(UUID cluster, _, String incarnation) ->
-            json.with("state", "removed").with("cluster", cluster).with("incarnation", incarnation);
-      };
-    }
-
-    static Identity identity(JsonObject json) throws IOException {
-      String name = json.text("name");
-      return switch (json.text("state")) {
-        case "empty" -> new Identity.Empty(name);
-        case "prepared" ->
-            new Identity.Prepared(name, json.text("incarnation"), json.text("attempt"));
-        case "joined" ->
-            new Identity.Joined(
-                UUID.fromString(json.text("cluster")),
-                name,
-                shape(json),
-                members(json),
-                Identity.Origin.valueOf(json.text("origin")),
-                json.has("foundersVersion")
-                    ? (int) json.number("foundersVersion")
-                    : ClusterVersions.NONE);
-        case "removed" ->
-            new Identity.Removed(
-                UUID.fromString(json.text("cluster")), name, json.text("incarnation"));
-        default -> throw new IOException("unknown state of a node: " + json.text("state"));
-      };
-    }
-
-    public static JsonObject of(PrepareRequest request) {
-      return with(request.shape(), new JsonObject().with("attempt", request.attempt()))
-          .with("members", request.members(), PeerJson::json);
-    }
-
-    static PrepareRequest prepareRequest(JsonObject json) throws IOException {
-      return new PrepareRequest(
-          json.text("attempt"), json.list("members", PeerJson::address), shape(json));
-    }
-
-    public static JsonObject of(Invitation invitation) {
-      return with(invitation.shape(), new JsonObject().with("cluster", invitation.clusterId()))
-          .with("node", json(invitation.node()))
-          .with("members", invitation.members(), PeerJson::json);
-    }
-
-    static Invitation invitation(JsonObject json) throws IOException {
-      return new Invitation(
-          UUID.fromString(json.text("cluster")),
-          shape(json),
-          address(json.object("node")),
-          members(json));
-    }
-
-    private static JsonObject json(StartMark start) {
-      return new JsonObject()
-          .with("number", start.number())
-          .with("id", start.id())
-          .with("beats", start.beats());
-    }
-
-    private static StartMark start(JsonObject json) throws IOException {
-      return new StartMark(json.number("number"), json.text("id"), json.number("beats"));
-    }
-
-    public static JsonObject of(StartMessage message) {
-      StartMark remembered = message.remembered();
-      return new JsonObject()
-          .with("from", message.from())
-          .with("starts", message.history().starts(), PeerJson::json)
-          .with("remembered", remembered == null ? null : json(remembered));
-    }
-
-    public static StartMessage startMessage(JsonObject json) throws IOException {
-      return new StartMessage(
-          json.text("from"),
-          new StartHistory(json.list("starts", PeerJson::start)),
-          json.has("remembered") ? start(json.object("remembered")) : null);
-    }
-
-    public static JsonObject of(ConsistencyReport report) {
-      return new JsonObject()
-          .with("appliedIndex", report.appliedIndex())
-          .with("settledIndex", report.settledIndex())
-          .with("hashes", report.hashes(), PeerJson::json);
-    }
-
-    private static JsonObject json(StateHash state) {
-      return new JsonObject()
-          .with("index", state.index())
-          .with("name", state.name())
-          .with("sha256", state.hash());
-    }
-
-    static ConsistencyReport consistencyReport(JsonObject json) throws IOException {
-      return new ConsistencyReport(
-          json.number("appliedIndex"),
-          json.number("settledIndex"),
-          json.list(
-              "hashes",
-              state ->
-                  new StateHash(
-                      state.number("index"),
-                      Ulid.parse(state.text("name")),
-                      digest(state.text("sha256")))));
-    }
-
-    public static JsonObject withFacts(JsonObject block, BlockFacts facts) {
-      return block
-          .with("sizeBytes", facts.sizeBytes())
-          .with("series", facts.series())
-          .with("chunks", facts.chunks())
-          .with("samples", facts.samples())
-          .with("checksum", facts.checksum());
-    }
-
-    public static BlockFacts facts(JsonObject block) throws IOException {
-      return new BlockFacts(
-          digest(block.text("checksum")),
-          block.number("sizeBytes"),
-          block.number("series"),
-          block.number("chunks"),
-          block.number("samples"));
-    }
-
-    static JsonObject ofBuilt(Map<Ulid, BlockFacts> built) {
-      List<JsonObject> blocks = new ArrayList<>();
-      new TreeMap<>(built)
-          .forEach(
-              (ulid, facts) -> blocks.add(withFacts(new JsonObject().with("ulid", ulid), facts)));
-      return new JsonObject().with("blocks", blocks);
-    }
-
-    static Map<Ulid, BlockFacts> built(JsonObject json) throws IOException {
-      Map<Ulid, BlockFacts> built = new TreeMap<>();
-      json.list("blocks", block -> built.put(Ulid.parse(block.text("ulid")), facts(block)));
-      return built;
-    }
-
-    static JsonObject ofFiles(List<BlockFile> files) {
-      return new JsonObject().with("files", files, PeerJson::json);
-    }
-
-    private static JsonObject json(BlockFile file) {
-      return new JsonObject().with("name", file.name()).with("sizeBytes", file.sizeBytes());
-    }
-
-    static List<BlockFile> files(JsonObject json) throws IOException {
-      return json.list("files", file -> new BlockFile(file.text("name"), file.number("sizeBytes")));
     }
   }
 }

@@ -10,7 +10,7 @@ import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.peer.PeerStream;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.PeerReports;
 import io.rafttsdb.raft.SnapshotSource;
@@ -26,7 +26,6 @@ import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -62,7 +61,7 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       throws IOException, InterruptedException {
     String path = PeerPaths.DIGEST + "?index=" + own.index() + "&digest=" + own.digest();
     PeerReply reply = ask(peer, path, REPORT_LIMIT);
-    return JsonObject.parse(reply.body(), ShardPeers::digestReport);
+    return JsonRecords.read(reply.body(), DigestAnswer.class).report();
   }
 
   @Override
@@ -111,13 +110,6 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
         return range(peer, path + "?name=" + encoded(name) + "&" + ofShard(), offset);
       }
     };
-  }
-
-  static DigestReport digestReport(JsonObject json) throws IOException {
-    return new DigestReport(
-        json.number("appliedIndex"),
-        json.has("digest") ? OptionalLong.of(json.number("digest")) : OptionalLong.empty(),
-        json.bool("verified"));
   }
 
   private String ofShard() {

@@ -60,7 +60,7 @@ public final class PlacementEndpoint {
         "true".equals(request.parameter("fresh"))
             ? Duration.ZERO
             : REUSE_PER_MEMBER.multipliedBy(shards.members().all().size());
-    return HttpReply.json(report(shards, ageMax).toJson());
+    return HttpReply.json(report(shards, ageMax).details());
   }
 
   private PlacementReport report(ShardMap shards, Duration ageMax) throws InterruptedException {

@@ -1,5 +1,11 @@
 package io.rafttsdb.node.cluster.moves;
 
+import io.rafttsdb.node.cluster.moves.PlacementDetails.Load;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfMove;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfNode;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfReplica;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.OfShard;
+import io.rafttsdb.node.cluster.moves.PlacementDetails.ScaleOut;
 import io.rafttsdb.node.cluster.split.SplitPlanner;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
@@ -7,7 +13,6 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import java.time.Duration;
 import java.util.Comparator;
@@ -49,23 +54,22 @@ record PlacementReport(
   }
 
   /** What needs no reports. */
-  static JsonObject table(Survey survey) {
+  static PlacementRows table(Survey survey) {
     Placement table = survey.table();
-    return new JsonObject()
-        .with("revision", table.revision())
-        .with("shards", table.rows(), row -> row(survey, row));
+    return new PlacementRows(
+        table.revision(), table.rows().stream().map(row -> row(survey, row)).toList());
   }
 
-  private static JsonObject row(Survey survey, ShardRow row) {
-    return new JsonObject()
-        .with("shard", row.shard())
-        .with("piece", row.piece().index())
-        .with("of", row.piece().count())
-        .with("wanted", row.wanted().stream().map(survey::nameOf).toList())
-        .with("holders", row.holders().stream().map(survey::nameOf).toList());
+  private static PlacementRows.Row row(Survey survey, ShardRow row) {
+    return new PlacementRows.Row(
+        row.shard(),
+        row.piece().index(),
+        row.piece().count(),
+        row.wanted().stream().map(survey::nameOf).toList(),
+        row.holders().stream().map(survey::nameOf).toList());
   }
 
-  JsonObject toJson() {
+  PlacementDetails details() {
     Placement table = survey.table();
     // Shorter names first, so that node10 follows node9.
     List<Member> members =
@@ -74,18 +78,18 @@ record PlacementReport(
                 Comparator.comparingInt((Member member) -> member.name().length())
                     .thenComparing(Member::name))
             .toList();
-    return new JsonObject()
-        .with("revision", table.revision())
-        .with("replicas", table.isOnAllNodes() ? "all" : Integer.toString(table.replicas()))
-        .with("leader", survey.leaderId(Placement.HOME_SHARD).map(survey::nameOf).orElse(null))
-        .with("nodes", members, this::node)
-        .with("home", home.map(this::shard).orElse(null))
-        .with("shards", shards, this::shard)
-        .with("scaleOut", SplitPlanner.isActive(table) ? scaleOut() : null)
-        .with("moves", moves, this::move);
+    return new PlacementDetails(
+        table.revision(),
+        table.isOnAllNodes() ? "all" : Integer.toString(table.replicas()),
+        survey.leaderId(Placement.HOME_SHARD).map(survey::nameOf).orElse(null),
+        members.stream().map(this::node).toList(),
+        home.map(this::shard).orElse(null),
+        shards.stream().map(this::shard).toList(),
+        SplitPlanner.isActive(table) ? scaleOut() : null,
+        moves.stream().map(this::move).toList());
   }
 
-  private JsonObject node(Member member) {
+  private OfNode node(Member member) {
     Placement table = survey.table();
     String id = member.id();
     NodeReport report = survey.reports().get(id);
@@ -96,26 +100,32 @@ record PlacementReport(
             .toList();
     Optional<String> needed =
         shardsWithHome().stream().flatMap(shard -> shard.whyNeeded(id).stream()).findFirst();
-    JsonObject json =
-        new JsonObject()
-            .with("name", member.name())
-            .with("http", member.httpAddress())
-            .with("role", survey.members().isVoter(member) ? "voter" : "listener")
-            .with("zone", report == null ? table.zoneOf(id) : report.zone())
-            .with("draining", table.draining().contains(id))
-            .with("up", report != null)
-            .with("mayStop", needed.isEmpty())
-            .with("whyNeeded", needed.orElse(""))
-            .with("shards", held);
-    if (report == null) {
-      return json;
-    }
-    List<ReplicaReport> replicas =
-        held.stream().flatMap(shard -> report.replica(shard).stream()).toList();
-    return withSizes(json, replicas.stream().map(ReplicaReport::size).toList())
-        .with("headBytesMax", report.headLimitBytes())
-        .with("spareDiskBytes", report.spareDiskBytes())
-        .with("lag", report.replicas().stream().mapToLong(this::lag).max().orElse(0));
+    return new OfNode(
+        member.name(),
+        member.httpAddress(),
+        survey.members().isVoter(member) ? "voter" : "listener",
+        report == null ? table.zoneOf(id) : report.zone(),
+        table.draining().contains(id),
+        report != null,
+        needed.isEmpty(),
+        needed.orElse(""),
+        held,
+        report == null ? Load.UNKNOWN : load(report, held));
+  }
+
+  private Load load(NodeReport report, List<Integer> held) {
+    List<ReplicaReport.Size> sizes =
+        held.stream()
+            .flatMap(shard -> report.replica(shard).stream())
+            .map(ReplicaReport::size)
+            .toList();
+    return new Load(
+        sizes.stream().mapToLong(ReplicaReport.Size::series).sum(),
+        sizes.stream().mapToLong(ReplicaReport.Size::headBytes).sum(),
+        sizes.stream().mapToLong(ReplicaReport.Size::ownBlockBytes).sum(),
+        report.headLimitBytes(),
+        report.spareDiskBytes(),
+        report.replicas().stream().mapToLong(this::lag).max().orElse(0));
   }
 
   private long lag(ReplicaReport replica) {
@@ -128,29 +138,26 @@ record PlacementReport(
             .orElse(0);
   }
 
-  private static JsonObject withSizes(JsonObject json, List<ReplicaReport.Size> sizes) {
-    return json.with("series", sizes.stream().mapToLong(ReplicaReport.Size::series).sum())
-        .with("headBytes", sizes.stream().mapToLong(ReplicaReport.Size::headBytes).sum())
-        .with("blockBytes", sizes.stream().mapToLong(ReplicaReport.Size::ownBlockBytes).sum());
-  }
-
-  private JsonObject shard(ShardHealth shard) {
-    return withSizes(row(survey, shard.row()), List.of(shard.size()))
-        .with("inheritedBlocks", shard.size().inheritedBlocks())
-        .with("leader", shard.leader().map(survey::nameOf).orElse(null))
-        .with("paused", isPaused(shard))
-        .with("copies", shard.copies())
-        .with("wantedCopies", shard.wantedCopies())
-        .with("whyMissing", shard.whyMissing())
-        .with(
-            "replicas",
-            shard.row().holders(),
-            node ->
-                new JsonObject()
-                    .with("node", survey.nameOf(node))
-                    .with("state", name(shard.state(node)))
-                    .with("leaving", shard.isLeaving(node))
-                    .with("problem", shard.problem(node)));
+  private OfShard shard(ShardHealth shard) {
+    return new OfShard(
+        row(survey, shard.row()),
+        shard.size().series(),
+        shard.size().headBytes(),
+        shard.size().ownBlockBytes(),
+        shard.size().inheritedBlocks(),
+        shard.leader().map(survey::nameOf).orElse(null),
+        isPaused(shard),
+        shard.copies(),
+        shard.wantedCopies(),
+        shard.whyMissing(),
+        shard.row().holders().stream()
+            .map(node ->
+                new OfReplica(
+                    survey.nameOf(node),
+                    name(shard.state(node)),
+                    shard.isLeaving(node),
+                    shard.problem(node)))
+            .toList());
   }
 
   /** From the seal until the children have leaders, unless they lack the nodes to elect one. */
@@ -167,27 +174,26 @@ record PlacementReport(
             > row.wanted().size() / 2;
   }
 
-  private JsonObject scaleOut() {
+  private ScaleOut scaleOut() {
     ShardSplit split = survey.table().split();
-    return new JsonObject()
-        .with("shards", survey.table().goal().shards())
-        .with("parent", split == null ? null : split.parent().shard())
-        .with("children", split == null ? List.of() : split.children())
-        .with("step", SplitPlanner.next(survey, Duration.ZERO).text());
+    return new ScaleOut(
+        survey.table().goal().shards(),
+        split == null ? null : split.parent().shard(),
+        split == null ? List.of() : split.children(),
+        SplitPlanner.next(survey, Duration.ZERO).text());
   }
 
-  private JsonObject move(Move move) {
+  private OfMove move(Move move) {
     String to = move.to();
-    return new JsonObject()
-        .with("shard", move.shard())
-        .with("from", move.from().stream().map(survey::nameOf).toList())
-        .with("to", to == null ? null : survey.nameOf(to))
-        .with("step", name(move.step()))
-        .with("copiedBytes", move.copiedBytes())
-        .with("totalBytes", move.totalBytes())
-        .with(
-            "secondsLeft", progress.secondsLeft(move, survey.table().policy().moveBytesPerSecond()))
-        .with("problem", move.problem());
+    return new OfMove(
+        move.shard(),
+        move.from().stream().map(survey::nameOf).toList(),
+        to == null ? null : survey.nameOf(to),
+        name(move.step()),
+        move.copiedBytes(),
+        move.totalBytes(),
+        progress.secondsLeft(move, survey.table().policy().moveBytesPerSecond()),
+        move.problem());
   }
 
   private static String name(Enum<?> value) {

@@ -13,7 +13,6 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.StoreUnavailable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
@@ -125,29 +124,28 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
 
   private static HttpReply preview(LostShard lost, Optional<String> survivor) {
     return HttpReply.json(
-        state(
-                "lost",
-                "shard "
-                    + lost.row().shard()
-                    + ", with 1/"
-                    + lost.row().piece().count()
-                    + " of the series, has lost its majority")
-            .with("from", survivor.map(lost.survey()::nameOf).orElse(""))
-            .with(
-                "survivors",
-                lost.survivors(),
-                node -> describe(lost.survey().nameOf(node), lost.replicaOn(node))));
+        new RecoveryState(
+            "lost",
+            "shard "
+                + lost.row().shard()
+                + ", with 1/"
+                + lost.row().piece().count()
+                + " of the series, has lost its majority",
+            survivor.map(lost.survey()::nameOf).orElse(""),
+            lost.survivors().stream()
+                .map(node -> describe(lost.survey().nameOf(node), lost.replicaOn(node)))
+                .toList()));
   }
 
-  private static JsonObject describe(String node, ReplicaReport replica) {
+  private static RecoveryState.Survivor describe(String node, ReplicaReport replica) {
     ReplicaReport.Log log = replica.log();
-    return new JsonObject()
-        .with("node", node)
-        .with("lastTerm", log == null ? null : log.term())
-        .with("lastIndex", log == null ? null : log.index())
-        .with("appliedIndex", replica.group().appliedIndex())
-        .with("series", replica.size().series())
-        .with("missingBlocks", replica.size().missingBlocks());
+    return new RecoveryState.Survivor(
+        node,
+        log == null ? null : log.term(),
+        log == null ? null : log.index(),
+        replica.group().appliedIndex(),
+        replica.size().series(),
+        replica.size().missingBlocks());
   }
 
   private static HttpReply retired(Survey survey, int shard) {
@@ -195,7 +193,7 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
         .orElse("");
   }
 
-  private static JsonObject state(String state, String text) {
-    return new JsonObject().with("state", state).with("text", text);
+  private static RecoveryState state(String state, String text) {
+    return new RecoveryState(state, text, null, null);
   }
 }

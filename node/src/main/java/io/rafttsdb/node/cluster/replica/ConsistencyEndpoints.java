@@ -3,9 +3,10 @@ package io.rafttsdb.node.cluster.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.Stamp;
+import io.rafttsdb.node.cluster.messages.BlocksReport;
+import io.rafttsdb.node.cluster.messages.DigestAnswer;
 import io.rafttsdb.node.cluster.messages.HeldBlocks;
 import io.rafttsdb.node.cluster.messages.PeerMessage;
-import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.messages.PeerPaths;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
@@ -14,15 +15,10 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.HolderRelay;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.check.DigestReport;
 import io.rafttsdb.storage.ScrubReport;
 import io.rafttsdb.storage.api.ClusterVersions;
-import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.manifest.Manifest;
-import io.rafttsdb.storage.manifest.ManifestPart;
-import java.util.Locale;
 
 /**
  * Reports this replica's state for comparison with the others, under {@code /api/v1/cluster}:
@@ -60,37 +56,9 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
 
   private static HttpReply blocks(ShardReplica replica, HttpRequest request) {
     if ("true".equals(request.parameter(PeerPaths.BRIEF_PARAMETER))) {
-      return HttpReply.json(HeldBlocks.of(replica).toJson());
+      return HttpReply.json(HeldBlocks.of(replica));
     }
-    Manifest manifest = replica.storage().manifest();
-    return HttpReply.json(
-        new JsonObject()
-            .with("blocks", manifest.parts(), part -> json(part, manifest, replica))
-            .with(
-                "compactions",
-                manifest.compactions(),
-                each ->
-                    new JsonObject()
-                        .with("result", each.result())
-                        .with("sources", each.sources())));
-  }
-
-  private static JsonObject json(ManifestPart part, Manifest manifest, ShardReplica replica) {
-    JsonObject json =
-        new JsonObject()
-            .with("ulid", part.ulid())
-            .with("origin", part.origin().name().toLowerCase(Locale.ROOT))
-            .with("minTimeMs", part.minMs())
-            .with("maxTimeMs", part.endMs())
-            .with("level", part.level())
-            .with("encoding", part.encoding().toString())
-            .with("deletes", manifest.deletesOf(part).size())
-            .with("here", replica.hasBlock(part.ulid()));
-    if (manifest.sharers(part) > 1) {
-      json.with("sharedBy", manifest.sharers(part));
-    }
-    BlockFacts facts = part.facts();
-    return facts == null ? json : PeerJson.withFacts(json, facts);
+    return HttpReply.json(BlocksReport.of(replica));
   }
 
   private static HttpReply check(ShardReplica replica, HttpRequest request) {
@@ -107,13 +75,7 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
     } catch (NumberFormatException _) {
       return HttpReply.text(400, "the parameters index and digest must be integers");
     }
-    DigestReport report = replica.checks().digestReport(theirs);
-    JsonObject json =
-        new JsonObject()
-            .with("appliedIndex", report.appliedIndex())
-            .with("verified", report.isVerified());
-    report.digest().ifPresent(digest -> json.with("digest", digest));
-    return HttpReply.json(json);
+    return HttpReply.json(DigestAnswer.of(replica.checks().digestReport(theirs)));
   }
 
   private static HttpReply scrub(ShardReplica replica) {
@@ -123,17 +85,14 @@ public record ConsistencyEndpoints(ShardTable table, PeerTransport peers) {
 
   private static HttpReply json(ScrubReport report) {
     String json =
-        "{\"asked\":"
-            + report.asked()
-            + ",\"done\":"
-            + report.done()
-            + ",\"read\":"
-            + report.read()
-            + ",\"damaged\":"
-            + report.damaged()
-            + ",\"readBytes\":"
-            + report.readBytes()
-            + "}\n";
+        JsonRecords.toLine(
+                new ScrubProgress(
+                    report.asked(),
+                    report.done(),
+                    report.read(),
+                    report.damaged(),
+                    report.readBytes()))
+            + "\n";
     return HttpReply.of(200, HttpReply.JSON, json.getBytes(UTF_8));
   }
 }

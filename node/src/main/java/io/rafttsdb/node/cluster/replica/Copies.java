@@ -85,11 +85,11 @@ final class Copies {
     Deadline deadline = Deadline.after(SNAPSHOT_WAIT_MAX);
     while (!deadline.isOver()) {
       CopyEndpoint.Answer answer = CopyEndpoint.ask(leaders, shard, setups.self());
-      isMember.put(shard, answer.offer().isMember());
-      if (answer.offer().isMember()) {
+      isMember.put(shard, answer.isMember());
+      if (answer.isMember()) {
         return false;
       }
-      if (answer.offer().hasSnapshot()) {
+      if (answer.hasSnapshot()) {
         pull(target, answer);
         return true;
       }
@@ -116,7 +116,7 @@ final class Copies {
     peers.add(leader); // last, since it is the busiest
     log.info("copying shard {} from {}", shard, leader.name());
     ShardLog.adoptThread(shard);
-    ReplicaCopy.pull(target, leader, answer.offer().index(), peers, this::bytesPerSecond);
+    ReplicaCopy.pull(target, leader, answer.index(), peers, this::bytesPerSecond);
   }
 
   /** Asked again for each piece of a file. */

@@ -1,18 +1,18 @@
 package io.rafttsdb.node.cluster.replica;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
 import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.StoreUnavailable;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaCopy;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 
@@ -25,7 +25,11 @@ final class CopyEndpoint {
 
   private CopyEndpoint() {}
 
-  record Answer(String leaderId, ReplicaCopy.Offer offer) {}
+  record Answer(
+      @JsonProperty("leader") String leaderId,
+      @JsonProperty("member") boolean isMember,
+      long index,
+      @JsonProperty("snapshot") boolean hasSnapshot) {}
 
   static HttpReply answer(ShardReplica leader, HttpRequest request) throws InterruptedException {
     String receiver = request.parameter("member");
@@ -39,11 +43,7 @@ final class CopyEndpoint {
     try {
       ReplicaCopy.Offer offer = ReplicaCopy.offer(leader, receiver, BARRIER_LIMIT);
       return HttpReply.json(
-          new JsonObject()
-              .with("leader", leader.self().id())
-              .with("member", offer.isMember())
-              .with("index", offer.index())
-              .with("snapshot", offer.hasSnapshot()));
+          new Answer(leader.self().id(), offer.isMember(), offer.index(), offer.hasSnapshot()));
     } catch (ReplicaFailure.Unavailable e) {
       return HttpReply.unavailable(String.valueOf(e.getMessage()));
     }
@@ -62,9 +62,6 @@ final class CopyEndpoint {
     if (reply.status() != 200) {
       throw new IOException("the leader answered " + reply.status() + ": " + reply.bodyText());
     }
-    JsonObject json = JsonObject.parse(reply.bodyText().getBytes(StandardCharsets.UTF_8));
-    return new Answer(
-        json.text("leader"),
-        new ReplicaCopy.Offer(json.bool("member"), json.number("index"), json.bool("snapshot")));
+    return JsonRecords.read(reply.bodyText(), Answer.class);
   }
 }

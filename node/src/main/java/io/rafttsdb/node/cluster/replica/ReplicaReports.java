@@ -95,13 +95,12 @@ public final class ReplicaReports implements MetricSource {
             .toList();
     return HttpReply.json(
         new NodeReport(
-                shards.self().id(),
-                round.revision,
-                disk.bytes(),
-                head.ownLimitBytes(),
-                replicas,
-                zone)
-            .toJson());
+            shards.self().id(),
+            round.revision,
+            disk.bytes(),
+            head.ownLimitBytes(),
+            replicas,
+            zone));
   }
 
   private static @Nullable Log log(Entry entry, ShardMap shards) {

@@ -4,7 +4,6 @@ import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Settings;
@@ -83,10 +82,7 @@ record RetentionForecast(long bytes, long bytesAfter, long limitBytes) {
         Math.ceilDiv(bytesAfter, MEBIBYTE));
   }
 
-  JsonObject toJson() {
-    return new JsonObject()
-        .with("blockBytes", bytes)
-        .with("blockBytesAfter", bytesAfter)
-        .with("warning", warning());
+  ScaleOutPlan.OfRetention report() {
+    return new ScaleOutPlan.OfRetention(bytes, bytesAfter, warning());
   }
 }

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster.split;
 
 import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
@@ -14,13 +15,11 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -71,15 +70,13 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     Placement placement = shards.placement();
     boolean isActive = SplitPlanner.isActive(placement);
     return HttpReply.json(
-        new JsonObject()
-            .with("inProgress", isActive)
-            .with("shards", placement.rows().size())
-            .with(
-                "step",
-                isActive
-                    ? SplitPlanner.next(peers.survey(shards, _ -> true), Duration.ZERO).text()
-                    : "")
-            .with("failure", placement.goal().failure()));
+        new ScaleOutProgress(
+            isActive,
+            placement.rows().size(),
+            isActive
+                ? SplitPlanner.next(peers.survey(shards, _ -> true), Duration.ZERO).text()
+                : "",
+            placement.goal().failure()));
   }
 
   private HttpReply cancel(Placement placement) throws StoreUnavailable, InterruptedException {
@@ -148,10 +145,9 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   /** The names of the nodes that run a release after 0.2, which has the same cluster version. */
   private Set<String> upgraded(ShardMap shards) throws InterruptedException {
     Set<String> names = new HashSet<>(Set.of(shards.self().name()));
-    for (Map<String, String> status :
-        peers.askOthers(shards.home(), STATUS_PATH, json -> json.texts())) {
-      if (!status.getOrDefault("version", "").startsWith("0.2.")) {
-        names.add(status.getOrDefault("node", ""));
+    for (StatusReport status : peers.askOthers(shards.home(), STATUS_PATH, StatusReport.class)) {
+      if (!status.version().startsWith("0.2.")) {
+        names.add(status.node());
       }
     }
     return names;
@@ -161,39 +157,36 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
       ShardMap shards, Survey survey, ScaleGoal goal, List<SplitForecast> forecast) {
     Placement placement = survey.table();
     return HttpReply.json(
-        new JsonObject()
-            .with("inProgress", placement.goal().isPending())
-            .with("nodes", survey.members().all().size())
-            .with("before", shape(placement.rows().size(), placement.replicas()))
-            .with("after", shape(goal.shards(), goal.replicas()))
-            .with(
-                "splits",
-                placement.rows().stream().filter(goal::splits).toList(),
-                row -> split(survey, goal, row))
-            .with("forecast", forecast, SplitForecast::toJson)
-            .with("retention", RetentionForecast.of(goal, survey, shards).toJson()));
+        new ScaleOutPlan(
+            placement.goal().isPending(),
+            survey.members().all().size(),
+            shape(placement.rows().size(), placement.replicas()),
+            shape(goal.shards(), goal.replicas()),
+            placement.rows().stream()
+                .filter(goal::splits)
+                .map(row -> split(survey, goal, row))
+                .toList(),
+            forecast.stream().map(SplitForecast::report).toList(),
+            RetentionForecast.of(goal, survey, shards).report()));
   }
 
-  private static JsonObject shape(int shards, int replicas) {
-    return new JsonObject()
-        .with("shards", shards)
-        .with("replicas", replicas == Placement.ALL_NODES ? "all" : Integer.toString(replicas));
+  private static ScaleOutPlan.Shape shape(int shards, int replicas) {
+    return new ScaleOutPlan.Shape(
+        shards, replicas == Placement.ALL_NODES ? "all" : Integer.toString(replicas));
   }
 
-  private static JsonObject split(Survey survey, ScaleGoal goal, ShardRow row) {
+  private static ScaleOutPlan.OfSplit split(Survey survey, ScaleGoal goal, ShardRow row) {
     long series = survey.series(row.shard());
-    return new JsonObject()
-        .with("shard", row.shard())
-        .with("children", goal.childrenOf(row))
-        .with("series", series)
-        .with("pauseSeconds", PAUSE_BASE_SECONDS + series / SERIES_PER_SECOND)
-        .with(
-            "diskBytes",
-            survey
-                .replicas(row.shard())
-                .mapToLong(each -> SplitChecks.diskBytes(each.size()))
-                .max()
-                .orElse(0));
+    return new ScaleOutPlan.OfSplit(
+        row.shard(),
+        goal.childrenOf(row),
+        series,
+        PAUSE_BASE_SECONDS + series / SERIES_PER_SECOND,
+        survey
+            .replicas(row.shard())
+            .mapToLong(each -> SplitChecks.diskBytes(each.size()))
+            .max()
+            .orElse(0));
   }
 
   /** Strict, since a mistyped {@code dry_run} would start a split that can't be taken back. */

@@ -8,7 +8,6 @@ import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardRow;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.api.Refusal;
 import java.util.Comparator;
 import java.util.List;
@@ -116,15 +115,15 @@ record SplitForecast(
             Math.ceilDiv((long) (headBytesAfter / CLOSED_FRACTION), 1 << 20)));
   }
 
-  JsonObject toJson() {
-    return new JsonObject()
-        .with("node", node)
-        .with("headBytes", headBytes)
-        .with("headBytesAfter", headBytesAfter)
-        .with("headBytesMax", headLimitBytes)
-        .with("closesHead", closesHead())
-        .with("diskBytes", diskBytes)
-        .with("diskBytesMax", diskBytesMax)
-        .with("spareDiskBytes", spareDiskBytes);
+  ScaleOutPlan.OnNode report() {
+    return new ScaleOutPlan.OnNode(
+        node,
+        headBytes,
+        headBytesAfter,
+        headLimitBytes,
+        closesHead(),
+        diskBytes,
+        diskBytesMax,
+        spareDiskBytes);
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.cluster.messages.MembersReport.Line;
-import io.rafttsdb.raft.Member;
+import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,8 +16,6 @@ final class MembersReportTest {
 
   @Test
   void aReportRoundTrips() throws Exception {
-    Member one = new Member("node1", "a1", "h1:10090", "h1:9090");
-    Member two = new Member("node2", "a2", "[::1]:10090", "[::1]:9090");
     MembersReport report =
         new MembersReport(
             "0f8fad5b-d9cb-469f-a165-70867728950e",
@@ -25,12 +23,22 @@ final class MembersReportTest {
             false,
             "adding node2: \"it\" starts",
             List.of(
-                new Line(one, "voter", true, 20, 20, 0, 0),
-                new Line(two, "listener", false, -1, -1, -1, 812)));
+                new Line("node1", "a1", "h1:9090", "h1:10090", "voter", true, 20L, 20L, 0L, 0L),
+                new Line(
+                    "node2",
+                    "a2",
+                    "[::1]:9090",
+                    "[::1]:10090",
+                    "listener",
+                    false,
+                    null,
+                    null,
+                    null,
+                    812L)));
 
-    byte[] json = report.toJson().toBytes();
+    byte[] json = JsonRecords.toBytes(report);
 
-    assertThat(MembersReport.parse(json)).isEqualTo(report);
+    assertThat(JsonRecords.read(json, MembersReport.class)).isEqualTo(report);
     assertThat(new String(json, UTF_8)).contains("\"appliedIndex\" : null");
     assertThat(report.contains("node2-a2")).isTrue();
     assertThat(report.contains("node2-a3")).isFalse();
@@ -47,7 +55,7 @@ final class MembersReportTest {
         "{\"clusterId\":\"x\",\"index\":7,\"settled\":true,\"members\":[]}"
       })
   void aMalformedReportIsRejected(String json) {
-    assertThatThrownBy(() -> MembersReport.parse(json.getBytes(UTF_8)))
+    assertThatThrownBy(() -> JsonRecords.read(json, MembersReport.class))
         .isInstanceOf(IOException.class);
   }
 }

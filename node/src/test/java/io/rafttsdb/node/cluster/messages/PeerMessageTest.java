@@ -13,7 +13,6 @@ import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareRequest;
-import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.text.JsonObject;
@@ -88,7 +87,7 @@ final class PeerMessageTest {
         List.of(
             new StartMessage("node1-a1", StartHistory.NONE, null),
             new StartMessage("node1-a1", new StartHistory(List.of(start)), start))) {
-      assertThat(JsonObject.parse(PeerJson.of(message).toBytes(), PeerJson::startMessage))
+      assertThat(JsonObject.parse(FoundingJson.of(message).toBytes(), FoundingJson::startMessage))
           .isEqualTo(message);
     }
   }

@@ -13,12 +13,10 @@ import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareRequest;
-import io.rafttsdb.node.cluster.messages.PeerMessage.PeerJson;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.ShardCounts;
-import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.raft.Member;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.check.ConsistencyReport;
 import io.rafttsdb.raft.check.ConsistencyReport.StateHash;
 import io.rafttsdb.raft.check.DigestReport;
@@ -91,13 +89,13 @@ final class ReleasedClusterMessagesTest {
     assertJson(
         "cluster/starts.json",
         new StartMessage("node1-" + LIFE, history, remembered),
-        PeerJson::of,
-        PeerJson::startMessage);
+        FoundingJson::of,
+        FoundingJson::startMessage);
     assertJson(
         "cluster/starts-first.json",
         new StartMessage("node1-" + LIFE, history, null),
-        PeerJson::of,
-        PeerJson::startMessage);
+        FoundingJson::of,
+        FoundingJson::startMessage);
   }
 
   @Test
@@ -116,19 +114,16 @@ final class ReleasedClusterMessagesTest {
 
   @Test
   void members() throws IOException {
-    long unknown = MembersReport.UNKNOWN;
-    Member voter = new Member("node1", LIFE, "h1:10090", "h1:9090");
-    Member listener = new Member("node2", LIFE, "h2:10090", "h2:9090");
+
     List<MembersReport.Line> lines =
         List.of(
-            new MembersReport.Line(voter, "voter", true, 9, 7, 2, 30),
             new MembersReport.Line(
-                listener, "listener", false, unknown, unknown, unknown, unknown));
-    assertMessage(
+                "node1", LIFE, "h1:9090", "h1:10090", "voter", true, 9L, 7L, 2L, 30L),
+            new MembersReport.Line(
+                "node2", LIFE, "h2:9090", "h2:10090", "listener", false, null, null, null, null));
+    ReleasedMessages.assertRecord(
         "cluster/members.json",
-        new MembersReport(CLUSTER.toString(), 5, true, "adding node2", lines),
-        report -> report.toJson().toBytes(),
-        MembersReport::parse);
+        new MembersReport(CLUSTER.toString(), 5, true, "adding node2", lines));
   }
 
   /** Only a running node writes a status or a digest: ReleasedExchangesTest checks that side. */
@@ -136,7 +131,7 @@ final class ReleasedClusterMessagesTest {
   void statusAndDigestAreRead() throws IOException {
     ShardSummary view =
         new ShardSummary(Map.of(1, 4096L), Map.of(1, "node2-" + LIFE), Set.of("node2"));
-    assertJson("cluster/shard-view.json", view, ShardSummary::toJson, ShardSummary::of);
+    ReleasedMessages.assertRecord("cluster/shard-view.json", view);
     assertThat(NodeState.parse(ReleasedMessages.read("cluster/status.json"), 0, 0))
         .isEqualTo(
             new NodeState(LIFE, "follower", false, 17, false, 8192, 3, 99, 0, Duration.ZERO, view));
@@ -146,6 +141,6 @@ final class ReleasedClusterMessagesTest {
   }
 
   private static DigestReport digest(String file) throws IOException {
-    return JsonObject.parse(ReleasedMessages.read("cluster/" + file), ShardPeers::digestReport);
+    return JsonRecords.read(ReleasedMessages.read("cluster/" + file), DigestAnswer.class).report();
   }
 }

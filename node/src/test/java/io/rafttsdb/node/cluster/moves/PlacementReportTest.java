@@ -10,6 +10,7 @@ import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Piece;
@@ -83,7 +84,9 @@ final class PlacementReportTest {
   }
 
   private static Map<String, String> first(PlacementReport report, String list) throws IOException {
-    return JsonObject.parse(report.toJson().toBytes()).list(list, JsonObject::texts).getFirst();
+    return JsonObject.parse(JsonRecords.toBytes(report.details()))
+        .list(list, JsonObject::texts)
+        .getFirst();
   }
 
   @Test

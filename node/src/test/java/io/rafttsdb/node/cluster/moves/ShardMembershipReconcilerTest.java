@@ -93,7 +93,18 @@ final class ShardMembershipReconcilerTest {
   private static MembersReport report(UUID cluster, long index, Member... members) {
     List<MembersReport.Line> lines =
         Stream.of(members)
-            .map(each -> new MembersReport.Line(each, "voter", false, 1, 1, 0, 0))
+            .map(each ->
+                new MembersReport.Line(
+                    each.name(),
+                    each.incarnation(),
+                    each.httpAddress(),
+                    each.raftAddress(),
+                    "voter",
+                    false,
+                    1L,
+                    1L,
+                    0L,
+                    0L))
             .toList();
     return new MembersReport(cluster.toString(), index, true, "", lines);
   }

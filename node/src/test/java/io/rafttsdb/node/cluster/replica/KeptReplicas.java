@@ -10,9 +10,8 @@ import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.State;
-import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.ShardReplica;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -38,7 +37,7 @@ record KeptReplicas(NodesInProcess nodes) {
   NodeReport report(int node) throws Exception {
     var answer = nodes.get(node, NodeReport.PATH);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    return JsonObject.parse(answer.body().getBytes(StandardCharsets.UTF_8), NodeReport::of);
+    return JsonRecords.read(answer.body(), NodeReport.class);
   }
 
   void awaitState(int node, int shard, State state) {

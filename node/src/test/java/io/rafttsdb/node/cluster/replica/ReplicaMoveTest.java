@@ -152,6 +152,7 @@ class ReplicaMoveTest {
                   Stream.concat(row.holders().stream(), Stream.of(to)).toList());
           return shards
                   .home()
+                  .proposals()
                   .commit(PlacementFormat.update(shards.placement().withRow(moved)))
                   .get()
               instanceof Transaction.Outcome.Taken;

@@ -1,0 +1,44 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.storage.model.Ulid;
+import java.util.Map;
+
+/** A kind of job of the {@link JobEndpoint}, with the records of its arguments and its result. */
+record ShardJob<A extends Record, R extends Record>(
+    String name, Class<A> arguments, Class<R> result) {
+
+  static final ShardJob<ShareOrder, Share> BACKUP =
+      new ShardJob<>("backup", ShareOrder.class, Share.class);
+  static final ShardJob<ImportId, Known> KNOWN =
+      new ShardJob<>("known", ImportId.class, Known.class);
+  static final ShardJob<RestoreOrder, Nothing> RESTORE =
+      new ShardJob<>("restore", RestoreOrder.class, Nothing.class);
+  static final ShardJob<ImportOrder, ImportEnd> IMPORT =
+      new ShardJob<>("import", ImportOrder.class, ImportEnd.class);
+  static final ShardJob<UploadName, Nothing> DISCARD =
+      new ShardJob<>("discard", UploadName.class, Nothing.class);
+  static final ShardJob<Nothing, LostBlock.Listed> LIST_LOST =
+      new ShardJob<>("list-lost", Nothing.class, LostBlock.Listed.class);
+  static final ShardJob<DropOrder, LostBlock.Listed> DROP_LOST =
+      new ShardJob<>("drop-lost", DropOrder.class, LostBlock.Listed.class);
+
+  record Nothing() {}
+
+  record ShareOrder(Ulid id, Backups.Extent extent) {}
+
+  record Share(BackupDescription description, Map<String, Long> files) {}
+
+  record ImportId(Ulid id) {}
+
+  record Known(boolean known) {}
+
+  record RestoreOrder(long upToMs, long newestMs) {}
+
+  record ImportOrder(Ulid block, Ulid content, Map<String, String> labels, boolean checksSize) {}
+
+  record ImportEnd(Imports.Result result, long conflicts) {}
+
+  record UploadName(Ulid block, Ulid content) {}
+
+  record DropOrder(Ulid block, boolean drops) {}
+}

@@ -1,0 +1,19 @@
+package io.rafttsdb.node.cluster.messages;
+
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.rafttsdb.node.text.JsonRecords;
+import org.jspecify.annotations.Nullable;
+
+/** What each voter asks of every other once a second. Earlier releases leave fields out. */
+public record BriefStatus(
+    @Nullable String incarnation,
+    @Nullable String role,
+    @Nullable Long appliedIndex,
+    @Nullable Boolean ready,
+    @Nullable Integer leaderPriority,
+    @Nullable String disk,
+    @JsonRecords.MayBeAbsent long headBytesMax,
+    @Nullable Long timeMs,
+    @JsonInclude(NON_NULL) @Nullable ShardSummary shardView) {}
