@@ -90,6 +90,7 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.api.BackgroundWork;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -112,11 +113,6 @@ public final class Node implements AutoCloseable {
   private static final Path PROC = Path.of("/proc");
   private static final Duration READY_CHECK_PERIOD = Duration.ofMillis(100);
   private static final Duration HTTP_CLOSE_LIMIT = Duration.ofSeconds(5);
-
-  /**
-   * From this cluster version on, every peer request names its target and every reply its sender.
-   */
-  private static final int NAMES_VERSION = 2;
 
   private final NodeConfig config;
   private final InstantSource clock;
@@ -477,7 +473,7 @@ public final class Node implements AutoCloseable {
 
   /** Whether all members send the peer name headers; false while that is not known. */
   private boolean areMembersNamed() {
-    return table.clusterVersion() >= NAMES_VERSION;
+    return table.clusterVersion() >= ClusterVersions.PEER_NAMES;
   }
 
   private long damagedBlocks() {

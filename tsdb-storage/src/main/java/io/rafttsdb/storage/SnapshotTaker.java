@@ -12,6 +12,7 @@ import io.rafttsdb.storage.snapshot.SnapshotWriter.Uncovered;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -313,7 +314,7 @@ public final class SnapshotTaker {
         manifest.name(),
         writtenBytes,
         manifest.blocks().size(),
-        writeSeconds);
+        String.format(Locale.ROOT, "%.2f", writeSeconds));
   }
 
   private long newPurgeIndex() {

@@ -197,7 +197,8 @@ public final class StatusCommand implements Callable<Integer> {
         Objects.toString(stored.blocks(), UNKNOWN),
         displayed(status.machine().disk()),
         clock(status.machine()),
-        Objects.toString(stored.bytesPerSample(), stored.blocks() == null ? UNKNOWN : "-"),
+        // Exactly the nodes that report warnings also measure this.
+        Objects.toString(stored.bytesPerSample(), stored.warning() == null ? UNKNOWN : "-"),
         status.version(),
         health(status));
   }

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerConnections {
 
-  private static final int REPLY_BYTES_MAX = 1 << 20;
+  private static final int REPLY_BYTES_MAX = 4 << 20;
 
   /** Below the server's limit, so that it never closes a connection under a new request. */
   private static final int IDLE_SECONDS_MAX = 30;

@@ -42,6 +42,7 @@ public final class PeerStream extends InputStream {
   private Iterator<ByteBuffer> buffers = Collections.emptyIterator();
   private ByteBuffer current = ByteBuffer.allocate(0);
   private boolean hasEnded;
+  private @Nullable Long endNanos;
 
   PeerStream(Duration silenceMax) {
     this.silenceMax = silenceMax;
@@ -56,8 +57,9 @@ public final class PeerStream extends InputStream {
     return headers.get(name);
   }
 
-  /** Reads the whole reply, and closes this. */
+  /** Reads the whole reply, which may take as long as one silence, and closes this. */
   public PeerReply whole(int bytesMax) throws IOException, InterruptedException {
+    endNanos = System.nanoTime() + silenceMax.toNanos();
     try (this) {
       byte[] body = readNBytes(bytesMax);
       if (hasMore()) {
@@ -103,6 +105,9 @@ public final class PeerStream extends InputStream {
   }
 
   private void receive() throws IOException {
+    if (endNanos != null && System.nanoTime() - endNanos > 0) {
+      throw new HttpTimeoutException("reading the reply timed out");
+    }
     Arrival next;
     try {
       next = arrivals.poll(silenceMax.toNanos(), TimeUnit.NANOSECONDS);

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * The HTTP client between nodes, with pooled connections and no proxy. Each request names its
  * addressee, and a reply from anything else at that address throws {@link WrongNode}. Thread-safe.
  *
- * <p>{@link #call} is for replies of up to a megabyte, and runs on the event loops of the node's
- * server. {@link #stream} is for longer ones.
+ * <p>{@link #call} is for replies of up to 4 MiB, and runs on the event loops of the node's server.
+ * {@link #stream} is for longer ones.
  */
 public final class PeerTransport implements AutoCloseable {
 

@@ -12,11 +12,11 @@ public final class ClusterVersions {
   /** The version of a cluster before the first entry that sets one. */
   public static final int NONE = 0;
 
-  /**
-   * The Head accepts a backlog ({@link Settings#backlogMaxMs}), and requests between members name
-   * their intended recipient.
-   */
+  /** The Head accepts a backlog ({@link Settings#backlogMaxMs}). */
   public static final int BACKLOG = 2;
+
+  /** Every request between members names its recipient, and every reply its sender. */
+  public static final int PEER_NAMES = BACKLOG;
 
   /** Entries may carry the start times of counters ({@link SampleBatch#isStart}). */
   public static final int START_TIMES = 3;
