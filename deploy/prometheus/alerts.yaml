@@ -108,8 +108,31 @@ groups:
           unless on (job, instance) up{job="raft-tsdb"} == 0
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "The certificate or the CA of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Nodes and clients will then reject it. docs/security.md says how to renew it."
+      - alert: RaftTsdbSecurityReloadFails
+        expr: raft_tsdb_security_reload_failing == 1 unless on (job, instance) up{job="raft-tsdb"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} can't use its changed {{ $labels.files }}"
+          description: It keeps the previous ones, but not over a restart. raft-tsdb status says what is wrong.
+      - alert: RaftTsdbSecurityFilesDiffer
+        expr: |-
+          count by (job, files) (count_values by (job, files) ("checksum",
+            raft_tsdb_security_checksum unless on (job, instance) up{job="raft-tsdb"} == 0)) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The nodes accept different {{ $labels.files }}"
+          description: A sender may lose the samples that reach one of them. raft-tsdb status names the nodes.
+      - alert: RaftTsdbLoginsRefused
+        expr: sum by (job, reason) (rate(raft_tsdb_logins_refused_total[2m])) > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "Requests are refused for their credentials ({{ $labels.reason }})"
+          description: Prometheus drops the samples of such a write. The nodes' logs have the client's address.
       - alert: RaftTsdbHeadFillsUp
         expr: sum by (job, instance) (raft_tsdb_head_bytes) > on (job, instance) 0.7 * raft_tsdb_head_bytes_max
         for: 5m

@@ -16,6 +16,9 @@ RaftTsdbSplitPausesWrites: { raft_tsdb_split_pause_seconds: 0+30x6 }
 RaftTsdbWritesTurnedAway: { 'raft_tsdb_write_requests_total{status="503"}': 1+6x14 }
 RaftTsdbSamplesRefused: { 'raft_tsdb_samples_refused_total{shard="0"}': 0+1x34 }
 RaftTsdbCertificateEnds: { raft_tsdb_certificate_expiry_timestamp_seconds: 86400x2 }
+RaftTsdbSecurityReloadFails: { 'raft_tsdb_security_reload_failing{files="users"}': 0 1x6 }
+RaftTsdbSecurityFilesDiffer: { 'raft_tsdb_security_checksum{files="users"}': 7x12, 'raft_tsdb_security_checksum{files="users",instance="b"}': 8x12 }
+RaftTsdbLoginsRefused: { 'raft_tsdb_logins_refused_total{reason="wrong_secret"}': 0+1x10 }
 RaftTsdbHeadFillsUp: { 'raft_tsdb_head_bytes{shard="0"}': 40x12, 'raft_tsdb_head_bytes{shard="1"}': 40x12, raft_tsdb_head_bytes_max: 100x12 }
 RaftTsdbConnectionsRefused: { raft_tsdb_http_connections_refused_total: 0+1x14 }
 RaftTsdbDiskSlow: { 'raft_tsdb_raft_fsync_p99_seconds{shard="0"}': 0.2x22 }

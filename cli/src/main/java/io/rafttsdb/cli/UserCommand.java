@@ -73,7 +73,7 @@ final class UserCommand implements Callable<Integer> {
   }
 
   private void run(PrintWriter out) throws IOException {
-    if (Files.exists(file) && Users.read(file).has(name)) {
+    if (Files.exists(file) && Users.read(file).named(name).isPresent()) {
       throw new IOException(
           file + " already has a user " + name + "; delete that line to create a new secret");
     }

@@ -109,7 +109,8 @@ final class ArchitectureTest {
           layer("node.api", "node.shard"),
           layer("node.placement", "node.config", "node.shard"),
           layer("node.read", "node.api"),
-          layer("node.cluster.messages", "node.cluster.identity", "node.placement"),
+          layer(
+              "node.cluster.messages", "node.security", "node.cluster.identity", "node.placement"),
           layer("node.cluster.bootstrap", "node.cluster.messages"),
           layer("node.cluster.leaders", "node.cluster.messages"),
           layer("node.settings", "node.placement", "node.relabel"),

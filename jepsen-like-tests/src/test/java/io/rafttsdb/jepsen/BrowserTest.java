@@ -1,10 +1,15 @@
 package io.rafttsdb.jepsen;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import com.sun.net.httpserver.HttpServer;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Slow;
 import java.io.File;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * The page of a node in a real browser, without anything else. {@link PageTest} clicks and types.
  */
-@Nightly
+@Slow
 class BrowserTest {
 
   /** Of the page's own clock, which goes on at once while nothing is under way. */
@@ -59,6 +64,7 @@ class BrowserTest {
   }
 
   @Test
+  @Nightly
   void thePageShowsTheNodesAndWhoIsDown() throws Exception {
     String _ = browserOrSkip();
     Cluster cluster = workshop.cluster(3).start();
@@ -73,5 +79,38 @@ class BrowserTest {
     dead.kill();
     assertThat(shown("browser-later", asked.http() + "/#cluster"))
         .contains(dead.name() + " does not answer", "<span> does not answer</span>");
+  }
+
+  /** The same form gets through from a listed origin, which shows that the browser has sent it. */
+  @Test
+  void theFormOfAnotherSiteChangesNothing() throws Exception {
+    String _ = browserOrSkip();
+    HttpServer site =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    AutoCloseable _ = workshop.use(() -> site.stop(0));
+    String listed = "http://127.0.0.1:" + site.getAddress().getPort();
+    NodeProcess node =
+        workshop.cluster(1, "allowed-origins = [\"" + listed + "\"]").start().node(1);
+    String settings = node.http() + "/api/v1/cluster/settings";
+    byte[] page =
+        ("<form method=post action='"
+                + settings
+                + "'><input name=retention_time value=77d></form><script>document.forms[0].submit()</script>")
+            .getBytes(UTF_8);
+    site.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.getResponseHeaders().add("Content-Type", "text/html");
+            exchange.sendResponseHeaders(200, page.length);
+            exchange.getResponseBody().write(page);
+          }
+        });
+    site.start();
+
+    assertThat(shown("other", listed.replace("127.0.0.1", "localhost")))
+        .contains("a page of another site");
+    assertThat(shown("typed", settings)).contains("\"retention_time\" : \"15d\"");
+    assertThat(shown("listed", listed)).contains("\"retention_time\" : \"77d\"");
   }
 }

@@ -22,6 +22,7 @@ import io.rafttsdb.node.cluster.health.DiskMonitor;
 import io.rafttsdb.node.cluster.health.HealthEndpoints;
 import io.rafttsdb.node.cluster.health.PeerMonitor;
 import io.rafttsdb.node.cluster.health.StatusEndpoint;
+import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.leaders.Resignation;
 import io.rafttsdb.node.cluster.members.MembersEndpoints;
@@ -37,6 +38,7 @@ import io.rafttsdb.node.cluster.replica.SnapshotEndpoints;
 import io.rafttsdb.node.cluster.split.ConfiguredScale;
 import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.cluster.split.SplitCoordinator;
+import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.ha.HaActivity;
@@ -45,6 +47,7 @@ import io.rafttsdb.node.http.ConnectionLimiter;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
+import io.rafttsdb.node.http.OtherSites;
 import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.ingest.TransactionAppender;
@@ -102,6 +105,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -180,7 +184,7 @@ public final class Node implements AutoCloseable {
     this.directory = directory;
     this.tracker = tracker;
 
-    this.security = NodeSecurity.of(config);
+    this.security = NodeSecurity.of(config, this::ownHosts);
     this.transport =
         new PeerTransport(security == null ? null : security.ofClient(), this::areMembersNamed);
     this.peers = new PeerClient(transport);
@@ -350,7 +354,12 @@ public final class Node implements AutoCloseable {
         httpLimits(config),
         new HttpMetrics(instruments),
         security == null ? null : security.ofServer(),
-        new HttpServer.NodeHooks(filter, connections, table::isElsewhereBetter, tracker),
+        new HttpServer.NodeHooks(
+            filter,
+            connections,
+            table::isElsewhereBetter,
+            tracker,
+            new OtherSites(config.allowedOrigins())),
         transport.loops());
   }
 
@@ -380,6 +389,9 @@ public final class Node implements AutoCloseable {
           directory.path().toAbsolutePath());
       if (config.leaderLease()) {
         log.warn("leader-lease no longer has any effect; remove it from the configuration");
+      }
+      if (node.security != null) {
+        node.security.start(node.loopFailures, node.transport::reconnect);
       }
       node.cpu.start(node.loopFailures);
       node.monitor.start(node.loopFailures);
@@ -451,7 +463,15 @@ public final class Node implements AutoCloseable {
 
     new HealthEndpoints(table).register(router);
     new StatusEndpoint(
-            bootstrap, table, disk, clockGauge, cpu, head, monitor, config.leaderPriority())
+            bootstrap,
+            table,
+            disk,
+            clockGauge,
+            cpu,
+            head,
+            monitor,
+            security,
+            config.leaderPriority())
         .register(router);
     settings.register(router);
     store.register(router);
@@ -474,6 +494,15 @@ public final class Node implements AutoCloseable {
   /** Whether all members send the peer name headers; false while that is not known. */
   private boolean areMembersNamed() {
     return table.clusterVersion() >= ClusterVersions.PEER_NAMES;
+  }
+
+  private List<String> ownHosts() {
+    return bootstrap.identity() instanceof Identity.Joined joined
+        ? Stream.of(joined.self().address().http(), joined.self().address().raft())
+            .map(Address::host)
+            .distinct()
+            .toList()
+        : List.of();
   }
 
   private long damagedBlocks() {
@@ -590,6 +619,9 @@ public final class Node implements AutoCloseable {
     monitor.close();
     starts.close();
     cpu.close();
+    if (security != null) {
+      security.close();
+    }
     shardMembers.close();
     planner.close();
     retention.close();

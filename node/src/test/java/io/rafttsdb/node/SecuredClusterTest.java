@@ -1,6 +1,7 @@
 package io.rafttsdb.node;
 
 import static io.rafttsdb.node.NodesInProcess.LIMIT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -20,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -90,12 +92,41 @@ final class SecuredClusterTest {
           .contains("raft_tsdb_certificate_expiry_timestamp_seconds");
       await().atMost(LIMIT).until(() -> nodes.get(follower, "/-/ready").statusCode() == 200);
       assertThatAStrangerGetsNothing(nodes, follower);
+      assertThatForeignClientsAreUnderstood(nodes, follower, sender, reader);
 
       assertThat(nodes.get(follower, "/query", "Authorization", reader).statusCode())
           .isEqualTo(403);
       assertThat(nodes.get(follower, "/query", browser(reader)).statusCode()).isEqualTo(302);
       assertThat(nodes.get(follower, "/query", browser("Bearer x")).statusCode()).isEqualTo(401);
     }
+  }
+
+  private static void assertThatForeignClientsAreUnderstood(
+      NodesInProcess nodes, int node, String sender, String reader) throws Exception {
+    for (String path : List.of("/v1/metrics", "/otlp/v1/metrics")) {
+      assertThat(
+              nodes
+                  .post(
+                      node,
+                      path,
+                      "{}".getBytes(UTF_8),
+                      "Authorization",
+                      sender,
+                      "Content-Type",
+                      "application/json")
+                  .statusCode())
+          .isEqualTo(200);
+    }
+    assertThat(nodes.post(node, "/api/v1/push", new byte[0], "Authorization", reader).body())
+        .contains("write or send");
+    assertThat(nodes.post(node, "/elsewhere", new byte[0], "Authorization", sender).statusCode())
+        .isEqualTo(404);
+    assertThat(nodes.get(node, "/api/v1/status/buildinfo").body())
+        .contains("\"ruler_config_api\":\"true\"");
+    assertThat(nodes.get(node, "/api/v1/status/buildinfo", "Authorization", reader).body())
+        .contains("\"ruler_config_api\":\"false\"");
+    assertThat(nodes.get(node, "/metrics").body())
+        .contains("raft_tsdb_logins_refused_total{reason=\"wrong_secret\"} 1");
   }
 
   private static String[] browser(String authorization) {
@@ -189,6 +220,7 @@ final class SecuredClusterTest {
               assertThat(nodes.get(0, "/-/ready").body())
                   .contains("n1 at " + nodes.httpOf(1) + " does not answer")
                   .contains("certif"));
+      assertThat(nodes.options(0, "/-/ready").statusCode()).isEqualTo(503);
     }
   }
 }

@@ -266,8 +266,8 @@ final class UserLabelTest {
   }
 
   /**
-   * A new route belongs into one of the sets above. Users with a label are refused it unless Users
-   * lists it.
+   * A new route belongs into one of the sets above. Users with a label are refused it unless its
+   * Access allows a label.
    */
   @Test
   void everyRouteIsClassifiedForRestrictedUsers() {

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -45,6 +46,7 @@ public final class RaftNode implements AutoCloseable {
 
   private final UlidSource names;
   private final FatalHandler fatal;
+  final LongSupplier tlsGeneration;
   private final Map<RaftGroupId, TsdbStateMachine> starting = new ConcurrentHashMap<>();
   private final RatisServer.StartupInterceptor startup = new RatisServer.StartupInterceptor();
   private final RaftServer server;
@@ -73,7 +75,9 @@ public final class RaftNode implements AutoCloseable {
             properties,
             group -> Objects.requireNonNull(starting.get(group)),
             startup,
-            tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true));
+            tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true),
+            tls == null ? _ -> true : tls.isTrusted());
+    this.tlsGeneration = tls == null ? () -> 0 : tls.generation();
   }
 
   /**

@@ -189,6 +189,7 @@ public final class ShardReplica implements AutoCloseable {
     if (isArriving && status().ready()) {
       isArriving = false;
     }
+    peerWatch.followCertificates(node.tlsGeneration.getAsLong());
     peerWatch.check();
     return stallDetector.check();
   }

@@ -151,6 +151,7 @@ public final class ConfigReader {
           bytes("storage.snapshot-log-bytes"),
           bytes("storage.free-bytes-margin"),
           bool("admin-api"),
+          typed("allowed-origins", config::getStringList, "a list of origins"),
           value("enable-feature", ConfigReader::features),
           bool("leader-lease"),
           value("leader-priority", Integer::parseInt),

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ public record NodeConfig(
     long snapshotLogBytes,
     long freeBytesMargin,
     boolean adminApi,
+    List<String> allowedOrigins,
     Set<Feature> features,
     boolean leaderLease,
     int leaderPriority,
@@ -81,6 +83,7 @@ public record NodeConfig(
     members = List.copyOf(members);
     features = Set.copyOf(features);
     ruleFiles = List.copyOf(ruleFiles);
+    allowedOrigins = allowedOrigins.stream().map(NodeConfig::origin).toList();
     MemberAddress.checkName(name);
     checkMembers(name, members);
     checkBackups(backups, storagePath);
@@ -124,6 +127,15 @@ public record NodeConfig(
     if (!zone.matches("[A-Za-z0-9._-]{0,63}")) {
       throw wrong("zone", zone, "at most 63 letters, digits, dots, hyphens and underscores");
     }
+  }
+
+  /** As a browser spells it. */
+  private static String origin(String text) {
+    String origin = text.toLowerCase(Locale.ROOT).replaceFirst("/$", "");
+    if (!origin.matches("https?://[^/*?#@\\s]+")) {
+      throw wrong("allowed-origins", text, "origins such as https://tools.example.org");
+    }
+    return origin.replaceFirst(origin.startsWith("https") ? ":443$" : ":80$", "");
   }
 
   private static void checkBackups(BackupPolicy backups, Path storagePath) {

@@ -7,6 +7,9 @@ package io.rafttsdb.node.http;
 public enum Access {
   ANYONE,
 
+  /** Any user. */
+  USER,
+
   /** Users who may write samples. The handler must add the {@link HttpRequest#userLabel}. */
   SEND,
 
@@ -28,5 +31,10 @@ public enum Access {
   ADMIN,
 
   /** No user. Without TLS, the request must name the node that it is for. */
-  NODES
+  NODES;
+
+  /** Whether it takes more than the rights to read and to send samples. */
+  boolean isAdministrative() {
+    return compareTo(WRITE) >= 0;
+  }
 }

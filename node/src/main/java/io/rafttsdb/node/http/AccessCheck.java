@@ -1,5 +1,6 @@
 package io.rafttsdb.node.http;
 
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,13 +16,18 @@ public interface AccessCheck {
    * @param authorization the header's value, or the URL's credentials in that form; null if none
    * @param isNode whether the client has shown the certificate of a node
    */
-  Decision check(Access access, @Nullable String authorization, boolean isNode);
+  Decision check(Access access, @Nullable String authorization, boolean isNode, String address);
 
   sealed interface Decision {}
 
-  /** The request may pass; with a label, only to the series that have it. */
-  record Pass(@Nullable UserLabel label) implements Decision {
-    public static final Pass TO_ALL = new Pass(null);
+  /**
+   * The request may pass; with a label, only to the series that have it.
+   *
+   * @param user empty for a node, and where no user is needed
+   * @param rights what else the client may call
+   */
+  record Pass(String user, @Nullable UserLabel label, Set<Access> rights) implements Decision {
+    public static final Pass TO_ALL = new Pass("", null, Set.of(Access.values()));
   }
 
   /** An access check gives 401 for an unknown user, 403 for one who lacks the permission. */

@@ -67,8 +67,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** So many in a row are no accident, as a single one on a proxy's connection may be. */
   private static final int PROMPT_REQUESTS = 3;
 
-  private static final String PREFIX = "/prometheus";
-
   private enum State {
     IDLE,
     READING,
@@ -222,9 +220,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     promptRequests = isPrompt ? promptRequests + 1 : 0;
     isBackToBack = promptRequests >= PROMPT_REQUESTS;
     isIdle = false;
-    var _ = request.setUri(withoutPrefix(request.uri())); // before any check uses the path
+    ForeignClients.translate(request); // before any check uses the path
     RequestTask task = new RequestTask(server, this, channel, request);
     reading = task;
+    server.foreignClients.warn(request, task::address);
     recognize(request);
     Refusal refusal = admit(request, task);
     if (refusal != null) {
@@ -251,14 +250,21 @@ final class Connection extends ChannelInboundHandlerAdapter {
     // A reader may open /query in a browser, although InfluxDB's route there is for writers.
     Access needed =
         server.router.access(request.method().name(), opensSignpost(request) ? "/" : path(request));
-    Decision decision = check(request, needed);
+    if (hasLostTrust()) {
+      return new Refusal(
+          503, "the CA of this connection's certificate is no longer trusted; connect again");
+    }
+    Decision decision = check(request, needed, task);
     if (decision instanceof Refusal refusal) {
       // A forwarding node relays this status, and its client did nothing wrong.
       return request.headers().contains(PeerFilter.TO)
           ? new Refusal(503, refusal.reason())
           : refusal;
     }
-    if (server.access != null && !isNode) {
+    if (server.node.otherSites().refuses(request, needed, server.security != null)) {
+      return OtherSites.REFUSAL;
+    }
+    if (server.security != null && !isNode) {
       if (needed == Access.NODES) {
         return new Refusal(403, "this path is only for nodes: it needs a node's certificate");
       }
@@ -275,22 +281,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
       server.node.limiter().refuse();
       return new Refusal(503, "too many connections, try again later, or ask another node");
     }
-    return task.admit(((Pass) decision).label());
-  }
-
-  /**
-   * Mimir serves the Prometheus API under this prefix; accepting it lets clients set up for Mimir
-   * work.
-   */
-  private static String withoutPrefix(String uri) {
-    if (!uri.startsWith(PREFIX)) {
-      return uri;
-    }
-    String rest = uri.substring(PREFIX.length());
-    if (rest.isEmpty() || rest.startsWith("?")) {
-      return "/" + rest;
-    }
-    return rest.startsWith("/") ? rest : uri;
+    return task.admit((Pass) decision, needed);
   }
 
   /** The URI without its query. */
@@ -302,7 +293,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** Detects a connection from another node, which is never evicted. */
   private void recognize(HttpRequest request) {
-    if (server.access != null && hasCertificate == null) {
+    if (server.security != null && hasCertificate == null) {
       SslHandler tls = channel.pipeline().get(SslHandler.class);
       hasCertificate = tls != null && showsCertificate(tls);
     }
@@ -317,17 +308,26 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /**
    * On a secured server, plain HTTP reaches only the public endpoints, such as container probes.
    */
-  private Decision check(HttpRequest request, Access needed) {
-    AccessCheck access = server.access;
-    if (access == null) {
+  private Decision check(HttpRequest request, Access needed, RequestTask task) {
+    ServerSecurity security = server.security;
+    if (security == null) {
       return Pass.TO_ALL;
     }
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     String authorization = tls == null ? null : authorization(request);
-    Decision decision = access.check(needed, authorization, isNode);
+    Decision decision = security.access().check(needed, authorization, isNode, task.address());
     return tls == null && decision instanceof Refusal
         ? new Refusal(400, "expected HTTPS, got HTTP: use https://... instead")
         : decision;
+  }
+
+  private boolean hasLostTrust() {
+    return isNode
+        && server.security != null
+        && !server
+            .security
+            .isTrusted()
+            .test(channel.pipeline().get(SslHandler.class).engine().getSession());
   }
 
   /** Decides both the access check and the handler, which must agree. */
@@ -341,7 +341,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return header != null ? header : UrlCredentials.authorization(request.uri());
   }
 
-  /** Any certificate seen here is trusted: an untrusted one fails the handshake. */
+  /** An untrusted one would have failed the handshake. */
   private static boolean showsCertificate(SslHandler tls) {
     try {
       return tls.engine().getSession().getPeerCertificates().length > 0;

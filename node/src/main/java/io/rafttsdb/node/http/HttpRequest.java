@@ -76,6 +76,9 @@ public record HttpRequest(
     /** The address without the port; empty if unknown. */
     String address();
 
+    /** Who the client is, and what it may do. */
+    AccessCheck.Pass pass();
+
     /**
      * Whether each of the client's last requests came right after the reply to the one before. A
      * slower reply would then slow the client down.

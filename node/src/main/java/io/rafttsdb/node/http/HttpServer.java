@@ -67,7 +67,8 @@ public final class HttpServer implements AutoCloseable {
   final HttpLimits limits;
   final Listener listener;
   final NodeHooks node;
-  final @Nullable AccessCheck access; // null without TLS: every request is allowed
+  final ForeignClients foreignClients = new ForeignClients();
+  final @Nullable ServerSecurity security; // null without TLS: every request is allowed
   final Semaphore requests;
   final Semaphore bodyBytes;
   volatile boolean isDraining;
@@ -145,7 +146,7 @@ public final class HttpServer implements AutoCloseable {
     this.limits = limits;
     this.listener = listener;
     this.node = node;
-    this.access = security == null ? null : security.access();
+    this.security = security;
     this.requests = new Semaphore(limits.requestsInFlight());
     this.bodyBytes = new Semaphore(bodyBytesMax(limits));
     SslContext tls = security == null ? null : security.tls();
@@ -263,7 +264,8 @@ public final class HttpServer implements AutoCloseable {
       @Nullable PeerFilter filter,
       ConnectionLimiter limiter,
       BooleanSupplier isElsewhereBetter,
-      ActivityTracker activity) {}
+      ActivityTracker activity,
+      OtherSites otherSites) {}
 
   /** Notified of each reply, for metrics. Called on any thread; must not block. */
   @FunctionalInterface

@@ -53,7 +53,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private Activity activity = Activity.NONE; // only used by the request's thread
 
   // Written by the event loop, up to the start.
-  private @Nullable UserLabel userLabel;
+  private AccessCheck.Pass pass = AccessCheck.Pass.TO_ALL;
+  private boolean isAudited;
   private boolean counted;
   private byte[] body = NO_BYTES;
   private int bodyLength;
@@ -81,8 +82,9 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   /** Counts the request as in flight. Null if it is within the limits. */
-  @Nullable Refusal admit(@Nullable UserLabel label) {
-    userLabel = label;
+  @Nullable Refusal admit(AccessCheck.Pass given, Access needed) {
+    pass = given;
+    isAudited = needed.isAdministrative() && !PeerFilter.isOfNode(head.headers());
     // Probes bypass the limit: a failed one would cause a restart and make an overload worse.
     if (!head.uri().startsWith("/-/")) {
       counted = server.requests.tryAcquire();
@@ -163,7 +165,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     }
     pattern = found.pattern();
     HttpRequest request =
-        new HttpRequest(method(), pattern, Map.of(), headers(), Map.of(), body, this, userLabel);
+        new HttpRequest(method(), pattern, Map.of(), headers(), Map.of(), body, this, pass.label());
     CompletableFuture<Relay.Outcome> relayed;
     try {
       relayed = relay.start(request);
@@ -227,6 +229,11 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     return channel.remoteAddress() instanceof InetSocketAddress peer && !peer.isUnresolved()
         ? peer.getAddress().getHostAddress()
         : "";
+  }
+
+  @Override
+  public AccessCheck.Pass pass() {
+    return pass;
   }
 
   @Override
@@ -325,9 +332,15 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       Map<String, String> segments = route.named(Connection.path(head));
       pattern = route.pattern();
       Router.Handler handler = route.handler(method);
-      return handler == null
-          ? wrongMethod(method).withHeader("Allow", route.allow())
-          : withCors(handle(handler, request(method, handler, segments)));
+      if (handler == null) {
+        return wrongMethod(method).withHeader("Allow", route.allow());
+      }
+      HttpRequest request = request(method, handler, segments);
+      HttpReply reply = handle(handler, request);
+      if (isAudited) {
+        AuditLog.note(request, reply.status());
+      }
+      return withCors(reply);
     } catch (IllegalArgumentException e) {
       return HttpReply.text(400, "malformed request: " + e.getMessage());
     }
@@ -364,7 +377,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       track(path, parameters);
     }
     String handled = method.equals("HEAD") ? "GET" : method;
-    return new HttpRequest(handled, path, parameters, headers(), segments, body, this, userLabel);
+    return new HttpRequest(
+        handled, path, parameters, headers(), segments, body, this, pass.label());
   }
 
   /** Probes are not recorded, because writing to the mapped file may have to wait for the disk. */

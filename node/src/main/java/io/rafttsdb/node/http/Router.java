@@ -47,7 +47,10 @@ public final class Router {
 
     /** Null if the route does not take the method. */
     @Nullable Handler handler(String method) {
-      return byMethod.get(method.equals("HEAD") ? "GET" : method);
+      // HAProxy probes with OPTIONS by default.
+      boolean isProbing =
+          method.equals("OPTIONS") && (isProbe(pattern) || pattern.equals("/health"));
+      return byMethod.get(isProbing || method.equals("HEAD") ? "GET" : method);
     }
 
     @Nullable Relay relay(String method) {
@@ -122,6 +125,10 @@ public final class Router {
     return path.equals("/-/healthy") || path.equals("/-/ready");
   }
 
+  static boolean onlyAsks(String method) {
+    return method.equals("GET") || method.equals("HEAD") || method.equals("OPTIONS");
+  }
+
   /** Null if the path is unknown. */
   @Nullable Route find(String path) {
     Route exact = byPattern.get(path);
@@ -144,7 +151,7 @@ public final class Router {
       return declared;
     }
     // The answer is 404 or 405. Programs know for whom it is 403 instead, so that stays.
-    Access strictest = route == null ? Access.READ : Collections.max(route.accesses.values());
+    Access strictest = route == null ? Access.USER : Collections.max(route.accesses.values());
     if (path.startsWith("/api/v1/admin/") || path.startsWith("/api/v1/cluster/")) {
       return strictest.compareTo(Access.ADMIN_OWN) < 0 ? Access.ADMIN : strictest;
     }

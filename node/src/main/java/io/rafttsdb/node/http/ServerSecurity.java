@@ -5,6 +5,8 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -14,9 +16,13 @@ import javax.net.ssl.X509ExtendedTrustManager;
  *
  * @param key provides the server's certificate; consulted for each new connection
  * @param trust accepts the client certificates of nodes; any other certificate ends the connection
+ * @param isTrusted whether an open connection's certificate would still be accepted
  */
 public record ServerSecurity(
-    X509ExtendedKeyManager key, X509ExtendedTrustManager trust, AccessCheck access) {
+    X509ExtendedKeyManager key,
+    X509ExtendedTrustManager trust,
+    Predicate<SSLSession> isTrusted,
+    AccessCheck access) {
 
   SslContext tls() throws IOException {
     return SslContextBuilder.forServer(key)

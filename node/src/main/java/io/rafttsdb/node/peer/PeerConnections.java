@@ -53,6 +53,9 @@ final class PeerConnections {
   /** By address, the most recently used first, so that surplus connections time out. */
   private final Map<String, ArrayDeque<PeerConnection>> idle = new HashMap<>();
 
+  /** A connection that was made in an earlier one is not used again. */
+  private long generation;
+
   PeerConnections(EventLoop loop, @Nullable SSLContext tls, HostLookups lookups) {
     this.loop = loop;
     this.tls = tls;
@@ -70,6 +73,23 @@ final class PeerConnections {
     Call call = new Call(request, mayKeep);
     call.onLoop(call::start);
     return call.reply;
+  }
+
+  /** Any thread. Calls in flight end as usual. */
+  void retireAll() {
+    loop.execute(() -> {
+      generation++;
+      idle.values().stream().flatMap(ArrayDeque::stream).toList().forEach(PeerConnection::close);
+      idle.clear();
+    });
+  }
+
+  private void keep(String address, PeerConnection free, long madeIn) {
+    if (madeIn == generation) {
+      idle.computeIfAbsent(address, _ -> new ArrayDeque<>()).push(free);
+    } else {
+      free.close();
+    }
   }
 
   private @Nullable PeerConnection takeIdle(String address) {
@@ -105,9 +125,9 @@ final class PeerConnections {
           engine.setSSLParameters(parameters);
           channel.pipeline().addLast(new SslHandler(engine));
         }
+        long madeIn = generation;
         PeerConnection connection =
-            new PeerConnection(
-                channel, free -> idle.computeIfAbsent(address, _ -> new ArrayDeque<>()).push(free));
+            new PeerConnection(channel, free -> keep(address, free, madeIn));
         channel
             .pipeline()
             .addLast(

@@ -216,6 +216,15 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
+  /** Later requests take new connections, and so show and check the present certificates. */
+  public synchronized void reconnect() {
+    connections.forEach(PeerConnections::retireAll);
+    if (streams != null) {
+      streams.shutdown();
+      streams = null;
+    }
+  }
+
   public EventLoops loops() {
     return new EventLoops(loops);
   }

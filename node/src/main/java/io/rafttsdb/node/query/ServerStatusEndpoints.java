@@ -117,7 +117,7 @@ public record ServerStatusEndpoints(
         .get(
             "/api/v1/status/buildinfo",
             Access.READ_OWN,
-            PrometheusApi.handler(request -> buildInfo()))
+            PrometheusApi.handler(ServerStatusEndpoints::buildInfo))
         .get(
             "/api/v1/notifications", Access.READ_OWN, PrometheusApi.handler(request -> fixed("[]")))
         .get(
@@ -138,7 +138,10 @@ public record ServerStatusEndpoints(
             PrometheusApi.handler(request -> fixed("{\"scrapePools\":[]}")));
   }
 
-  private static HttpReply buildInfo() {
+  private static HttpReply buildInfo(HttpRequest request) {
+    // Grafana believes this, and then reads a group and offers to edit it.
+    boolean editsRules =
+        request.client().pass().rights().containsAll(Set.of(Access.READ, Access.WRITE));
     String own = ServerStatusEndpoints.class.getPackage().getImplementationVersion();
     return PrometheusApi.success(json -> {
       json.open().field("version", PROMETHEUS_VERSION);
@@ -146,7 +149,9 @@ public record ServerStatusEndpoints(
         json.field(unknown, "");
       }
       json.field("raftTsdbVersion", own == null ? "unknown" : own);
-      json.key("features").open().field("ruler_config_api", "true"); // a string, as in Mimir
+      json.key("features")
+          .open()
+          .field("ruler_config_api", "" + editsRules); // a string, as in Mimir
       json.close().close();
     });
   }

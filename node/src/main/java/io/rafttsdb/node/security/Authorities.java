@@ -42,6 +42,15 @@ public final class Authorities {
     return only(factory.getTrustManagers(), X509ExtendedTrustManager.class);
   }
 
+  static boolean hasSigned(X509Certificate authority, X509Certificate certificate) {
+    try {
+      certificate.verify(authority.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
   /** The JDK's factories return one manager of each type. */
   static <T> T only(Object[] managers, Class<T> kind) {
     return Arrays.stream(managers)

@@ -1,6 +1,8 @@
 package io.rafttsdb.node.security;
 
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
+import io.rafttsdb.node.http.LogGate;
+import io.rafttsdb.promql.ast.Quoting;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -11,13 +13,20 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.function.LongSupplier;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -31,23 +40,47 @@ final class NodeKeys {
 
   private static final String ALIAS = "node";
 
-  private record Loaded(
-      X509ExtendedKeyManager key, X509ExtendedTrustManager trust, Instant expiry) {}
+  private static final String CHECKED = "raft-tsdb.checked-generation";
 
-  private final ReloadedFiles<Loaded> files;
+  /** {@code generation} counts the reloads. */
+  record Loaded(
+      X509ExtendedKeyManager key,
+      X509ExtendedTrustManager trust,
+      Instant expiry,
+      String authorities,
+      long generation) {
+    Optional<String> flaw(List<String> hosts) {
+      return TrialHandshake.flaw(context(key, trust), hosts);
+    }
+  }
+
+  final ReloadedFiles<Loaded> files;
+  private final LogGate refusals = new LogGate(Duration.ofMinutes(1));
   private final X509ExtendedKeyManager key = new ReloadedKey();
   private final X509ExtendedTrustManager trust = new ReloadedTrust();
 
-  NodeKeys(SecurityFiles where, LongSupplier nanos) throws IOException {
+  /** {@code hosts} are those at which the other members reach this node, as far as known. */
+  NodeKeys(SecurityFiles where, Supplier<List<String>> hosts) throws IOException {
     this.files =
         new ReloadedFiles<>(
             List.of(where.certificate(), where.privateKey(), where.nodeAuthorities()),
-            () -> load(where),
-            nanos);
+            present -> present == null ? load(where, 0) : reload(where, present, hosts.get()));
   }
 
-  private static Loaded load(SecurityFiles where) throws IOException {
+  /** A single node may have a certificate that no peer would take, and must be able to renew it. */
+  private static Loaded reload(SecurityFiles where, Loaded present, List<String> hosts)
+      throws IOException {
+    Loaded next = load(where, present.generation + 1);
+    Optional<String> flaw = next.flaw(hosts);
+    if (flaw.isPresent() && present.flaw(hosts).isEmpty()) {
+      throw new IOException("other nodes would refuse " + where.certificate() + ": " + flaw.get());
+    }
+    return next;
+  }
+
+  private static Loaded load(SecurityFiles where, long generation) throws IOException {
     List<X509Certificate> chain = Pem.certificates(where.certificate());
+    List<X509Certificate> authorities = Pem.certificates(where.nodeAuthorities());
     PrivateKey key = Pem.privateKey(where.privateKey());
     try {
       requirePair(where, key, chain.getFirst().getPublicKey());
@@ -58,7 +91,10 @@ final class NodeKeys {
       return new Loaded(
           Authorities.only(keys.getKeyManagers(), X509ExtendedKeyManager.class),
           Authorities.trust(where.nodeAuthorities()),
-          chain.getFirst().getNotAfter().toInstant());
+          expiry(chain, authorities),
+          SecurityReport.checksum(
+              authorities.stream().map(each -> HexFormat.of().formatHex(each.getSignature()))),
+          generation);
     } catch (GeneralSecurityException e) {
       throw new IOException("the certificates can't be used: " + e.getMessage(), e);
     }
@@ -90,8 +126,38 @@ final class NodeKeys {
     }
   }
 
-  Instant expiry() {
-    return files.get().expiry;
+  /** A CA may be listed twice, with the same key and a later end. */
+  private static Instant expiry(List<X509Certificate> chain, List<X509Certificate> authorities) {
+    Optional<X509Certificate> authority =
+        authorities.stream()
+            .filter(each -> chain.stream().anyMatch(link -> Authorities.hasSigned(each, link)))
+            .max(Comparator.comparing(X509Certificate::getNotAfter));
+    return Stream.concat(chain.stream(), authority.stream())
+        .map(each -> each.getNotAfter().toInstant())
+        .min(Comparator.naturalOrder())
+        .orElseThrow();
+  }
+
+  /**
+   * Whether the present CAs accept the client of an open connection. The chain is checked once for
+   * each reload.
+   */
+  boolean isTrusted(SSLSession session) {
+    Loaded present = files.get();
+    if (session.getValue(CHECKED) instanceof Long checked && checked == present.generation) {
+      return true;
+    }
+    try {
+      present.trust.checkClientTrusted(
+          Stream.of(session.getPeerCertificates())
+              .map(X509Certificate.class::cast)
+              .toArray(X509Certificate[]::new),
+          "UNKNOWN");
+      session.putValue(CHECKED, present.generation);
+      return true;
+    } catch (CertificateException | SSLPeerUnverifiedException e) {
+      return false;
+    }
   }
 
   X509ExtendedKeyManager key() {
@@ -103,6 +169,10 @@ final class NodeKeys {
   }
 
   SSLContext ofClient() {
+    return context(key, trust);
+  }
+
+  private static SSLContext context(KeyManager key, TrustManager trust) {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
@@ -160,6 +230,27 @@ final class NodeKeys {
     }
   }
 
+  private interface Check {
+    void run() throws CertificateException;
+  }
+
+  private void judge(X509Certificate[] chain, SSLEngine engine, Check check)
+      throws CertificateException {
+    try {
+      check.run();
+    } catch (CertificateException e) {
+      if (refusals.pass()) {
+        NodeSecurity.log.warn(
+            "refused the certificate of {}: {}",
+            Quoting.quote(chain[0].getSubjectX500Principal().getName()),
+            TrialHandshake.reason(e));
+      }
+      throw e;
+    }
+    // Nodes resume no session: it would bring back a certificate that has been replaced since.
+    engine.getHandshakeSession().invalidate();
+  }
+
   /** Delegates to the current CAs. */
   private final class ReloadedTrust extends X509ExtendedTrustManager {
 
@@ -178,7 +269,7 @@ final class NodeKeys {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      files.get().trust.checkClientTrusted(chain, type, engine);
+      judge(chain, engine, () -> files.get().trust.checkClientTrusted(chain, type, engine));
     }
 
     @Override
@@ -196,7 +287,7 @@ final class NodeKeys {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      files.get().trust.checkServerTrusted(chain, type, engine);
+      judge(chain, engine, () -> files.get().trust.checkServerTrusted(chain, type, engine));
     }
 
     @Override

@@ -7,14 +7,19 @@ import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.http.ServerSecurity;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.raft.RaftTls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.function.LongSupplier;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -22,37 +27,71 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A node's TLS and access control, built from its security files. Thread-safe. */
-public final class NodeSecurity implements MetricSource {
+public final class NodeSecurity implements MetricSource, AutoCloseable {
 
   static final Logger log = LoggerFactory.getLogger(NodeSecurity.class);
 
-  private final NodeKeys keys;
-  private final ServerSecurity ofServer;
+  private static final Duration CHECK_PERIOD = Duration.ofSeconds(2);
 
-  /** Reads the files now; they are reloaded when they change. */
-  public NodeSecurity(SecurityFiles files, LongSupplier nanos) throws IOException {
-    this.keys = new NodeKeys(files, nanos);
-    ReloadedFiles<Users> users =
-        new ReloadedFiles<>(List.of(files.users()), () -> Users.read(files.users()), nanos);
-    this.ofServer =
-        new ServerSecurity(
-            keys.key(),
-            keys.trust(),
-            (access, authorization, isNode) -> users.get().check(access, authorization, isNode));
+  private final NodeKeys keys;
+  private final Supplier<List<String>> hosts;
+  private final ReloadedFiles<Users> users;
+  private final Logins logins;
+  private final Rounds reloading = new Rounds("security-files", this::reload);
+
+  // Owned by that thread.
+  private Runnable reconnect = () -> {};
+  private boolean isKeyJudged;
+
+  /** Reads the files. {@code hosts} are those at which the other members reach this node. */
+  public NodeSecurity(SecurityFiles files, Supplier<List<String>> hosts) throws IOException {
+    this.hosts = hosts;
+    this.keys = new NodeKeys(files, hosts);
+    this.users = new ReloadedFiles<>(List.of(files.users()), _ -> Users.read(files.users()));
+    this.logins = new Logins(users);
+  }
+
+  /**
+   * Begins to reload the files, and runs {@code reconnect} after each change of the certificate or
+   * the CAs.
+   */
+  public void start(LoopFailures failures, Runnable reconnect) {
+    this.reconnect = reconnect;
+    reloading.startAfter(CHECK_PERIOD, failures);
+  }
+
+  private Duration reload() {
+    boolean _ = users.check();
+    if (keys.files.check()) {
+      reconnect.run();
+      isKeyJudged = false;
+    }
+    if (!isKeyJudged) {
+      isKeyJudged = true;
+      keys.files
+          .get()
+          .flaw(hosts.get())
+          .ifPresent(flaw ->
+              log.warn(
+                  "other nodes will refuse this node's certificate: {}. See docs/security.md",
+                  flaw));
+    }
+    return CHECK_PERIOD;
   }
 
   /**
    * Returns null if security is not configured, with a warning unless the node listens only on
    * loopback.
    */
-  public static @Nullable NodeSecurity of(NodeConfig config) throws ConfigError {
+  public static @Nullable NodeSecurity of(NodeConfig config, Supplier<List<String>> hosts)
+      throws ConfigError {
     SecurityFiles files = config.security();
     if (files == null) {
       warnOfOpenAddresses(config);
       return null;
     }
     try {
-      return new NodeSecurity(files, System::nanoTime);
+      return new NodeSecurity(files, hosts);
     } catch (IOException e) {
       throw new ConfigError("configuration: raft-tsdb.security: " + explain(e), e);
     }
@@ -90,7 +129,7 @@ public final class NodeSecurity implements MetricSource {
   }
 
   public ServerSecurity ofServer() {
-    return ofServer;
+    return new ServerSecurity(keys.key(), keys.trust(), keys::isTrusted, logins);
   }
 
   public SSLContext ofClient() {
@@ -98,14 +137,50 @@ public final class NodeSecurity implements MetricSource {
   }
 
   public RaftTls ofRaft() {
-    return new RaftTls(keys.key(), keys.trust());
+    return new RaftTls(
+        keys.key(), keys.trust(), keys::isTrusted, () -> keys.files.get().generation());
+  }
+
+  public SecurityReport report() {
+    boolean isReloading =
+        users.isPending() || keys.files.isPending(); // first, so that the rest is at least as new
+    return new SecurityReport(
+        usersChecksum(),
+        keys.files.get().authorities(),
+        keys.files.get().expiry().toEpochMilli(),
+        isReloading,
+        Stream.of(users.problem(), keys.files.problem()).flatMap(Optional::stream).toList(),
+        logins.rotations());
+  }
+
+  private String usersChecksum() {
+    return SecurityReport.checksum(users.get().all().stream().map(User::line));
   }
 
   @Override
   public void collect(MetricSink sink) {
     sink.gauge(
         "raft_tsdb_certificate_expiry_timestamp_seconds",
-        "Expiry time of this node's certificate, in seconds since the Unix epoch.",
-        keys.expiry().getEpochSecond());
+        "The first end among this node's certificate, its chain and its CA, in seconds since the Unix epoch.",
+        keys.files.get().expiry().getEpochSecond());
+    collect(sink.with("files", "users"), users, usersChecksum());
+    collect(sink.with("files", "certificates"), keys.files, keys.files.get().authorities());
+    logins.collect(sink);
+  }
+
+  private static void collect(MetricSink sink, ReloadedFiles<?> files, String checksum) {
+    sink.gauge(
+        "raft_tsdb_security_reload_failing",
+        "Whether changed security files can't be used, so that the previous ones stay in force.",
+        files.problem().isPresent() ? 1 : 0);
+    sink.gauge(
+        "raft_tsdb_security_checksum",
+        "Checksum of the users or the CAs in force, which should be equal on all nodes.",
+        HexFormat.fromHexDigitsToLong(checksum));
+  }
+
+  @Override
+  public void close() {
+    reloading.close();
   }
 }

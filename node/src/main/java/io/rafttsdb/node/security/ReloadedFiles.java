@@ -2,83 +2,111 @@ package io.rafttsdb.node.security;
 
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
+import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A value read from files, and reloaded on access if one of them has changed. While they are
- * unreadable, the previous value stays in force. Thread-safe.
+ * A value read from files. While changed files can't be used, the previous value stays in force.
+ * Thread-safe.
  */
 final class ReloadedFiles<T> implements Supplier<T> {
 
-  static final Duration CHECK_PERIOD = Duration.ofSeconds(5);
+  /** More than any of the readers accepts. */
+  private static final int COMPARED_BYTES_MAX = 2 << 20;
 
   @FunctionalInterface
   interface Reading<T> {
-    T read() throws IOException;
+    /** {@code present} is null at the start. */
+    T read(@Nullable T present) throws IOException;
   }
 
   private final List<Path> files;
   private final Reading<T> reading;
-  private final LongSupplier nanos;
-  private final ReentrantLock checking = new ReentrantLock();
   private volatile T value;
-  private volatile long checkedNanos;
-  private List<FileTime> times; // under the lock
-  private String problem = ""; // under the lock; the last one logged
+  private volatile String problem = "";
+  private volatile List<ByteBuffer> loaded;
+  private List<ByteBuffer> seen; // at the last check
 
-  ReloadedFiles(List<Path> files, Reading<T> reading, LongSupplier nanos) throws IOException {
+  ReloadedFiles(List<Path> files, Reading<T> reading) throws IOException {
     this.files = List.copyOf(files);
     this.reading = reading;
-    this.nanos = nanos;
-    this.checkedNanos = nanos.getAsLong();
-    this.times = times();
-    this.value = reading.read();
+    this.loaded = contents();
+    this.seen = loaded;
+    this.value = reading.read(null);
   }
 
   @Override
   public T get() {
-    if (nanos.getAsLong() - checkedNanos >= CHECK_PERIOD.toNanos() && checking.tryLock()) {
-      try {
-        checkedNanos = nanos.getAsLong();
-        reloadIfChanged();
-      } finally {
-        checking.unlock();
-      }
-    }
     return value;
   }
 
-  private void reloadIfChanged() {
+  Optional<String> problem() {
+    return Optional.of(problem).filter(text -> !text.isEmpty());
+  }
+
+  /**
+   * Whether the files have changed since they were loaded, and nothing is known to be wrong. Reads
+   * them.
+   */
+  boolean isPending() {
     try {
-      List<FileTime> now = times();
-      if (!now.equals(times)) {
-        times = now; // before reading, so that a concurrent change is not missed
-        value = reading.read();
-        NodeSecurity.log.info("reloaded {}", files);
-      }
-      problem = "";
-    } catch (IOException | RuntimeException e) {
-      if (!problem.equals(FailureText.of(e))) {
-        NodeSecurity.log.error(
-            "reloading {} failed; keeping the previous version: {}", files, FailureText.of(e));
-      }
-      problem = FailureText.of(e);
+      return problem.isEmpty() && !contents().equals(loaded);
+    } catch (IOException e) {
+      return true;
     }
   }
 
-  private List<FileTime> times() throws IOException {
-    List<FileTime> found = new ArrayList<>();
-    for (Path file : files) {
-      found.add(Files.getLastModifiedTime(file));
+  /**
+   * Returns whether the value is new. Files count only once two checks have found the same bytes,
+   * since half a users file would lock senders out. For one thread.
+   */
+  boolean check() {
+    try {
+      List<ByteBuffer> before = seen;
+      seen = contents();
+      if (seen.equals(loaded)) {
+        problem = "";
+      } else if (seen.equals(before)) {
+        return reload();
+      }
+    } catch (IOException | RuntimeException e) {
+      String text =
+          e instanceof IOException failure ? NodeSecurity.explain(failure) : FailureText.of(e);
+      if (!text.equals(problem)) {
+        NodeSecurity.log.error(
+            "reloading {} failed; keeping the previous version, and retrying: {}", files, text);
+      }
+      problem = text;
     }
-    return found;
+    return false;
+  }
+
+  private boolean reload() throws IOException {
+    T read = reading.read(value);
+    if (!contents().equals(seen)) {
+      return false;
+    }
+    value = read;
+    loaded = seen;
+    problem = "";
+    NodeSecurity.log.info("reloaded {}", files);
+    return true;
+  }
+
+  private List<ByteBuffer> contents() throws IOException {
+    List<ByteBuffer> contents = new ArrayList<>();
+    for (Path file : files) {
+      try (InputStream in = Files.newInputStream(file)) {
+        contents.add(ByteBuffer.wrap(in.readNBytes(COMPARED_BYTES_MAX)));
+      }
+    }
+    return contents;
   }
 }

@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A user of the HTTP API, one line of the users file: name, comma-separated roles, SHA-256 of the
  * secret and, optionally, a label that restricts the user to some series. Releases from before
- * labels refuse a file that has one, so they never give such a user full access.
+ * labels refuse a file that has one, so they never give such a user full access. During a rotation,
+ * a comma and the hash of the old secret follow that of the new one; release 0.2.0 refuses that
+ * too.
  *
  * <p>Secrets are generated, not chosen: 192 random bits can't be guessed, so a fast hash is safe. A
  * slow one such as bcrypt, which Prometheus uses for chosen passwords, would let anyone exhaust the
@@ -29,7 +31,12 @@ import org.jspecify.annotations.Nullable;
  * @param secretHash in lower-case hexadecimal
  * @param label null: all series
  */
-public record User(String name, Set<Role> roles, String secretHash, @Nullable UserLabel label) {
+public record User(
+    String name,
+    Set<Role> roles,
+    String secretHash,
+    @Nullable UserLabel label,
+    @Nullable String oldSecretHash) {
 
   private static final int SECRET_BYTES = 24;
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.@-]{0,62}");
@@ -47,10 +54,19 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
     if (roles.isEmpty()) {
       throw new IllegalArgumentException("user " + name + " has no role");
     }
-    if (!HASH.matcher(secretHash).matches()) {
+    if (!HASH.matcher(secretHash).matches()
+        || (oldSecretHash != null && !HASH.matcher(oldSecretHash).matches())) {
       throw new IllegalArgumentException(
           "the secret of " + name + " is not a SHA-256 hash: expected 64 hexadecimal digits");
     }
+  }
+
+  public User(String name, Set<Role> roles, String secretHash, @Nullable UserLabel label) {
+    this(name, roles, secretHash, label, null);
+  }
+
+  public User withSecrets(String hash, @Nullable String oldHash) {
+    return new User(name, roles, hash, label, oldHash);
   }
 
   /** A new secret, 32 characters that need no escaping anywhere. */
@@ -78,12 +94,19 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
       roles.add(Role.of(word));
     }
     UserLabel label = fields.size() == 3 ? null : UserLabel.parse(fields.get(3));
-    return new User(fields.get(0), roles, fields.get(2), label);
+    String[] hashes = fields.get(2).split(",", 2);
+    return new User(fields.get(0), roles, hashes[0], label, hashes.length == 1 ? null : hashes[1]);
   }
 
   public String line() {
     String words = roles.stream().sorted().map(Role::word).collect(Collectors.joining(","));
-    return name + " " + words + " " + secretHash + (label == null ? "" : " " + label);
+    return name
+        + " "
+        + words
+        + " "
+        + secretHash
+        + (oldSecretHash == null ? "" : "," + oldSecretHash)
+        + (label == null ? "" : " " + label);
   }
 
   boolean may(Role role) {

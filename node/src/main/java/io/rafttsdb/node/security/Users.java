@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.http.Access;
-import io.rafttsdb.node.http.AccessCheck;
-import io.rafttsdb.node.http.AccessCheck.Decision;
 import io.rafttsdb.node.http.AccessCheck.Pass;
 import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.security.User.Role;
@@ -13,12 +11,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,9 +38,24 @@ public final class Users {
 
   private static final int FILE_BYTES_MAX = 1 << 20;
 
-  private final Map<String, User> byHash;
+  /** One secret of a user. */
+  record Login(User user, boolean isOld, Pass pass) {
+    Login(User user, boolean isOld) {
+      this(
+          user,
+          isOld,
+          new Pass(
+              user.name(),
+              user.label(),
+              Stream.of(Access.values())
+                  .filter(access -> refusal(user, access) == null)
+                  .collect(Collectors.toUnmodifiableSet())));
+    }
+  }
 
-  private Users(Map<String, User> byHash) {
+  private final Map<String, Login> byHash;
+
+  private Users(Map<String, Login> byHash) {
     this.byHash = byHash;
   }
 
@@ -47,7 +64,7 @@ public final class Users {
     if (Files.size(file) > FILE_BYTES_MAX) {
       throw new IOException(file + " has more than " + FILE_BYTES_MAX + " bytes");
     }
-    Map<String, User> byHash = new HashMap<>();
+    Map<String, Login> byHash = new HashMap<>();
     Set<String> names = new HashSet<>();
     List<String> lines = Files.readAllLines(file, UTF_8);
     for (int i = 0; i < lines.size(); i++) {
@@ -57,7 +74,10 @@ public final class Users {
       }
       try {
         User user = User.parse(line);
-        if (!names.add(user.name()) || byHash.put(user.secretHash(), user) != null) {
+        if (!names.add(user.name())
+            || byHash.put(user.secretHash(), new Login(user, false)) != null
+            || (user.oldSecretHash() != null
+                && byHash.put(user.oldSecretHash(), new Login(user, true)) != null)) {
           throw new IllegalArgumentException(
               user.name() + " has the same name or secret as another user");
         }
@@ -68,15 +88,24 @@ public final class Users {
     return new Users(byHash);
   }
 
-  public boolean has(String name) {
-    return byHash.values().stream().anyMatch(user -> user.name().equals(name));
+  /** By name. */
+  public List<User> all() {
+    return byHash.values().stream()
+        .filter(each -> !each.isOld)
+        .map(Login::user)
+        .sorted(Comparator.comparing(User::name))
+        .toList();
+  }
+
+  public Optional<User> named(String name) {
+    return all().stream().filter(user -> user.name().equals(name)).findFirst();
   }
 
   /**
    * The user that an {@code Authorization} header authenticates, or null: by name and secret
    * (Basic, RFC 7617) or by the secret alone (Bearer, RFC 6750). InfluxDB's Token may be either.
    */
-  @Nullable User of(@Nullable String authorization) {
+  @Nullable Login of(@Nullable String authorization) {
     String[] parts = authorization == null ? new String[0] : authorization.split(" ", 2);
     if (parts.length < 2) {
       return null;
@@ -90,12 +119,12 @@ public final class Users {
     };
   }
 
-  private @Nullable User byToken(String token) {
-    User user = bySecret(token);
-    return user != null ? user : byPair(token);
+  private @Nullable Login byToken(String token) {
+    Login login = bySecret(token);
+    return login != null ? login : byPair(token);
   }
 
-  private @Nullable User byEncodedPair(String encoded) {
+  private @Nullable Login byEncodedPair(String encoded) {
     try {
       return byPair(new String(Base64.getDecoder().decode(encoded.getBytes(ISO_8859_1)), UTF_8));
     } catch (IllegalArgumentException e) {
@@ -103,29 +132,24 @@ public final class Users {
     }
   }
 
-  private @Nullable User byPair(String pair) {
+  private @Nullable Login byPair(String pair) {
     int colon = pair.indexOf(':');
-    User user = bySecret(pair.substring(colon + 1));
-    return user != null && colon >= 0 && user.name().equals(pair.substring(0, colon)) ? user : null;
+    Login login = bySecret(pair.substring(colon + 1));
+    return login != null && colon >= 0 && login.user.name().equals(pair.substring(0, colon))
+        ? login
+        : null;
   }
 
   /** The look-up's timing leaks only something about hashes, which an attacker can't choose. */
-  private @Nullable User bySecret(String secret) {
+  private @Nullable Login bySecret(String secret) {
     return byHash.get(User.hash(secret));
   }
 
-  /**
-   * Implements {@link AccessCheck}: nodes may do anything, users what their roles allow, and anyone
-   * may probe a node's health.
-   */
-  Decision check(Access access, @Nullable String authorization, boolean isNode) {
+  /** Null if the user has the right. */
+  static @Nullable Refusal refusal(User user, Access access) {
     Role needed = roleOf(access);
-    if (needed == null || isNode) {
-      return Pass.TO_ALL;
-    }
-    User user = of(authorization);
-    if (user == null) {
-      return new Refusal(401, authorization == null ? NO_SECRET : WRONG_SECRET);
+    if (needed == null) {
+      return null;
     }
     if (!user.may(needed)) {
       String role = needed == Role.SEND ? "write or send" : needed.word();
@@ -140,7 +164,7 @@ public final class Users {
               + user.label()
               + ", which this path cannot enforce: use a user without a label");
     }
-    return new Pass(user.label());
+    return null;
   }
 
   private static boolean enforcesLabel(Access access) {
@@ -149,7 +173,7 @@ public final class Users {
 
   private static @Nullable Role roleOf(Access access) {
     return switch (access) {
-      case ANYONE -> null;
+      case ANYONE, USER -> null;
       case SEND -> Role.SEND;
       case READ, READ_OWN -> Role.READ;
       case WRITE -> Role.WRITE;

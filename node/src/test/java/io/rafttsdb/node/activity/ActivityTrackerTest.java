@@ -11,6 +11,7 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.HttpServer.NodeHooks;
+import io.rafttsdb.node.http.OtherSites;
 import io.rafttsdb.node.http.Router;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -126,7 +127,7 @@ final class ActivityTrackerTest {
                 HttpLimits.DEFAULT,
                 _ -> {},
                 null,
-                new NodeHooks(null, limiter, () -> false, tracker));
+                new NodeHooks(null, limiter, () -> false, tracker, OtherSites.NONE));
         HttpClient client = HttpClient.newHttpClient()) {
       String url = "http://127.0.0.1:" + server.address().getPort() + "/api/v1/query";
       HttpRequest request =

@@ -35,7 +35,8 @@ class BackToBackTest {
                   return HttpReply.noContent();
                 })
             .build();
-    NodeHooks hooks = new NodeHooks(null, limiter, () -> false, ActivityTracker.disabled());
+    NodeHooks hooks =
+        new NodeHooks(null, limiter, () -> false, ActivityTracker.disabled(), OtherSites.NONE);
     try (PeerTransport client = new PeerTransport(null, () -> false);
         HttpServer server =
             new HttpServer(

@@ -85,7 +85,8 @@ class HttpServerTest {
                 null,
                 new ConnectionLimiter(limits.connections(), filesLeft::get, nanos::get),
                 isElsewhereBetter::get,
-                ActivityTracker.disabled()));
+                ActivityTracker.disabled(),
+                OtherSites.NONE));
     return client();
   }
 

@@ -37,7 +37,8 @@ public final class PlainServer {
       throws IOException {
     HttpLimits limits = HttpLimits.DEFAULT;
     ConnectionLimiter limiter = new ConnectionLimiter(limits.connections(), () -> Long.MAX_VALUE);
-    NodeHooks hooks = new NodeHooks(filter, limiter, () -> false, ActivityTracker.disabled());
+    NodeHooks hooks =
+        new NodeHooks(filter, limiter, () -> false, ActivityTracker.disabled(), OtherSites.NONE);
     return new HttpServer(address, router, limits, _ -> {}, security, hooks);
   }
 }

@@ -14,7 +14,7 @@ final class RouterAccessTest {
     "GET, /api/v1/cluster/unknown, ADMIN",
     "GET, /api/v1/write, SEND",
     "DELETE, /rules, WRITE",
-    "GET, /unknown, READ",
+    "GET, /unknown, USER",
     "POST, /-/unknown, ANYONE"
   })
   void aRequestWithoutAHandlerNeedsTheReleasedRole(String method, String path, Access expected) {

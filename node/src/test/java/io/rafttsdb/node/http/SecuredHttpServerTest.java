@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,7 +34,7 @@ final class SecuredHttpServerTest extends HttpServerTest {
   static void makeCertificates(@TempDir Path files) throws Exception {
     TestAuthority authority = TestAuthority.in(files);
     SecurityFiles ofNode = authority.certify("node");
-    NodeSecurity ofServer = new NodeSecurity(ofNode, System::nanoTime);
+    NodeSecurity ofServer = new NodeSecurity(ofNode, List::of);
     user = authority.client();
     node = ofServer.ofClient();
     SecurityFiles foreign = TestAuthority.in(files.resolve("foreign")).certify("node");
@@ -44,16 +45,19 @@ final class SecuredHttpServerTest extends HttpServerTest {
                     foreign.privateKey(),
                     ofNode.nodeAuthorities(),
                     foreign.users()),
-                System::nanoTime)
+                List::of)
             .ofClient();
     security =
         new ServerSecurity(
-            ofServer.ofServer().key(), ofServer.ofServer().trust(), SecuredHttpServerTest::check);
+            ofServer.ofServer().key(),
+            ofServer.ofServer().trust(),
+            _ -> true,
+            SecuredHttpServerTest::check);
   }
 
   /** Only nodes may say who they are; a stand-in for what a real guard looks up. */
   private static AccessCheck.Decision check(
-      Access access, @Nullable String authorization, boolean isNode) {
+      Access access, @Nullable String authorization, boolean isNode, String address) {
     boolean isRefused = authorization == null ? access == Access.ADMIN : !isNode;
     return isRefused
         ? new AccessCheck.Refusal(authorization == null ? 401 : 403, "refused")

@@ -10,6 +10,7 @@ import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.cluster.messages.ShardPeers;
 import io.rafttsdb.node.ha.HaActivity;
+import io.rafttsdb.node.http.AccessCheck;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.ingest.WriteEndpoint;
 import io.rafttsdb.node.monitor.Instruments;
@@ -59,6 +60,11 @@ final class ShardFanOutTest {
   /** Nobody in particular, who stays. */
   private static final HttpRequest.Client SOMEBODY =
       new HttpRequest.Client() {
+        @Override
+        public AccessCheck.Pass pass() {
+          return AccessCheck.Pass.TO_ALL;
+        }
+
         @Override
         public boolean sendsBackToBack() {
           return false;

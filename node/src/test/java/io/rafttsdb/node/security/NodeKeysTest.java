@@ -12,9 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,8 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class NodeKeysTest {
 
   @TempDir Path directory;
-
-  private final AtomicLong nanos = new AtomicLong();
 
   private static X509Certificate shown(NodeKeys keys) {
     X509Certificate[] chain = keys.key().getCertificateChain("node");
@@ -36,21 +32,21 @@ final class NodeKeysTest {
   void aRenewedCertificateIsShownOnceItsKeyIsThere() throws Exception {
     TestAuthority authority = TestAuthority.in(directory);
     SecurityFiles files = authority.certify("node");
-    NodeKeys keys = new NodeKeys(files, nanos::get);
+    NodeKeys keys = new NodeKeys(files, List::of);
     X509Certificate first = shown(keys);
-    assertThat(keys.expiry()).isEqualTo(first.getNotAfter().toInstant());
+    assertThat(keys.files.get().expiry()).isEqualTo(first.getNotAfter().toInstant());
 
     SecurityFiles renewed = authority.certify("renewed");
-    Instant later = Instant.ofEpochSecond(2_000_000_000);
+
     Files.copy(renewed.certificate(), files.certificate(), REPLACE_EXISTING);
-    touch(files.certificate(), later);
+
     assertThat(shown(keys)).as("not looked at yet").isEqualTo(first);
-    nanos.addAndGet(ReloadedFiles.CHECK_PERIOD.toNanos());
+    reload(keys);
     assertThat(shown(keys)).as("without its key").isEqualTo(first);
 
     Files.copy(renewed.privateKey(), files.privateKey(), REPLACE_EXISTING);
-    touch(files.privateKey(), later);
-    nanos.addAndGet(ReloadedFiles.CHECK_PERIOD.toNanos());
+
+    reload(keys);
     assertThat(shown(keys).getSubjectX500Principal().getName()).isEqualTo("CN=renewed");
   }
 
@@ -67,8 +63,7 @@ final class NodeKeysTest {
     for (SecurityFiles own : List.of(before, after)) {
       NodeKeys keys =
           new NodeKeys(
-              new SecurityFiles(own.certificate(), own.privateKey(), both, own.users()),
-              nanos::get);
+              new SecurityFiles(own.certificate(), own.privateKey(), both, own.users()), List::of);
       for (SecurityFiles other : List.of(before, after)) {
         X509Certificate[] chain =
             Pem.certificates(other.certificate()).toArray(X509Certificate[]::new);
@@ -77,13 +72,9 @@ final class NodeKeysTest {
     }
     X509Certificate[] stranger =
         Pem.certificates(after.certificate()).toArray(X509Certificate[]::new);
-    NodeKeys ofOne = new NodeKeys(before, nanos::get);
+    NodeKeys ofOne = new NodeKeys(before, List::of);
     assertThatThrownBy(() -> ofOne.trust().checkClientTrusted(stranger, "EC"))
         .isInstanceOf(CertificateException.class);
-  }
-
-  private static void touch(Path file, Instant time) throws IOException {
-    Files.setLastModifiedTime(file, java.nio.file.attribute.FileTime.from(time));
   }
 
   @Test
@@ -96,8 +87,35 @@ final class NodeKeysTest {
             new NodeKeys(
                 new SecurityFiles(
                     one.certificate(), other.privateKey(), one.nodeAuthorities(), one.users()),
-                nanos::get))
+                List::of))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("other.key is not the key of the certificate in");
+  }
+
+  @Test
+  void aCertificateThatPeersWouldRefuseIsNotLoaded() throws Exception {
+    SecurityFiles files = TestAuthority.in(directory).certify("node");
+    NodeAuthority own = NodeAuthority.in(directory);
+    own.certify("node", List.of("*.example.org"));
+    NodeKeys keys = new NodeKeys(files, () -> List.of("b1.example.org"));
+    X509Certificate first = shown(keys);
+
+    own.certify("node", List.of("b2.example.org"));
+    reload(keys);
+    assertThat(keys.files.problem().orElseThrow()).contains("would refuse", "b1.example.org");
+
+    NodeAuthority other = NodeAuthority.in(directory.resolve("other"));
+    other.certify("node", List.of("b1.example.org"));
+    Files.copy(other.certificate("node"), files.certificate(), REPLACE_EXISTING);
+    Files.copy(other.privateKey("node"), files.privateKey(), REPLACE_EXISTING);
+    reload(keys);
+    assertThat(keys.files.problem().orElseThrow())
+        .endsWith("no CA of node-authorities has signed it");
+    assertThat(shown(keys)).isEqualTo(first);
+  }
+
+  private static void reload(NodeKeys keys) {
+    boolean _ = keys.files.check();
+    boolean _ = keys.files.check();
   }
 }

@@ -1,51 +1,64 @@
 package io.rafttsdb.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ReloadedFilesTest {
 
   @TempDir Path directory;
-  private final AtomicLong nanos = new AtomicLong();
-  private long written;
+  private boolean isReadable = true;
 
-  private void write(Path file, String text) throws IOException {
-    Files.writeString(file, text);
-    Files.setLastModifiedTime(file, FileTime.fromMillis(1000 * ++written));
+  private Path write(String text) throws IOException {
+    return Files.writeString(directory.resolve("file"), text);
   }
 
-  private int afterAPause(ReloadedFiles<Integer> files) {
-    nanos.addAndGet(ReloadedFiles.CHECK_PERIOD.toNanos());
-    return files.get();
+  private ReloadedFiles<String> open() throws IOException {
+    Path file = write("first");
+    return new ReloadedFiles<>(
+        List.of(file),
+        _ -> {
+          if (!isReadable) {
+            throw new AccessDeniedException("file");
+          }
+          return Files.readString(file);
+        });
   }
 
   @Test
-  void aFailedReloadKeepsThePreviousVersion() throws Exception {
-    Path file = directory.resolve("number");
-    ReloadedFiles.Reading<Integer> reading = () -> Integer.valueOf(Files.readString(file));
-    assertThatThrownBy(() -> new ReloadedFiles<>(List.of(file), reading, nanos::get))
-        .isInstanceOf(NoSuchFileException.class);
-    write(file, "1");
-    ReloadedFiles<Integer> files = new ReloadedFiles<>(List.of(file), reading, nanos::get);
+  void aFileThatIsBeingWrittenIsNotLoaded() throws IOException {
+    ReloadedFiles<String> files = open();
+    for (String part : List.of("", "sec", "second")) {
+      write(part);
+      assertThat(files.check()).isFalse();
+      assertThat(files.isPending()).isTrue();
+    }
+    assertThat(files.check()).isTrue();
+    assertThat(files.get()).isEqualTo("second");
+    assertThat(files.check() || files.isPending()).isFalse();
+  }
 
-    write(file, "2");
-    assertThat(files.get()).as("before it looks again").isEqualTo(1);
-    assertThat(afterAPause(files)).isEqualTo(2);
-    write(file, "two");
-    assertThat(afterAPause(files)).isEqualTo(2);
-    Files.delete(file);
-    assertThat(afterAPause(files)).isEqualTo(2);
-    write(file, "3");
-    assertThat(afterAPause(files)).isEqualTo(3);
+  @Test
+  void aFailedReloadKeepsThePreviousVersionAndIsRetried() throws IOException {
+    ReloadedFiles<String> files = open();
+    Files.delete(directory.resolve("file"));
+    assertThat(files.check()).isFalse();
+    assertThat(files.problem().orElseThrow()).contains("no such file");
+    isReadable = false;
+    write("second");
+    assertThat(List.of(files.check(), files.check())).containsOnly(false);
+    assertThat(files.get()).isEqualTo("first");
+    assertThat(files.problem().orElseThrow()).contains("chown");
+
+    isReadable = true;
+
+    assertThat(files.check()).isTrue();
+    assertThat(files.problem()).isEmpty();
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.AccessCheck;
 import io.rafttsdb.node.http.AccessCheck.Pass;
 import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.http.UserLabel;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Random;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,13 +42,17 @@ final class UsersTest {
   void aUserIsKnownByNameAndSecretOrByTheSecretAlone() throws IOException {
     Users users = users("# who looks", "", "  " + GRAFANA.line());
 
-    assertThat(users.of(basic("grafana:" + SECRET))).isEqualTo(GRAFANA);
-    assertThat(users.of("Bearer " + SECRET)).isEqualTo(GRAFANA);
-    assertThat(users.of("bearer  " + SECRET)).isEqualTo(GRAFANA);
-    assertThat(users.of("Token " + SECRET)).isEqualTo(GRAFANA);
-    assertThat(users.of("Token grafana:" + SECRET)).isEqualTo(GRAFANA);
-    assertThat(users.has("grafana")).isTrue();
-    assertThat(users.has("prometheus")).isFalse();
+    assertThat(users.of(basic("grafana:" + SECRET)))
+        .extracting(Users.Login::user)
+        .isEqualTo(GRAFANA);
+    assertThat(users.of("Bearer " + SECRET)).extracting(Users.Login::user).isEqualTo(GRAFANA);
+    assertThat(users.of("bearer  " + SECRET)).extracting(Users.Login::user).isEqualTo(GRAFANA);
+    assertThat(users.of("Token " + SECRET)).extracting(Users.Login::user).isEqualTo(GRAFANA);
+    assertThat(users.of("Token grafana:" + SECRET))
+        .extracting(Users.Login::user)
+        .isEqualTo(GRAFANA);
+    assertThat(users.named("grafana")).hasValue(GRAFANA);
+    assertThat(users.named("prometheus")).isEmpty();
   }
 
   @Test
@@ -104,10 +110,12 @@ final class UsersTest {
   void aSenderWritesSamplesButOnlyAWriterChangesRules() throws Exception {
     Users users = users("sender send " + User.hash("s"), "writer write " + User.hash("w"));
 
-    assertThat(users.check(Access.SEND, "Bearer s", false)).isEqualTo(Pass.TO_ALL);
+    assertThat(check(users, Access.SEND, "Bearer s", false))
+        .isInstanceOfSatisfying(Pass.class, pass -> assertThat(pass.label()).isNull());
 
-    assertThat(users.check(Access.WRITE, "Bearer w", false)).isEqualTo(Pass.TO_ALL);
-    assertThat(users.check(Access.WRITE, "Bearer s", false))
+    assertThat(check(users, Access.WRITE, "Bearer w", false))
+        .isInstanceOfSatisfying(Pass.class, pass -> assertThat(pass.label()).isNull());
+    assertThat(check(users, Access.WRITE, "Bearer s", false))
         .isEqualTo(new Refusal(403, "user sender lacks the role write"));
   }
 
@@ -116,13 +124,14 @@ final class UsersTest {
     User user = new User("prometheus", Set.of(Role.WRITE), User.hash("s"), null);
     Users users = users(user.line());
 
-    assertThat(users.check(Access.SEND, "Bearer s", false)).isEqualTo(Pass.TO_ALL);
-    assertThat(users.check(Access.READ_OWN, null, true)).isEqualTo(Pass.TO_ALL);
-    assertThat(users.check(Access.READ_OWN, "Bearer s", false))
+    assertThat(check(users, Access.SEND, "Bearer s", false))
+        .isInstanceOfSatisfying(Pass.class, pass -> assertThat(pass.label()).isNull());
+    assertThat(check(users, Access.READ_OWN, null, true)).isEqualTo(Pass.TO_ALL);
+    assertThat(check(users, Access.READ_OWN, "Bearer s", false))
         .isEqualTo(new Refusal(403, "user prometheus lacks the role read"));
-    assertThat(users.check(Access.READ_OWN, "Bearer t", false))
+    assertThat(check(users, Access.READ_OWN, "Bearer t", false))
         .isEqualTo(new Refusal(401, "no user has this name and secret"));
-    assertThat(users.check(Access.READ_OWN, null, false))
+    assertThat(check(users, Access.READ_OWN, null, false))
         .isInstanceOfSatisfying(
             Refusal.class, refusal -> assertThat(refusal.status()).isEqualTo(401));
   }
@@ -135,8 +144,27 @@ final class UsersTest {
 
     assertThat(user.line()).endsWith(" tenant=x=y");
     assertThat(User.parse(user.line())).isEqualTo(user);
-    assertThat(users.check(Access.READ_OWN, "Bearer s", false)).isEqualTo(new Pass(label));
-    assertThat(users.check(Access.READ_OWN, "Bearer " + SECRET, false)).isEqualTo(Pass.TO_ALL);
-    assertThat(users.check(Access.READ_OWN, "Bearer s", true)).isEqualTo(Pass.TO_ALL);
+    assertThat(check(users, Access.READ_OWN, "Bearer s", false))
+        .isEqualTo(new Pass("team-x", label, Set.of(Access.ANYONE, Access.USER, Access.READ_OWN)));
+    assertThat(check(users, Access.READ_OWN, "Bearer " + SECRET, false))
+        .isInstanceOfSatisfying(Pass.class, pass -> assertThat(pass.label()).isNull());
+    assertThat(check(users, Access.READ_OWN, "Bearer s", true)).isEqualTo(Pass.TO_ALL);
+  }
+
+  @Test
+  void bothSecretsPassDuringARotationAndTheOldOneIsCounted() throws IOException {
+    Users users = users(GRAFANA.withSecrets(User.hash("new"), GRAFANA.secretHash()).line());
+    Logins logins = new Logins(() -> users);
+
+    assertThat(logins.check(Access.READ, basic("grafana:new"), false, "")).isInstanceOf(Pass.class);
+    assertThat(logins.rotations()).containsExactly(new SecurityReport.Rotation("grafana", 0, null));
+    assertThat(logins.check(Access.READ, basic("grafana:" + SECRET), false, ""))
+        .isInstanceOf(Pass.class);
+    assertThat(logins.rotations().getFirst().oldRequests()).isOne();
+  }
+
+  private static AccessCheck.Decision check(
+      Users users, Access access, @Nullable String authorization, boolean isNode) {
+    return new Logins(() -> users).check(access, authorization, isNode, "");
   }
 }

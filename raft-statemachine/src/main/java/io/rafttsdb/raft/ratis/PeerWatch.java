@@ -43,6 +43,7 @@ public final class PeerWatch {
   private final Duration limit;
   private final Silence election;
   private boolean wasImpaired;
+  private long tlsGeneration;
   private long nextHandOverNanos = System.nanoTime();
 
   private final LongAdder reconnected = new LongAdder();
@@ -81,6 +82,22 @@ public final class PeerWatch {
   /** How often {@link #check} has replaced a peer's connections. */
   public long reconnected() {
     return reconnected.sum();
+  }
+
+  /**
+   * Connects anew once the certificate or the CAs have changed, since a connection keeps those of
+   * its handshake.
+   */
+  public void followCertificates(long generation) {
+    if (generation != tlsGeneration) {
+      tlsGeneration = generation;
+      quorum.reconnectAll();
+      for (RaftPeerRole role : List.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)) {
+        division.getRaftConf().getAllPeers(role).stream()
+            .filter(peer -> !peer.getId().equals(division.getId()))
+            .forEach(peer -> reconnects.renew(division.getRaftServer(), peer, generation));
+      }
+    }
   }
 
   /** To be called about twice a second. */
@@ -213,6 +230,15 @@ public final class PeerWatch {
   static final class Reconnects {
     private final Map<RaftPeerId, Long> lastNanos = new HashMap<>(); // guarded by this
 
+    private final Map<RaftPeerId, Long> renewedIn = new HashMap<>(); // guarded by this
+
+    synchronized void renew(RaftServer server, RaftPeer peer, long generation) {
+      renewedIn.values().removeIf(earlier -> earlier < generation);
+      if (renewedIn.putIfAbsent(peer.getId(), generation) == null) {
+        start(server, peer);
+      }
+    }
+
     /** Does nothing, and returns false, if this peer's connections have just been replaced. */
     synchronized boolean replace(RaftServer.Division division, RaftPeer peer) {
       RaftServer server = division.getRaftServer();
@@ -222,6 +248,11 @@ public final class PeerWatch {
       if (lastNanos.putIfAbsent(peer.getId(), nowNanos) != null) {
         return false;
       }
+      start(server, peer);
+      return true;
+    }
+
+    private static void start(RaftServer server, RaftPeer peer) {
       // Ratis waits seconds for the calls on the old connections to end.
       Thread.ofVirtual()
           .name("reconnect-" + peer.getId())
@@ -229,7 +260,6 @@ public final class PeerWatch {
               server
                   .getServerRpc()
                   .handleException(peer.getId(), new IOException("no reply"), true));
-      return true;
     }
   }
 }

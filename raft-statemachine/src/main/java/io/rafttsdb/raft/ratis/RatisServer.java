@@ -8,6 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLSession;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -28,6 +30,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -55,7 +58,8 @@ public final class RatisServer {
       RaftProperties properties,
       Function<RaftGroupId, ? extends StateMachine> machines,
       StartupInterceptor startup,
-      @Nullable GrpcTlsConfig tls)
+      @Nullable GrpcTlsConfig tls,
+      Predicate<SSLSession> isTrusted)
       throws IOException {
     RatisInternals.resolve();
     keepProcess();
@@ -76,7 +80,8 @@ public final class RatisServer {
                 .intercept(new OutdatedVoter(group -> division(started.get(), group)))
                 .intercept(reads)
                 .intercept(incarnation)
-                .intercept(startup));
+                .intercept(startup)
+                .intercept(new TrustInterceptor(isTrusted)));
     RaftServer server =
         RaftServer.newBuilder()
             .setServerId(self)
@@ -204,6 +209,52 @@ public final class RatisServer {
     }
   }
 
+  /** A stream may last for months, so each message is checked. */
+  private record TrustInterceptor(Predicate<SSLSession> isTrusted) implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+      ServerCall.Listener<Q> listener = next.startCall(call, headers);
+      return session == null
+          ? listener
+          : filtered(
+              call,
+              listener,
+              _ ->
+                  isTrusted.test(session)
+                      ? Status.OK
+                      : Status.UNAVAILABLE.withDescription(
+                          "the CA of this connection's certificate is no longer trusted"));
+    }
+  }
+
+  /** Ends the call at the first message that is not judged OK. */
+  private static <Q> ServerCall.Listener<Q> filtered(
+      ServerCall<Q, ?> call, ServerCall.Listener<Q> next, Function<Q, Status> judge) {
+    return new SimpleForwardingServerCallListener<>(next) {
+      private boolean closed;
+
+      @Override
+      public void onMessage(Q message) {
+        Status status = judge.apply(message);
+        if (!closed && status.isOk()) {
+          super.onMessage(message);
+        } else if (!closed) {
+          closed = true;
+          call.close(status, new Metadata());
+        }
+      }
+
+      @Override
+      public void onHalfClose() {
+        if (!closed) {
+          super.onHalfClose();
+        }
+      }
+    };
+  }
+
   /** Ends a call at the first message of another member that is not judged OK. */
   interface MessageFilter extends ServerInterceptor {
 
@@ -212,28 +263,13 @@ public final class RatisServer {
     @Override
     default <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-        private boolean closed;
-
-        @Override
-        public void onMessage(Q message) {
-          RaftRpcRequestProto request = header(message);
-          Status status = request == null ? Status.OK : judge(request);
-          if (!closed && status.isOk()) {
-            super.onMessage(message);
-          } else if (!closed) {
-            closed = true;
-            call.close(status, new Metadata());
-          }
-        }
-
-        @Override
-        public void onHalfClose() {
-          if (!closed) {
-            super.onHalfClose();
-          }
-        }
-      };
+      return filtered(
+          call,
+          next.startCall(call, headers),
+          message -> {
+            RaftRpcRequestProto request = header(message);
+            return request == null ? Status.OK : judge(request);
+          });
     }
 
     private static @Nullable RaftRpcRequestProto header(Object message) {

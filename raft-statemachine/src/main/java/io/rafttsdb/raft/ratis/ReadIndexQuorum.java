@@ -188,11 +188,15 @@ public final class ReadIndexQuorum {
 
   /** Drops each connection on which a question has been without an answer for so long. */
   void reconnectSilent(Duration limit) {
-    List<TermCheck> checks;
-    synchronized (this) {
-      checks = List.copyOf(appenders.values());
-    }
-    checks.forEach(check -> check.reconnectIfSilent(limit));
+    termChecks().forEach(check -> check.reconnectIfSilent(limit));
+  }
+
+  void reconnectAll() {
+    termChecks().forEach(TermCheck::reconnect);
+  }
+
+  private synchronized List<TermCheck> termChecks() {
+    return List.copyOf(appenders.values());
   }
 
   /** Registers a follower; a new {@code LeaderState} means a new term. */

@@ -1,8 +1,8 @@
 package io.rafttsdb.raft.ratis;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
 import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -107,17 +107,25 @@ final class TermCheck implements AutoCloseable {
 
   /** If a question has had no answer for so long, the next one goes over a new connection. */
   void reconnectIfSilent(Duration limit) {
-    StreamObserver<AppendEntriesRequestProto> silent;
     synchronized (this) {
-      silent = questions;
-      if (silent == null || !isAsked || System.nanoTime() - askedNanos < limit.toNanos()) {
+      if (questions == null || !isAsked || System.nanoTime() - askedNanos < limit.toNanos()) {
         return;
       }
+    }
+    reconnect();
+  }
+
+  void reconnect() {
+    StreamObserver<AppendEntriesRequestProto> given;
+    synchronized (this) {
+      given = questions;
       stream = null;
       isAsked = false;
       retryNanos = System.nanoTime() + RETRY_NANOS;
     }
-    silent.onError(new TimeoutException("no answer within " + limit.toMillis() + " ms"));
+    if (given != null) {
+      given.onError(new IOException("reconnecting"));
+    }
     channel.enterIdle();
   }
 

@@ -23,6 +23,7 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.Member;
@@ -55,6 +56,7 @@ public record StatusEndpoint(
     CpuGauge cpu,
     HeadGauge head,
     PeerMonitor monitor,
+    @Nullable NodeSecurity security,
     int leaderPriority) {
 
   public void register(Router.Builder router) {
@@ -106,7 +108,8 @@ public record StatusEndpoint(
             shards(shards),
             replica == null ? members(identity) : members(replica),
             beginningMs(shards),
-            shards.hasStoredPlacement() ? true : null));
+            shards.hasStoredPlacement() ? true : null,
+            security == null ? null : security.report()));
   }
 
   private Stored stored(ShardReplica replica, ShardMap shards) {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.rafttsdb.node.security.SecurityReport;
 import io.rafttsdb.node.text.JsonRecords;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,8 @@ public record StatusReport(
     List<OfShard> shards,
     List<Peer> members,
     @JsonInclude(NON_NULL) @Nullable Long beginningMs,
-    @JsonInclude(NON_NULL) @Nullable Boolean scaledOut) {
+    @JsonInclude(NON_NULL) @Nullable Boolean scaledOut,
+    @JsonInclude(NON_NULL) @Nullable SecurityReport security) {
 
   public record Raft(
       String role,

@@ -50,6 +50,11 @@ public final class RuleReader {
   private static final Set<String> FILE_FIELDS = Set.of("groups");
   private static final Set<String> GROUP_FIELDS =
       Set.of("name", "interval", "query_offset", "limit", "labels", "rules");
+
+  /** Mimir's earlier name for query_offset, and a choice of Thanos that has no meaning here. */
+  private static final Set<String> FOREIGN_GROUP_FIELDS =
+      Set.of("evaluation_delay", "partial_response_strategy");
+
   private static final Set<String> RULE_FIELDS =
       Set.of("record", "alert", "expr", "for", "keep_firing_for", "labels", "annotations");
 
@@ -291,7 +296,9 @@ public final class RuleReader {
   private Map<String, Node> fields(Node node, Set<String> known, String of) {
     Map<String, Node> fields = pairs(node, of);
     for (NodeTuple pair : merged(node)) {
-      if (pair.getKeyNode() instanceof ScalarNode key && !known.contains(key.getValue())) {
+      if (pair.getKeyNode() instanceof ScalarNode key
+          && !known.contains(key.getValue())
+          && !(known.equals(GROUP_FIELDS) && FOREIGN_GROUP_FIELDS.contains(key.getValue()))) {
         String meant = Spelling.closest(key.getValue(), known, SUGGESTED_DISTANCE_MAX);
         fault(
             key,
@@ -399,7 +406,8 @@ public final class RuleReader {
       fault(node, "a group with a name", "none");
     }
     long intervalMs = duration(fields.get("interval"), 0);
-    long queryOffsetMs = duration(fields.get("query_offset"), -1);
+    long queryOffsetMs =
+        duration(fields.get("query_offset"), duration(fields.get("evaluation_delay"), -1));
     int limit = limit(fields.get("limit"));
     SortedMap<String, String> labels = labels(fields.get("labels"), "labels", false);
     List<Node> nodes = list(fields.get("rules"), "rules");

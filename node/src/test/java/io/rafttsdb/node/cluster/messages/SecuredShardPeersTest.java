@@ -5,6 +5,7 @@ import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
+import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,7 +18,7 @@ final class SecuredShardPeersTest extends ShardPeersTest {
 
   @BeforeAll
   static void makeCertificate(@TempDir Path files) throws Exception {
-    node = new NodeSecurity(TestAuthority.in(files).certify("node"), System::nanoTime);
+    node = new NodeSecurity(TestAuthority.in(files).certify("node"), List::of);
   }
 
   @Override

@@ -16,6 +16,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Test;
@@ -46,7 +47,7 @@ final class AlertmanagerClientTest {
     AtomicReference<String> shown = new AtomicReference<>();
     HttpsServer server =
         HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    NodeSecurity ofServer = new NodeSecurity(authority.certify("am"), System::nanoTime);
+    NodeSecurity ofServer = new NodeSecurity(authority.certify("am"), List::of);
     server.setHttpsConfigurator(new HttpsConfigurator(ofServer.ofClient()));
     server.createContext(
         "/",

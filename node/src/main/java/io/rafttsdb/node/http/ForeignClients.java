@@ -1,0 +1,58 @@
+package io.rafttsdb.node.http;
+
+import io.netty.handler.codec.http.HttpRequest;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What clients send that were set up for Mimir or for an OpenTelemetry Collector. Thread-safe. */
+final class ForeignClients {
+  private static final Logger log = LoggerFactory.getLogger(ForeignClients.class);
+
+  /** Mimir serves the Prometheus API under this prefix. */
+  private static final String PREFIX = "/prometheus";
+
+  private static final String OTLP = "/api/v1/otlp/v1/metrics";
+  private static final Map<String, String> OWN_PATHS =
+      Map.of("/api/v1/push", "/api/v1/write", "/otlp/v1/metrics", OTLP, "/v1/metrics", OTLP);
+
+  private final LogGate tenants = new LogGate(Duration.ofHours(1));
+  private final LogGate grpc = new LogGate(Duration.ofHours(1));
+
+  /** Gives a request the path that its route has here. */
+  static void translate(HttpRequest head) {
+    var _ = head.setUri(withoutPrefix(head.uri()));
+    String path = Connection.path(head);
+    String own = OWN_PATHS.get(path);
+    if (own != null) {
+      var _ = head.setUri(own + head.uri().substring(path.length()));
+    }
+  }
+
+  private static String withoutPrefix(String uri) {
+    if (!uri.startsWith(PREFIX)) {
+      return uri;
+    }
+    String rest = uri.substring(PREFIX.length());
+    if (rest.isEmpty() || rest.startsWith("?")) {
+      return "/" + rest;
+    }
+    return rest.startsWith("/") ? rest : uri;
+  }
+
+  /** Logs what would otherwise fail in silence. */
+  void warn(HttpRequest head, Supplier<String> address) {
+    if (head.headers().contains("X-Scope-OrgID") && tenants.pass()) {
+      log.warn(
+          "{} sends the header X-Scope-OrgID, which is ignored: all tenants share series and rules. To keep them apart, give each a user with a label (docs/security.md)",
+          address.get());
+    }
+    if (head.method().name().equals("PRI") && grpc.pass()) {
+      log.warn(
+          "{} speaks HTTP/2, probably OTLP over gRPC, which is not supported: use the exporter otlphttp",
+          address.get());
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.rafttsdb.node.security;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The security files that a node has loaded, as its status shows them.
+ *
+ * @param users with {@code authorities}, a checksum that order and comments do not change
+ * @param expiresMs the first end among the node's certificate, its chain and its CA
+ * @param isReloading whether a file has changed, and has not been tried yet
+ * @param problems why changed files are not in force
+ */
+public record SecurityReport(
+    String users,
+    String authorities,
+    long expiresMs,
+    @JsonProperty("reloading") boolean isReloading,
+    List<String> problems,
+    List<Rotation> rotations) {
+
+  /**
+   * {@code oldUsedAgoMs} is null if this node has not seen the old secret since the rotation or the
+   * node began.
+   */
+  public record Rotation(String user, long oldRequests, @Nullable Long oldUsedAgoMs) {}
+
+  /** 48 bits, which a metric holds exactly. */
+  static String checksum(Stream<String> entries) {
+    return User.hash(entries.sorted().distinct().collect(Collectors.joining("\n")))
+        .substring(0, 12);
+  }
+}
