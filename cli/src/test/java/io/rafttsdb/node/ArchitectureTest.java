@@ -144,7 +144,7 @@ final class ArchitectureTest {
           layer("cli.format", "node"),
           layer("cli.command", "cli.terminal"),
           layer("cli.demo", "cli.command"),
-          layer("cli.cluster", "cli.command"),
+          layer("cli.cluster", "cli.backup"),
           layer("cli.samples", "cli.command", "cli.format"),
           layer("cli.backup", "cli.command", "cli.format"),
           layer("cli.rules", "cli.backup"),

@@ -209,7 +209,10 @@ public final class Node implements AutoCloseable {
             table, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
     this.store = new ClusterStore(table, transport, new TransactionAppender(head));
     ShardLeaders leaders = new ShardLeaders(table, transport);
-    this.settings = new SettingsEndpoint(table, leaders, store, config.settings());
+    UlidSource names = new UlidSource(clock, random, clockGauge::isTrusted);
+    this.retention = new RetentionLoop(table, transport, names::trustedNowMs);
+    this.settings =
+        new SettingsEndpoint(table, leaders, store, config.settings(), retention::history);
     this.replicas = new HaEndpoint(table, activity, peers, settings, clock);
     this.locator = new ShardLocator(table, transport, config.queries().isRemoteShardsOnly());
     this.queries =
@@ -235,8 +238,7 @@ public final class Node implements AutoCloseable {
             (security == null ? "http://" : "https://") + config.self().http(),
             config.alertmanagers(),
             tracker);
-    UlidSource names = new UlidSource(clock, random, clockGauge::isTrusted);
-    this.retention = new RetentionLoop(table, transport, names::trustedNowMs);
+
     this.shardJobs = new ShardJobs(table, transport, monitor::answering);
     Backups localBackups =
         new Backups(directory.path(), table, shardJobs, peers, disk, clock, shares.background());
@@ -455,7 +457,7 @@ public final class Node implements AutoCloseable {
     queries.register(router);
     shardReads.register(router);
     new ServerStatusEndpoints(config, table::settings, this::damagedBlocks, clock).register(router);
-    new AdminEndpoints(table, queries, transport, config.adminApi()).register(router);
+    new AdminEndpoints(table, queries, transport, clock, config.adminApi()).register(router);
     backups.register(router);
     shardJobs.endpoint().register(router);
 

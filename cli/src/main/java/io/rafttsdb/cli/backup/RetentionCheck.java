@@ -28,20 +28,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Predicts what a cluster's retention would drop if some blocks were added to it.
+ * Predicts what a cluster's retention would drop if some blocks were added to it, or its limits
+ * lowered.
  *
  * <p>Age is measured from the clock. The cluster measures it from its newest block, but that is
  * only a delay: the first block of new samples brings it up to date.
  *
  * @param stored the blocks that the cluster has in all shards
  */
-record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant now) {
+public record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant now) {
 
   private static final String BLOCKS = "/api/v1/cluster/blocks";
   private static final long MEBIBYTE = 1 << 20;
 
   /** A block with samples in [minMs, endMs), and the size of its index and chunks. */
-  record Span(long minMs, long endMs, long sizeBytes) {
+  public record Span(long minMs, long endMs, long sizeBytes) {
     Span withSize(long bytes) {
       return new Span(minMs, endMs, bytes);
     }
@@ -53,7 +54,11 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
    * @param limit the setting as {@code NAME=VALUE}
    * @param sufficient a value of the same setting that would keep them, as {@code NAME=VALUE}
    */
-  record Loss(String limit, List<Span> blocks, Instant from, Instant to, String sufficient) {
+  public record Loss(String limit, List<Span> blocks, Instant from, Instant to, String sufficient) {
+    public long sizeBytes() {
+      return blocks.stream().mapToLong(Span::sizeBytes).sum();
+    }
+
     @Override
     public String toString() {
       return limit
@@ -67,7 +72,7 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
   }
 
   /** Reads the settings and the blocks of a cluster. */
-  static RetentionCheck of(ClusterOptions cluster, Instant now)
+  public static RetentionCheck of(ClusterOptions cluster, Instant now)
       throws IOException, InterruptedException {
     Map<ClusterShard, List<Span>> byShard = blocksByShard(cluster);
     int shards = byShard.keySet().stream().mapToInt(ClusterShard::pieces).max().orElseThrow();
@@ -116,6 +121,18 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
   /** At most one loss by time and one by size; empty if everything would be kept. */
   List<Loss> losses(List<Span> added) {
     return Stream.concat(byTime(added).stream(), bySize(added).stream()).toList();
+  }
+
+  /** What the cluster would lose of its own blocks, by each limit that is lower than now. */
+  public List<Loss> lossesUnder(Settings lower) {
+    RetentionCheck after = new RetentionCheck(lower, shards, stored, now);
+    return Stream.concat(
+            after.byTime(stored).filter(_ -> lower.retentionMs() < settings.retentionMs()).stream(),
+            after
+                .bySize(List.of())
+                .filter(_ -> lower.retentionBytes() < settings.retentionBytes())
+                .stream())
+        .toList();
   }
 
   Optional<Loss> byTime(List<Span> added) {

@@ -3,6 +3,8 @@ package io.rafttsdb.cli.cluster;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Terminal;
+import io.rafttsdb.node.config.BareMinutes;
 import io.rafttsdb.node.settings.Setting;
 import io.rafttsdb.node.settings.SettingsReport;
 import io.rafttsdb.node.settings.SettingsTable;
@@ -30,6 +32,7 @@ import picocli.CommandLine.Parameters;
     name = "settings",
     description = {
       "Shows the cluster-wide settings, or changes some of them on all nodes. See docs/settings.md.",
+      "A lower retention_time or retention_size deletes samples within seconds. 6m is six minutes, not months.",
       "Give retention_filter once for each filter. A call replaces the whole list, and an empty value clears it."
     },
     modelTransformer = SettingsCommand.ListedNames.class,
@@ -48,7 +51,7 @@ public final class SettingsCommand implements Callable<Integer> {
   @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Settings to change.")
   private List<String> assignments = new ArrayList<>();
 
-  @Option(names = "--yes", description = "Change retention_filter without asking.")
+  @Option(names = "--yes", description = "Do not ask before a change that deletes samples.")
   private boolean isConfirmed;
 
   /** Adds the names to the help only when it is shown, so that other commands start no slower. */
@@ -102,6 +105,13 @@ public final class SettingsCommand implements Callable<Integer> {
         && !new FilterConfirmation(cluster, InstantSource.system().instant()).confirms(filters)) {
       return ExitCode.NOT_DONE;
     }
+    if (!isConfirmed
+        && !new RetentionConfirmation(cluster, InstantSource.system().instant())
+            .confirms(changes, Terminal.isInteractive())) {
+      return ExitCode.NOT_DONE;
+    }
+    BareMinutes.of(changes.get(SettingsTable.RETENTION_TIME))
+        .ifPresent(minutes -> changes.put(SettingsTable.RETENTION_TIME, minutes.inSeconds()));
     Request request = cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
     changes.forEach(request::with);
     Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.settings();

@@ -89,6 +89,8 @@ public final class ConfigReader {
     refuseTypographicQuotes(said);
     NumericNames numeric = new NumericNames(Path.of(""), warnings);
     Config all = numeric.withPaths(said.withFallback(reference).getConfig(ROOT));
+    BareMinutes.of(new ConfigReader(all).optional("storage.retention-time", text -> text))
+        .ifPresent(minutes -> warnings.accept("the retention time " + minutes.advice()));
     Path dataDirectory = new ConfigReader(all).value("storage.path", ConfigReader::path);
     return new ConfigReader(numeric.withNames(all, dataDirectory)).node();
   }

@@ -26,10 +26,25 @@ public final class PrometheusDuration {
 
   private static final String[] UNITS = {"y", "w", "d", "h", "m", "s", "ms"};
 
+  private static final Pattern MONTHS = Pattern.compile("(\\d{1,4})\\s*(M|(?i:mo|mon|months?))");
+
   private PrometheusDuration() {}
+
+  /** Enough days for any so many months. */
+  static String ofMonths(int months) {
+    return (months / 12 * 366 + months % 12 * 31) + "d";
+  }
 
   /** Units must be in descending order, each at most once. */
   public static Duration parse(String text) {
+    Matcher months = MONTHS.matcher(text.strip());
+    if (months.matches()) {
+      throw new IllegalArgumentException(
+          "\""
+              + text
+              + "\" is not a duration, since months differ in length: write "
+              + ofMonths(Integer.parseInt(months.group(1))));
+    }
     Matcher part = PART.matcher(text);
     BigDecimal ms = BigDecimal.ZERO;
     int previous = -1;

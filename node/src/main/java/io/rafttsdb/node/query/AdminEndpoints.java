@@ -26,6 +26,7 @@ import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.regex.LiteralRegex;
 import io.rafttsdb.storage.regex.RegexLimits;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,9 +50,15 @@ public final class AdminEndpoints {
   private final Reads reads;
   private final PromQl parser = new PromQl(QueryLimits.DEFAULT);
   private final ShardLeaders leaders;
+  private final InstantSource clock;
 
   public AdminEndpoints(
-      ShardTable table, ReadEndpoints queries, PeerTransport client, boolean isEnabled) {
+      ShardTable table,
+      ReadEndpoints queries,
+      PeerTransport client,
+      InstantSource clock,
+      boolean isEnabled) {
+    this.clock = clock;
     this.reads = queries.reads();
     this.admin = new AdminApi(table, isEnabled);
     this.leaders = new ShardLeaders(table, client);
@@ -68,6 +75,11 @@ public final class AdminEndpoints {
 
   private HttpReply deleteSeries(HttpRequest sent) throws ApiError, InterruptedException {
     admin.requireEnabled();
+    DeleteMistakes.refuse(sent, clock.instant());
+    if (DeleteMistakes.isDryRun(sent)) {
+      // Never passed on: a leader of release 0.2.0 would ignore the parameter, and delete.
+      return new LookupEndpoints(parser, reads).series(sent);
+    }
     return reads.withBudget(budget -> deleteSeries(sent, budget));
   }
 

@@ -58,7 +58,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     List<T> in(Read read, List<Selection> selections) throws ApiError, InterruptedException;
   }
 
-  private HttpReply series(HttpRequest request) throws ApiError, InterruptedException {
+  HttpReply series(HttpRequest request) throws ApiError, InterruptedException {
     if (request.parameterValues("match[]").isEmpty()) {
       throw ApiError.badData("no match[] parameter provided");
     }

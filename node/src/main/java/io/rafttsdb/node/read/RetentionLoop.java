@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -109,16 +110,26 @@ public final class RetentionLoop implements AutoCloseable {
    * thread.
    */
   public OptionalLong freeBytes() throws InterruptedException {
-    ShardMap map = locator.table.current();
     Settings settings = locator.table.settings();
+    return settings == null
+        ? OptionalLong.empty()
+        : history()
+            .map(all ->
+                new ClusterRetention(all, settings.blockRangeMs(), OptionalLong.empty())
+                    .freeBytes(all.size()))
+            .orElse(OptionalLong.empty());
+  }
+
+  /** Of all shards; empty unless each of them answers. Any thread. */
+  public Optional<List<ShardHistory>> history() throws InterruptedException {
+    ShardMap map = locator.table.current();
     try {
-      List<ShardHistory> shards = survey(map, Consistency.LINEARIZABLE);
-      return settings == null
-          ? OptionalLong.empty()
-          : new ClusterRetention(shards, settings.blockRangeMs(), OptionalLong.empty())
-              .freeBytes(map.routes().shards().size());
+      return map.isEmpty()
+          ? Optional.empty()
+          : Optional.of(survey(map, Consistency.LINEARIZABLE))
+              .filter(all -> all.size() == map.routes().shards().size());
     } catch (ApiError e) {
-      return OptionalLong.empty();
+      return Optional.empty();
     }
   }
 

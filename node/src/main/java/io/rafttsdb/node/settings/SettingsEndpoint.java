@@ -1,6 +1,7 @@
 package io.rafttsdb.node.settings;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.config.BareMinutes;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
@@ -21,17 +22,21 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.manifest.ShardHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +48,11 @@ import org.slf4j.LoggerFactory;
  * @param configured the settings that this node's file and flags name
  */
 public record SettingsEndpoint(
-    ShardTable table, ShardLeaders leaders, ClusterStore store, SettingsChange configured) {
+    ShardTable table,
+    ShardLeaders leaders,
+    ClusterStore store,
+    SettingsChange configured,
+    History history) {
 
   private static final Logger log = LoggerFactory.getLogger(SettingsEndpoint.class);
 
@@ -60,6 +69,14 @@ public record SettingsEndpoint(
 
   /** Each step of a move changes the table too, and may come first. */
   private static final int PLACEMENT_TRIES_MAX = 10;
+
+  private static final String CONFIRM = "confirm";
+
+  @FunctionalInterface
+  public interface History {
+    /** Of all shards; empty unless each of them answers. */
+    Optional<List<ShardHistory>> read() throws InterruptedException;
+  }
 
   public void register(Router.Builder router) {
     router
@@ -114,12 +131,14 @@ public record SettingsEndpoint(
             .filter(name -> store.applied(EXPLICIT + name).isEmpty())
             .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
             .toList();
-    if (store.clusterVersion() < ClusterVersions.RECOVERY || marks.isEmpty()) {
+    if (store.clusterVersion() < ClusterVersions.RECOVERY) {
       return;
     }
     try {
-      var _ = store.commit(new Transaction(List.of(), marks, null));
-      var _ = store.read(EXPLICIT); // waits until this node has applied them
+      if (!marks.isEmpty()) {
+        var _ = store.commit(new Transaction(List.of(), marks, null));
+      }
+      var _ = store.read(EXPLICIT); // waits until this node has applied them, and the change
     } catch (StoreUnavailable | IllegalArgumentException e) {
       log.warn(
           "failed to record that {} were set explicitly, so a restore may replace those that have"
@@ -129,8 +148,46 @@ public record SettingsEndpoint(
     }
   }
 
-  private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
+  /** The request as the leader gets it, whose release may not know {@link #CONFIRM}. */
+  private HttpRequest unambiguous(HttpRequest request)
+      throws StoreUnavailable, InterruptedException {
+    Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
+    boolean isConfirmed = List.of("true").equals(parameters.remove(CONFIRM));
+    List<String> times = request.parameterValues(SettingsTable.RETENTION_TIME);
+    BareMinutes minutes = times.size() == 1 ? BareMinutes.of(times.getFirst()).orElse(null) : null;
+    if (minutes != null) {
+      if (!isConfirmed && deletesMoreThanADay(minutes)) {
+        throw new IllegalArgumentException(
+            "retention_time would delete more than a day of history, since "
+                + minutes.advice()
+                + ", or add confirm=true");
+      }
+      parameters.put(SettingsTable.RETENTION_TIME, List.of(minutes.inSeconds()));
+    }
+    return request.withParameters(parameters);
+  }
+
+  private boolean deletesMoreThanADay(BareMinutes minutes)
+      throws StoreUnavailable, InterruptedException {
+    List<ShardHistory> shards =
+        history
+            .read()
+            .orElseThrow(() ->
+                new StoreUnavailable(
+                    "not all shards can tell what retention_time would delete, and "
+                        + minutes.advice()));
+    LongSummaryStatistics times = new LongSummaryStatistics();
+    for (ShardHistory shard : shards) {
+      if (minutes.toMillis() < shard.retentionMs()) {
+        shard.blocks().forEach(block -> LongStream.of(block.minMs(), block.endMs()).forEach(times));
+      }
+    }
+    return minutes.deletesMoreThanADay(times.getMin(), times.getMax());
+  }
+
+  private HttpReply change(HttpRequest sent) throws IOException, InterruptedException {
     try {
+      HttpRequest request = unambiguous(sent);
       SettingsRequest wanted = SettingsRequest.parse(request.parameters());
       Settings settings = table.settings();
       if (settings == null) {

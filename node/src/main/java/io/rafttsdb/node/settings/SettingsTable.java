@@ -42,8 +42,8 @@ public final class SettingsTable {
 
   static final String BLOCK_RANGE = "block_range";
   private static final String OUT_OF_ORDER_WINDOW = "out_of_order_window";
-  private static final String RETENTION_TIME = "retention_time";
-  private static final String RETENTION_SIZE = "retention_size";
+  public static final String RETENTION_TIME = "retention_time";
+  public static final String RETENTION_SIZE = "retention_size";
   private static final String BLOCK_RANGE_FACTOR = "block_range_factor";
 
   /** For a value that its store checks. */
