@@ -35,7 +35,13 @@ final class ReleasedExchangesTest {
 
   /** Routes below /api/v1/cluster that no node asks another. */
   private static final Set<String> OF_CLIENTS =
-      Set.of("scrub", "placement", "scale-out", "recover-shard", "members/{name}/status");
+      Set.of(
+          "scrub",
+          "placement",
+          "scale-out",
+          "recover-shard",
+          "members/{name}/status",
+          "members/{name}/verify/{step}");
 
   private final Map<String, String> variables = new HashMap<>();
 

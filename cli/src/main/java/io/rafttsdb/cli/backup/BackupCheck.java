@@ -126,7 +126,7 @@ final class BackupCheck {
     return isHere ? block.damageIn(directory) : Optional.empty();
   }
 
-  private Request request() {
-    return cluster.request("GET", RestoreCommand.RESTORE).with("dir", directory);
+  private Request request() throws IOException, InterruptedException {
+    return cluster.transfer("GET", RestoreCommand.RESTORE).with("dir", directory);
   }
 }

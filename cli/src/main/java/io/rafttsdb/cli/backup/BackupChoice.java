@@ -44,7 +44,7 @@ public record BackupChoice(ClusterOptions cluster, boolean takesLatest) {
     }
     try {
       return cluster
-          .request("GET", RestoreCommand.RESTORE)
+          .transfer("GET", RestoreCommand.RESTORE)
           .with("dir", directory)
           .data(BackupCatalog.class);
     } catch (IOException e) {

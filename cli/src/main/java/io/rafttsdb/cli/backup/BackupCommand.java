@@ -7,15 +7,15 @@ import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.ShutdownHook;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
-import io.rafttsdb.client.NodeStatus;
-import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupCopies;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
 import io.rafttsdb.node.backup.PiecewiseStream;
 import io.rafttsdb.node.cluster.messages.MembersReport;
+import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
@@ -101,11 +101,22 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
+  /** The node that has a backup, reached at its own address or else through {@code --url}. */
+  record Source(ClusterOptions cluster, String name, @Nullable URI address) {
+    Request request(String method, String path) {
+      return cluster.request(method, path).to(address).with("node", name);
+    }
+
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
+
   /** Has a node make a backup on its own disk, and returns its answer. */
-  static AdminAnswer.Named snapshot(
-      ClusterOptions cluster, URI node, boolean skipHead, boolean isTemporary)
+  static AdminAnswer.Named snapshot(Source node, boolean skipHead, boolean isTemporary)
       throws IOException, InterruptedException {
-    Request request = cluster.request("POST", SNAPSHOT).to(node).with("skip_head", skipHead);
+    Request request = node.request("POST", SNAPSHOT).with("skip_head", skipHead);
     return request
         .with("temporary", isTemporary)
         .within(SNAPSHOT_LIMIT)
@@ -124,7 +135,7 @@ public final class BackupCommand implements Callable<Integer> {
     private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
-    private static final int TRIES = 4;
+
     private static final Duration KEEP_ALIVE_PERIOD = Duration.ofMinutes(10);
 
     private final Progress progress;
@@ -140,10 +151,10 @@ public final class BackupCommand implements Callable<Integer> {
     /** Copies one backup, then prunes old ones. */
     void run() throws IOException, InterruptedException {
       MembersReport members = cluster.members();
-      URI node = choose(members);
+      Source node = choose(members);
       try (Turn turn = claim(members.clusterId())) {
         progress.step("creating the backup on a node");
-        String name = snapshot(cluster, node, false, true).name();
+        String name = snapshot(node, false, true).name();
         // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
             HttpClient client = cluster.client()) {
@@ -179,31 +190,41 @@ public final class BackupCommand implements Callable<Integer> {
       }
     }
 
-    /**
-     * Prefers a ready node with free disk that leads no shard, then one that leads, then the node
-     * of {@code --url}.
-     */
-    private URI choose(MembersReport members) throws IOException, InterruptedException {
-      URI found = cluster.url();
-      try (RaftTsdbClient client = cluster.connect()) {
-        for (MembersReport.Line line : members.members()) {
-          URI node = cluster.member(line.member().httpAddress());
-          try {
-            NodeStatus status = client.admin().status(node, STATUS_LIMIT);
-            boolean leads =
-                status.shards().stream().anyMatch(shard -> shard.role().equals("leader"));
-            if (status.ready() && status.disk().equals("room")) {
-              found = node;
-              if (!leads) {
-                break;
-              }
+    /** Prefers a ready node with free disk that leads no shard, then one that leads. */
+    private Source choose(MembersReport members) throws IOException, InterruptedException {
+      Member found = null;
+      for (MembersReport.Line line : members.members()) {
+        try {
+          StatusReport status = cluster.status(line.member());
+          if (status.ready() && status.machine().disk().equals("room")) {
+            found = line.member();
+            if (status.shards().stream().noneMatch(shard -> shard.raft().role().equals("leader"))) {
+              break;
             }
-          } catch (IOException e) {
-            progress.note(line.member().name() + " is skipped: " + CommandErrors.text(e));
           }
+        } catch (IOException e) {
+          progress.note(line.name() + " is skipped: " + CommandErrors.text(e));
         }
       }
-      return found;
+      return found == null
+          ? new Source(cluster, cluster.transferNode().node(), null)
+          : new Source(cluster, found.name(), ownAddress(found));
+    }
+
+    /** Null unless the member answers there, which spares another node the relaying. */
+    private @Nullable URI ownAddress(Member member) throws InterruptedException {
+      URI address = cluster.member(member.httpAddress());
+      try {
+        StatusReport status =
+            cluster
+                .request("GET", ClusterOptions.STATUS)
+                .to(address)
+                .within(STATUS_LIMIT)
+                .read(StatusReport.class);
+        return member.incarnation().equals(status.incarnation()) ? address : null;
+      } catch (IOException e) {
+        return null;
+      }
     }
 
     /** Waits until another writer to the directory has finished or its claim has expired. */
@@ -227,7 +248,7 @@ public final class BackupCommand implements Callable<Integer> {
       }
     }
 
-    private void giveUp(Turn turn, URI node, String name) {
+    private void giveUp(Turn turn, Source node, String name) {
       try {
         turn.close();
       } catch (IOException e) {
@@ -241,14 +262,9 @@ public final class BackupCommand implements Callable<Integer> {
       }
     }
 
-    private void delete(URI node, String name) throws InterruptedException {
+    private void delete(Source node, String name) throws InterruptedException {
       try {
-        var _ =
-            cluster
-                .request("DELETE", SNAPSHOT)
-                .to(node)
-                .with("name", name)
-                .data(AdminAnswer.Named.class);
+        var _ = node.request("DELETE", SNAPSHOT).with("name", name).data(AdminAnswer.Named.class);
       } catch (IOException e) {
         progress.note(
             "failed to delete the temporary backup "
@@ -263,18 +279,16 @@ public final class BackupCommand implements Callable<Integer> {
     private final class Remote implements BackupSource {
 
       private final HttpClient client;
-      private final URI node;
+      private final Source node;
       private final String name;
       private final Map<String, Long> sizes = new TreeMap<>();
 
-      Remote(HttpClient client, URI node, String name) throws IOException, InterruptedException {
+      Remote(HttpClient client, Source node, String name) throws IOException, InterruptedException {
         this.client = client;
         this.node = node;
         this.name = name;
         sizes.putAll(
-            cluster
-                .request("GET", SNAPSHOT)
-                .to(node)
+            node.request("GET", SNAPSHOT)
                 .with("name", name)
                 .data(AdminAnswer.FileSizes.class)
                 .files());
@@ -314,20 +328,9 @@ public final class BackupCommand implements Callable<Integer> {
       }
 
       private byte[] piece(String file, long offset) throws IOException, InterruptedException {
-        Request request = cluster.request("GET", FILE).to(node).with("name", name);
+        Request request = node.request("GET", FILE).with("name", name);
         request.with("file", file).with("offset", offset);
-        for (int tries = 1; ; tries++) {
-          try {
-            return request.bytes(client);
-          } catch (ClusterOptions.Refused e) {
-            throw e;
-          } catch (IOException e) {
-            if (tries == TRIES) {
-              throw e;
-            }
-            Pause.of(PAUSE);
-          }
-        }
+        return request.piece(client);
       }
     }
   }

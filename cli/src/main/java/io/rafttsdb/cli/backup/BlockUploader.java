@@ -13,6 +13,7 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -37,7 +38,10 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
   /** Replicating a large block to a majority can take hours. */
   static final Duration IMPORT_LIMIT = Duration.ofDays(1);
 
-  private static final int PIECE_BYTES = 8 << 20;
+  /** nginx's default limit. Pieces shrink for a proxy that takes less. */
+  private static final int PIECE_BYTES = 1 << 20;
+
+  private static final int PIECE_BYTES_MIN = 16 << 10;
 
   /** The files of a block; other programs put their own files in the same directory. */
   private static final Pattern FILE =
@@ -50,7 +54,7 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
   boolean isKnown(Path block, BlockLabels labels) throws IOException, InterruptedException {
     Ulid id = ShardFiles.importId(block, labels);
     return cluster
-        .request("GET", UPLOAD)
+        .transfer("GET", UPLOAD)
         .with("block", id)
         .data(AdminAnswer.Uploaded.class)
         .known();
@@ -95,11 +99,11 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
 
   /** Uploads and imports a block, unless it would exceed the retention by size. */
   Outcome sendIfItFits(Path block, BlockLabels labels) throws IOException, InterruptedException {
-    return send(block, labels, cluster.request("POST", IMPORT).with("check_size", true));
+    return send(block, labels, cluster.transfer("POST", IMPORT).with("check_size", true));
   }
 
   Outcome sendAnyway(Path block, BlockLabels labels) throws IOException, InterruptedException {
-    return send(block, labels, cluster.request("POST", IMPORT));
+    return send(block, labels, cluster.transfer("POST", IMPORT));
   }
 
   private Outcome send(Path block, BlockLabels labels, Request request)
@@ -112,7 +116,7 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
     progress.step("reading " + name);
     Upload upload = Upload.of(name, block);
     AdminAnswer.Uploaded there =
-        upload.addTo(cluster.request("GET", UPLOAD)).data(AdminAnswer.Uploaded.class);
+        upload.addTo(cluster.transfer("GET", UPLOAD)).data(AdminAnswer.Uploaded.class);
     if (!labels.isEmpty() && !there.takesLabels()) {
       throw new IOException(
           "runs an older release, which would drop the labels "
@@ -164,21 +168,23 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
   private void send(Upload upload, String path, Path file, long from)
       throws IOException, InterruptedException {
     try (FileChannel channel = FileChannel.open(file);
-        InputStream in = Channels.newInputStream(channel.position(from))) {
+        HttpClient client = cluster.client()) {
       long offset = from;
-      byte[] piece;
+      int pieceBytes = PIECE_BYTES;
       do {
-        piece = in.readNBytes(PIECE_BYTES);
-        Request request = cluster.request("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
-        var _ =
-            upload
-                .addTo(request)
-                .with("file", path)
-                .with("offset", offset)
-                .data(AdminAnswer.Received.class);
-        offset += piece.length;
-        progress.add(piece.length);
-      } while (piece.length == PIECE_BYTES);
+        byte[] piece = Channels.newInputStream(channel.position(offset)).readNBytes(pieceBytes);
+        Request request = cluster.transfer("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
+        try {
+          var _ = upload.addTo(request).with("file", path).with("offset", offset).piece(client);
+          offset += piece.length;
+          progress.add(piece.length);
+        } catch (ClusterOptions.TooLarge e) {
+          pieceBytes = piece.length / 2;
+          if (pieceBytes < PIECE_BYTES_MIN) {
+            throw e;
+          }
+        }
+      } while (offset < channel.size());
     }
   }
 

@@ -228,14 +228,28 @@ public final class RestoreCommand implements Callable<Integer> {
   /** Closes the time before the backup's end, and returns whether the node can read the backup. */
   private boolean prepare(Path directory, BackupDescription backup)
       throws IOException, InterruptedException {
-    AdminAnswer.Restoring answer =
+    try {
+      return prepare(directory, backup.withoutState().toBytes());
+    } catch (ClusterOptions.TooLarge e) {
+      // Only the times are needed if the blocks come from here. Otherwise the node reads its own
+      // description.
+      return prepare(
+          directory,
+          backup.isIn(directory)
+              ? backup.withoutState().withBlocks(List.of()).toBytes()
+              : new byte[0]);
+    }
+  }
+
+  private boolean prepare(Path directory, byte[] description)
+      throws IOException, InterruptedException {
+    Request request =
         cluster
-            .request("POST", RESTORE)
+            .transfer("POST", RESTORE)
             .with("dir", directory)
-            .body(BodyPublishers.ofByteArray(backup.withoutState().toBytes()))
-            .within(BlockUploader.IMPORT_LIMIT)
-            .data(AdminAnswer.Restoring.class);
-    return requireNonNullElse(answer.here(), true);
+            .body(BodyPublishers.ofByteArray(description));
+    return requireNonNullElse(
+        request.within(BlockUploader.IMPORT_LIMIT).data(AdminAnswer.Restoring.class).here(), true);
   }
 
   private BlockUploader.Totals importBlocks(
@@ -289,7 +303,7 @@ public final class RestoreCommand implements Callable<Integer> {
       return chosen.backup().description().outrankedSamples(block, chosen.directory());
     }
     return cluster
-        .request("GET", RESTORE)
+        .transfer("GET", RESTORE)
         .with("dir", chosen.directory())
         .with("block", block.ulid())
         .with("outranked", true)
@@ -318,7 +332,7 @@ public final class RestoreCommand implements Callable<Integer> {
   /** Has the node import a block from its own disk. */
   private Outcome take(Path block, Progress progress) throws IOException, InterruptedException {
     progress.step(String.valueOf(block.getFileName()));
-    Request request = cluster.request("POST", BlockUploader.IMPORT);
+    Request request = cluster.transfer("POST", BlockUploader.IMPORT);
     Outcome outcome =
         BlockUploader.outcome(request.with("dir", block).with("check_size", !acceptsLoss));
     progress.add(1);

@@ -4,6 +4,7 @@ import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.backup.AdminAnswer;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -34,8 +35,13 @@ public final class SnapshotCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-      AdminAnswer.Named made = BackupCommand.snapshot(cluster, cluster.url(), skipHead, false);
+      String node = cluster.transferNode().node();
+      AdminAnswer.Named made =
+          BackupCommand.snapshot(new BackupCommand.Source(cluster, node, null), skipHead, false);
       progress.say(made.name());
+      if (Terminal.isInteractive()) {
+        progress.note("It is in the data directory of " + node + ".");
+      }
       if (made.dense() != null) {
         progress.note(
             "It has dense blocks. restore reads them, but Prometheus needs a converted copy:");

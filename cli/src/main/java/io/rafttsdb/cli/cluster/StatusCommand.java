@@ -15,7 +15,6 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.URI;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -176,7 +175,7 @@ public final class StatusCommand implements Callable<Integer> {
     String lag = MembersCommand.number(line.lag(), "");
     StatusReport status;
     try {
-      status = status(line.member(), own);
+      status = line.incarnation().equals(own.incarnation()) ? own : cluster.status(line.member());
     } catch (IOException e) {
       Map<String, String> known =
           Map.of(
@@ -201,27 +200,6 @@ public final class StatusCommand implements Callable<Integer> {
         Objects.toString(stored.bytesPerSample(), stored.warning() == null ? UNKNOWN : "-"),
         status.version(),
         health(status));
-  }
-
-  /**
-   * Goes through the node of {@code --url}: a member's address, such as a pod's, may be unreachable
-   * from here.
-   */
-  private StatusReport status(Member member, StatusReport own)
-      throws IOException, InterruptedException {
-    if (member.incarnation().equals(own.incarnation())) {
-      return own;
-    }
-    try {
-      String forwarded = ClusterOptions.memberPath(member.name()) + "/status";
-      return cluster
-          .request("GET", forwarded)
-          .with("incarnation", member.incarnation())
-          .read(StatusReport.class);
-    } catch (IOException e) { // the node is too old to forward, or can't reach the member
-      URI direct = cluster.member(member.httpAddress());
-      return cluster.request("GET", ClusterOptions.STATUS).to(direct).read(StatusReport.class);
-    }
   }
 
   private void noteScrub(Member node, StatusReport.Stored stored) {

@@ -1,7 +1,6 @@
 package io.rafttsdb.cli.cluster;
 
 import io.rafttsdb.cli.command.ClusterOptions;
-import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.command.ClusterShard;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Progress;
@@ -11,11 +10,11 @@ import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.cluster.replica.ScrubProgress;
 import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -173,12 +172,8 @@ public final class VerifyCommand implements Callable<Integer> {
 
     static final String SAME = "same";
 
-    private static final String FREEZE = "/api/v1/cluster/freeze";
-    private static final String CHECK = "/api/v1/cluster/check";
-    private static final String SCRUB = "/api/v1/cluster/scrub";
-
     private final String node;
-    private final URI url;
+    private final Member member;
     private final int shard;
     private final Ulid name;
     private final Pattern state;
@@ -195,30 +190,31 @@ public final class VerifyCommand implements Callable<Integer> {
     /** {@code name} identifies the log entry after which the states are compared. */
     ShardCheck(Member node, int shard, Ulid name) {
       this.node = node.name();
-      this.url = cluster.member(node.httpAddress());
+      this.member = node;
       this.shard = shard;
       this.state = Pattern.compile("state = ([0-9]+) " + name + " ([0-9a-f]+)");
       this.name = name;
     }
 
-    private Request request(String method, String path) {
-      return cluster.request(method, path).to(url).with("shard", shard);
+    private String ask(String method, String step) throws IOException, InterruptedException {
+      return cluster.askMember(
+          member, method, "/verify/" + step + "?shard=" + shard + "&name=" + name);
     }
 
     /** Starts the check. Returns true if the node leads the shard and so has appended the entry. */
     boolean begin() throws InterruptedException {
       try {
         if (!statesOnly) {
-          scrub = request("POST", SCRUB).read(ScrubProgress.class);
+          scrub = JsonRecords.read(ask("POST", "scrub"), ScrubProgress.class);
           scrubNumber = scrub.asked();
           damagedBefore = scrub.damaged();
           bytesBefore = scrub.readBytes();
         }
         if (!"leader"
-            .equals(request("GET", ClusterOptions.STATUS).read(StatusReport.class).raft().role())) {
+            .equals(JsonRecords.read(ask("GET", "status"), StatusReport.class).raft().role())) {
           return false;
         }
-        String _ = request("POST", FREEZE).with("name", name).text();
+        String _ = ask("POST", "freeze");
         return true;
       } catch (IOException e) {
         failure = "does not answer: " + e.getMessage();
@@ -233,14 +229,14 @@ public final class VerifyCommand implements Callable<Integer> {
       }
       try {
         if (hash.isEmpty()) {
-          Matcher found = state.matcher(request("GET", CHECK).text());
+          Matcher found = state.matcher(ask("GET", "check"));
           if (found.find()) {
             entry = found.group(1);
             hash = found.group(2);
           }
         }
         if (!isScrubbed()) {
-          ScrubProgress report = request("GET", SCRUB).read(ScrubProgress.class);
+          ScrubProgress report = JsonRecords.read(ask("GET", "scrub"), ScrubProgress.class);
           if (report.asked() < scrubNumber) {
             failure = "restarted meanwhile; run the command again";
             return true;

@@ -1,5 +1,8 @@
 package io.rafttsdb.cli.command;
 
+import static java.util.Objects.requireNonNullElse;
+
+import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -13,9 +16,11 @@ import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
@@ -140,7 +145,10 @@ public final class ArgumentTypes {
     return wrong;
   }
 
-  /** {@code http://HOST:PORT}, {@code HOST:PORT} or {@code HOST}; a path after it is ignored. */
+  /**
+   * {@code http://HOST:PORT}, {@code HOST:PORT} or {@code HOST}; the path of a proxy's prefix is
+   * kept.
+   */
   public static final class UrlConverter implements ITypeConverter<URI> {
 
     private static final String EXPECTED = "a node address such as http://HOST:PORT or HOST:PORT";
@@ -155,7 +163,7 @@ public final class ArgumentTypes {
     private static final Pattern FORM =
         Pattern.compile(
             "(?:(?<scheme>https?)://)?(?<host>\\[[0-9a-f:.]+]|[^\\s/:?#@\\[\\]]*)"
-                + "(?::(?<port>\\d{1,5}))?(?:[/?#].*)?",
+                + "(?::(?<port>\\d{1,5}))?(?<path>/[^?#]*)?(?:[?#].*)?",
             Pattern.CASE_INSENSITIVE);
 
     @Override
@@ -186,10 +194,32 @@ public final class ArgumentTypes {
         if (url.getHost() == null || number == 0 || number > PORT_MAX) {
           throw wrong(EXPECTED, written, null);
         }
-        return url;
+        String top =
+            ClientOptions.resolve(new URI(url + requireNonNullElse(parts.group("path"), "")), "/")
+                .toString();
+        return new URI(top.substring(0, top.length() - 1));
       } catch (URISyntaxException e) {
         throw wrong(EXPECTED, written, e);
       }
+    }
+  }
+
+  /** Addresses of one cluster. */
+  record Urls(List<URI> all) {}
+
+  /** Separated by commas. Those in the query of a pasted link separate nothing. */
+  static final class UrlsConverter implements ITypeConverter<Urls> {
+    @Override
+    public Urls convert(String written) {
+      List<URI> all =
+          Stream.of(written.replaceFirst("(?s)(?<=.)[?#].*", "").split(",", -1))
+              .map(new UrlConverter()::convert)
+              .toList();
+      if (all.stream().map(URI::getScheme).distinct().count() > 1) {
+        throw new TypeConversionException(
+            "expected https:// before all addresses or before none, got " + written);
+      }
+      return new Urls(all);
     }
   }
 }

@@ -9,17 +9,21 @@ import io.rafttsdb.client.Credentials;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.StatusReport;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.security.Authorities;
 import io.rafttsdb.node.security.Users;
 import io.rafttsdb.node.settings.SettingsReport;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.raft.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpResponse;
@@ -29,10 +33,13 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -54,20 +61,25 @@ public final class ClusterOptions {
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
   private static final Duration ANSWER_LIMIT = Duration.ofMinutes(2);
   private static final int ANSWER_BYTES_MAX = 64 << 20;
+  private static final int PIECE_TRIES = 4;
+  private static final Duration PIECE_PAUSE = Duration.ofSeconds(1);
   private static final int DONE = 200;
   private static final int UNDERWAY = 202; // in progress, or accepted
   private static final int REFUSED = 422;
+  private static final int TOO_LARGE = 413;
+  private static final Duration PROBE_LIMIT = Duration.ofSeconds(3);
 
   @Option(
       names = "--url",
       paramLabel = "URL",
+      converter = ArgumentTypes.UrlsConverter.class,
       description =
-          "Any node of the cluster (default: the environment variable "
+          "Any node or a load balancer, or several with commas between them (default: the environment variable "
               + URL
               + ", or "
               + URL_DEFAULT
               + ").")
-  private @Nullable URI url;
+  private ArgumentTypes.@Nullable Urls urls;
 
   @Option(
       names = "--secret-file",
@@ -91,11 +103,23 @@ public final class ClusterOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command;
 
+  private @Nullable URI chosen;
+  private @Nullable StatusReport transferNode;
+
   /** A permanent refusal: retrying does not help. */
   public static final class Refused extends IOException {
     private static final long serialVersionUID = 1;
 
     public Refused(String message) {
+      super(message);
+    }
+  }
+
+  /** A proxy or the node takes no request of this size. */
+  public static final class TooLarge extends IOException {
+    private static final long serialVersionUID = 1;
+
+    TooLarge(String message) {
       super(message);
     }
   }
@@ -109,13 +133,50 @@ public final class ClusterOptions {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  public URI url() {
-    if (url != null) {
-      return url;
+  /** Of several addresses, the first that is ready, or else the first that answers. */
+  public synchronized URI url() {
+    if (chosen == null) {
+      chosen = choose(urls());
+    }
+    return chosen;
+  }
+
+  private URI choose(List<URI> all) {
+    if (all.size() == 1) {
+      return all.getFirst();
+    }
+    List<URI> unready = new ArrayList<>();
+    List<URI> failing = new ArrayList<>();
+    for (URI each : all) {
+      try {
+        if (request("GET", "/-/ready").to(each).within(PROBE_LIMIT).send().statusCode() == DONE) {
+          return each;
+        }
+        unready.add(each);
+      } catch (IOException e) {
+        failing.add(
+            e instanceof SSLException ? 0 : failing.size(),
+            each); // a wrong CA says more than a node that is down
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return each;
+      }
+    }
+    return (unready.isEmpty() ? failing : unready).getFirst();
+  }
+
+  private synchronized boolean chooseOtherThan(URI unreachable) {
+    chosen = null;
+    return !url().equals(unreachable);
+  }
+
+  private List<URI> urls() {
+    if (urls != null) {
+      return urls.all();
     }
     String text = variable(URL).orElse(URL_DEFAULT);
     try {
-      return new ArgumentTypes.UrlConverter().convert(text);
+      return new ArgumentTypes.UrlsConverter().convert(text).all();
     } catch (IllegalArgumentException | TypeConversionException e) {
       throw new ParameterException(
           command.commandLine(), "the environment variable " + URL + ": " + e.getMessage(), e);
@@ -154,7 +215,7 @@ public final class ClusterOptions {
     var _ = request("GET", HEALTHY).send();
     ClientOptions options =
         new ClientOptions(
-                List.of(url()),
+                Stream.concat(Stream.of(url()), urls().stream()).distinct().toList(),
                 attemptTimeout,
                 ClientOptions.BACKOFF_MIN_DEFAULT,
                 ClientOptions.BACKOFF_MAX_DEFAULT)
@@ -163,7 +224,7 @@ public final class ClusterOptions {
   }
 
   public URI member(String httpAddress) {
-    return URI.create(url().getScheme() + "://" + httpAddress);
+    return URI.create(urls().getFirst().getScheme() + "://" + httpAddress);
   }
 
   public MembersReport members() throws IOException, InterruptedException {
@@ -202,6 +263,60 @@ public final class ClusterOptions {
 
   public Request request(String method, String path) {
     return new Request(method, path);
+  }
+
+  /**
+   * A request about an upload or a backup. All such go to one node, even through a load balancer.
+   */
+  public Request transfer(String method, String path) throws IOException, InterruptedException {
+    StatusReport node = transferNode();
+    return request(method, path)
+        .with("node", node.incarnation() == null ? null : node.node() + "-" + node.incarnation());
+  }
+
+  public StatusReport transferNode() throws IOException, InterruptedException {
+    if (transferNode == null) {
+      transferNode = status();
+    }
+    return transferNode;
+  }
+
+  /**
+   * Asks a member through the node of {@code --url}, since its own address, such as a pod's, may be
+   * unreachable from here.
+   *
+   * @param route below the member's path, with its query. Its last segment is the member's own
+   *     route
+   */
+  public String askMember(Member member, String method, String route)
+      throws IOException, InterruptedException {
+    try {
+      return request(method, memberPath(member.name()) + route)
+          .with("incarnation", member.incarnation())
+          .text();
+    } catch (IOException e) { // the node is too old to ask, or can't reach the member
+      return request(method, "/api/v1/cluster" + route.substring(route.lastIndexOf('/')))
+          .to(member(member.httpAddress()))
+          .text();
+    }
+  }
+
+  public StatusReport status(Member member) throws IOException, InterruptedException {
+    return JsonRecords.read(askMember(member, "GET", "/status"), StatusReport.class);
+  }
+
+  /** A proxy's page of HTML helps nobody on a terminal. */
+  private static String readable(int status, String body) {
+    if (!body.stripLeading().startsWith("<")) {
+      return body.strip();
+    }
+    return "a proxy or another web server answered "
+        + status
+        + switch (status) {
+          case TOO_LARGE -> ": raise its limit on the size of requests";
+          case 504 -> ": raise its timeouts (docs/load-balancers.md)";
+          default -> "";
+        };
   }
 
   public String failure(Exception e) {
@@ -243,7 +358,7 @@ public final class ClusterOptions {
 
   /** Empty means anonymous. A secret is never sent without TLS, which would disclose it. */
   private Optional<String> secret() throws IOException {
-    if (!"https".equals(url().getScheme())) {
+    if (!"https".equals(urls().getFirst().getScheme())) {
       return Optional.empty();
     }
     return secretFile == null
@@ -260,7 +375,7 @@ public final class ClusterOptions {
 
     private final String method;
     private String target;
-    private URI node = url();
+    private @Nullable URI node;
     private BodyPublisher body = noBody();
     private String contentType = "application/octet-stream";
     private Duration limit = ANSWER_LIMIT;
@@ -270,8 +385,8 @@ public final class ClusterOptions {
       this.target = path;
     }
 
-    /** Addresses another node than that of {@code --url}. */
-    public Request to(URI other) {
+    /** Addresses another node than that of {@code --url}, unless it is null. */
+    public Request to(@Nullable URI other) {
       node = other;
       return this;
     }
@@ -303,7 +418,8 @@ public final class ClusterOptions {
     public String text() throws IOException, InterruptedException {
       HttpResponse<String> answer = send();
       if (answer.statusCode() != DONE) {
-        throw new IOException(answer.statusCode() + ": " + answer.body().strip());
+        throw new IOException(
+            answer.statusCode() + ": " + readable(answer.statusCode(), answer.body()));
       }
       return answer.body();
     }
@@ -331,8 +447,23 @@ public final class ClusterOptions {
       }
     }
 
-    public byte[] bytes(HttpClient client) throws IOException, InterruptedException {
-      return expect(DONE, client);
+    /**
+     * For a piece of a file, which is safe to repeat: a balancer or a relaying node may restart
+     * meanwhile.
+     */
+    public byte[] piece(HttpClient client) throws IOException, InterruptedException {
+      for (int tries = 1; ; tries++) {
+        try {
+          return expect(DONE, client);
+        } catch (Refused | TooLarge e) {
+          throw e;
+        } catch (IOException e) {
+          if (tries == PIECE_TRIES) {
+            throw e;
+          }
+          Pause.of(PIECE_PAUSE);
+        }
+      }
     }
 
     private byte[] expect(int status, HttpClient client) throws IOException, InterruptedException {
@@ -340,13 +471,15 @@ public final class ClusterOptions {
       if (answer.statusCode() == status) {
         return answer.body();
       }
-      String problem = new String(answer.body(), UTF_8).strip();
+      String problem = readable(answer.statusCode(), new String(answer.body(), UTF_8));
       if (problem.startsWith("{")) {
         problem = JsonObject.parse(problem.getBytes(UTF_8)).texts().getOrDefault("error", problem);
       }
-      throw answer.statusCode() == REFUSED
-          ? new Refused("says: " + problem)
-          : new IOException("says: " + problem);
+      throw switch (answer.statusCode()) {
+        case REFUSED -> new Refused("says: " + problem);
+        case TOO_LARGE -> new TooLarge("says: " + problem);
+        default -> new IOException("says: " + problem);
+      };
     }
 
     /** Repeats a request for a change until it is over, with progress. Returns the exit code. */
@@ -355,7 +488,7 @@ public final class ClusterOptions {
       try (HttpClient client = client()) {
         while (true) {
           HttpResponse<String> answer = send(client, BodyHandlers.ofString(UTF_8));
-          String text = answer.body().strip();
+          String text = readable(answer.statusCode(), answer.body());
           if (answer.statusCode() != UNDERWAY) {
             say(answer.statusCode() == DONE ? text : "not done: " + text);
             secretHint(text).ifPresent(command.commandLine().getErr()::println);
@@ -378,8 +511,21 @@ public final class ClusterOptions {
 
     private <T> HttpResponse<T> send(HttpClient client, BodyHandler<T> handler)
         throws IOException, InterruptedException {
+      URI asked = node == null ? url() : node;
+      try {
+        return send(client, handler, asked);
+      } catch (ConnectException | HttpConnectTimeoutException e) {
+        if (node != null || !chooseOtherThan(asked)) {
+          throw e;
+        }
+        return send(client, handler, url()); // nothing has been sent yet
+      }
+    }
+
+    private <T> HttpResponse<T> send(HttpClient client, BodyHandler<T> handler, URI asked)
+        throws IOException, InterruptedException {
       HttpRequest.Builder request =
-          HttpRequest.newBuilder(ClientOptions.resolve(node, target))
+          HttpRequest.newBuilder(ClientOptions.resolve(asked, target))
               .timeout(limit)
               .method(method, body);
       authorization().ifPresent(value -> request.header("Authorization", value));

@@ -9,6 +9,7 @@ import io.rafttsdb.cli.command.ShutdownHook;
 import io.rafttsdb.cli.samples.BenchLoad.BenchSeries;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.client.ClientOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -162,7 +163,7 @@ public final class BenchCommand implements Callable<Integer> {
       for (int at = start; at < end; at += batch) {
         batches.add(new BenchSeries(at, Math.min(end, at + batch)));
       }
-      URI target = cluster.url().resolve(writePath);
+      URI target = ClientOptions.resolve(cluster.url(), writePath);
       works.add(() -> write(writes, target, batches));
     }
     for (int i = 0; i < readers; i++) {
@@ -209,7 +210,9 @@ public final class BenchCommand implements Callable<Integer> {
               + now
               + "&step="
               + STEP_S;
-      load.send(HttpRequest.newBuilder(cluster.url().resolve(path)).timeout(QUERY_LIMIT), 1);
+      load.send(
+          HttpRequest.newBuilder(ClientOptions.resolve(cluster.url(), path)).timeout(QUERY_LIMIT),
+          1);
     }
   }
 

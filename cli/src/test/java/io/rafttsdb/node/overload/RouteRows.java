@@ -332,6 +332,8 @@ final class RouteRows {
         "POST /api/v1/cluster/copy",
         "GET /api/v1/cluster/members",
         "GET /api/v1/cluster/members/{name}/status",
+        "GET /api/v1/cluster/members/{name}/verify/{step}",
+        "POST /api/v1/cluster/members/{name}/verify/{step}",
         "GET /api/v1/cluster/scrub",
         "GET /api/v1/cluster/settings",
         "GET /api/v1/cluster/status");

@@ -114,7 +114,7 @@ public final class PrometheusApi {
         });
   }
 
-  private static HttpReply error(ApiError error) {
+  public static HttpReply error(ApiError error) {
     byte[] body =
         JsonOutput.bytes(json -> {
           json.open().field("status", "error").field("errorType", error.type().text());

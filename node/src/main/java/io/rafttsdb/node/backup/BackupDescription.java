@@ -178,7 +178,7 @@ public record BackupDescription(
     return all.filter(block -> block.ulid().equals(ulid)).findFirst();
   }
 
-  boolean isIn(Path backup) {
+  public boolean isIn(Path backup) {
     return blocks().stream().allMatch(block -> block.isIn(backup));
   }
 

@@ -33,6 +33,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -61,6 +62,7 @@ public final class BackupEndpoints {
   private final DiskGauge disk;
   private final AdminApi admin;
   private final AdminApi backupApi;
+  private final TransferRelay relay;
 
   /** One backup and one import run at a time, for minutes; other requests only get a refusal. */
   private final Permits permits = new Permits("backups", 4);
@@ -92,6 +94,7 @@ public final class BackupEndpoints {
     this.uploads = new Uploads(data);
     this.imports = new Imports(table, jobs, uploads, peers, room, clock);
     this.disk = disk;
+    this.relay = new TransferRelay(table, peers.transport());
     this.admin = new AdminApi(table, isOpen);
     this.backupApi = new AdminApi(table, isOpen || allowsBackups);
     backups.sweep();
@@ -120,19 +123,39 @@ public final class BackupEndpoints {
   public void register(Router.Builder router) {
     for (String method : List.of("POST", "PUT")) {
       router
-          .add(method, SNAPSHOT, Access.ADMIN, limited(permits, this::snapshot))
-          .add(method, IMPORT, Access.ADMIN, limited(permits, this::importBlocks))
-          .add(method, RESTORE, Access.ADMIN, handler(this::restore));
+          .add(
+              method,
+              SNAPSHOT,
+              Access.ADMIN,
+              onItsNode(backupApi, limited(permits, this::snapshot)))
+          .add(method, IMPORT, Access.ADMIN, onItsNode(admin, limited(permits, this::importBlocks)))
+          .add(method, RESTORE, Access.ADMIN, onItsNode(admin, handler(this::restore)));
     }
     router
-        .add("GET", SNAPSHOT, Access.ADMIN, handler(this::list))
-        .add("DELETE", SNAPSHOT, Access.ADMIN, handler(this::delete))
-        .add("GET", SNAPSHOT + "/file", Access.ADMIN, limited(filePermits, this::piece))
+        .add("GET", SNAPSHOT, Access.ADMIN, onItsNode(backupApi, handler(this::list)))
+        .add("DELETE", SNAPSHOT, Access.ADMIN, onItsNode(backupApi, handler(this::delete)))
+        .add(
+            "GET",
+            SNAPSHOT + "/file",
+            Access.ADMIN,
+            onItsNode(backupApi, limited(filePermits, this::piece)))
         .add("GET", RemoteShares.PATH, Access.NODES, limited(sharePermits, this::pieceOfShare))
         .add("DELETE", RemoteShares.PATH, Access.NODES, handler(this::deleteShare))
-        .add("GET", RESTORE, Access.ADMIN, limited(permits, this::catalog))
-        .add("GET", UPLOAD, Access.ADMIN, handler(this::uploaded))
-        .add("POST", UPLOAD, Access.ADMIN, handler(this::upload));
+        .add("GET", RESTORE, Access.ADMIN, onItsNode(admin, limited(permits, this::catalog)))
+        .add("GET", UPLOAD, Access.ADMIN, onItsNode(admin, handler(this::uploaded)))
+        .add("POST", UPLOAD, Access.ADMIN, onItsNode(admin, handler(this::upload)));
+  }
+
+  /** A node that would refuse the request itself does not pass it on either. */
+  private Router.Handler onItsNode(AdminApi api, Router.Handler here) {
+    return request -> {
+      try {
+        Optional<HttpReply> passed = api.isEnabled() ? relay.pass(request) : Optional.empty();
+        return passed.isPresent() ? passed.get() : here.handle(request);
+      } catch (ApiError e) {
+        return PrometheusApi.error(e);
+      }
+    };
   }
 
   private ShardMap shardsForBackup() throws ApiError {

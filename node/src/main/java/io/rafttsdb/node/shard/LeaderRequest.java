@@ -1,12 +1,9 @@
 package io.rafttsdb.node.shard;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerRequest;
-import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +59,7 @@ public record LeaderRequest(
     return new LeaderRequest(
         shard,
         "POST",
-        path + query(all),
+        path + PeerRequest.query(all),
         Map.of(),
         new byte[0],
         repeat,
@@ -77,7 +74,7 @@ public record LeaderRequest(
     return new LeaderRequest(
         shard,
         request.method(),
-        request.path() + query(request.parameters()),
+        request.path() + PeerRequest.query(request.parameters()),
         Map.of(
             HOPS_HEADER,
             Integer.toString(hops(request.header(HOPS_HEADER)) + 1),
@@ -120,17 +117,5 @@ public record LeaderRequest(
     } catch (NumberFormatException e) {
       return HOPS_MAX;
     }
-  }
-
-  private static String query(Map<String, List<String>> parameters) {
-    StringBuilder query = new StringBuilder();
-    parameters.forEach((name, values) ->
-        values.forEach(value ->
-            query
-                .append(query.isEmpty() ? '?' : '&')
-                .append(URLEncoder.encode(name, UTF_8))
-                .append('=')
-                .append(URLEncoder.encode(value, UTF_8))));
-    return query.toString();
   }
 }

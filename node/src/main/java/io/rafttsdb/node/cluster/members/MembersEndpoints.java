@@ -16,6 +16,7 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
@@ -30,7 +31,9 @@ import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +44,9 @@ import org.jspecify.annotations.Nullable;
 public final class MembersEndpoints implements AutoCloseable {
 
   private static final String MEMBER_PATH = "/api/v1/cluster/members/{name}";
+  private static final Duration VERIFY_LIMIT = Duration.ofSeconds(45);
+
+  private static final String VERIFY_PATH = "/api/v1/cluster/members/{name}/verify/{step}";
   private static final String STATUS_PATH = "/api/v1/cluster/members/{name}/status";
   private static final String REPLACE_PATH = "/api/v1/cluster/members/{name}/replace";
   private static final String DRAIN_PATH = "/api/v1/cluster/members/{name}/drain";
@@ -77,6 +83,7 @@ public final class MembersEndpoints implements AutoCloseable {
         .get(PeerPaths.MEMBERS, Access.READ, this::members)
         .post(PeerPaths.MEMBERS, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::add))
         .get(STATUS_PATH, Access.READ, this::status)
+        .getOrPost(VERIFY_PATH, Access.ADMIN, this::verify)
         // A second removal could hit a namesake, and a second move could undo the first.
         .add(
             "DELETE",
@@ -136,11 +143,32 @@ public final class MembersEndpoints implements AutoCloseable {
     return HttpReply.json(MembersReport.full(peers, shards, changes.text()));
   }
 
-  /**
-   * Proxies a member's status, since its address may be unreachable from outside the nodes'
-   * network.
-   */
   private HttpReply status(HttpRequest request) throws InterruptedException {
+    return askMember(request, node -> HttpReply.of(200, HttpReply.JSON, peers.status(node)));
+  }
+
+  /** The steps of {@code raft-tsdb verify}, none of which changes data. */
+  private HttpReply verify(HttpRequest request) throws InterruptedException {
+    String step = request.segment("step");
+    if (!List.of("status", "scrub", "freeze", "check").contains(step)) {
+      return HttpReply.text(404, "expected the step status, scrub, freeze or check");
+    }
+    Map<String, List<String>> parameters = new TreeMap<>(request.parameters());
+    parameters.keySet().retainAll(List.of(ShardTable.SHARD_PARAMETER, "name"));
+    String target = "/api/v1/cluster/" + step + PeerRequest.query(parameters);
+    return askMember(
+        request,
+        node ->
+            peers
+                .transport()
+                .call(PeerRequest.of(node, request.method(), target, new byte[0], VERIFY_LIMIT))
+                .relayed(List.of()));
+  }
+
+  /** For a client outside the nodes' network, which can't reach the member's address. */
+  private HttpReply askMember(
+      HttpRequest request, PeerClient.Question<PeerAddress, HttpReply> question)
+      throws InterruptedException {
     ShardReplica replica = table.home().orElse(null);
     if (replica == null) {
       return HttpReply.unavailable(table.refusal());
@@ -156,7 +184,7 @@ public final class MembersEndpoints implements AutoCloseable {
     }
     PeerAddress node = PeerAddress.of(replica.clusterId(), member.get());
     try {
-      return HttpReply.of(200, HttpReply.JSON, peers.status(node));
+      return question.ask(node);
     } catch (IOException e) {
       return HttpReply.unavailable(name + " does not answer: " + FailureText.of(e));
     }
