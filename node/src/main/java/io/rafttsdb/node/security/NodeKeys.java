@@ -11,14 +11,18 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -40,15 +44,17 @@ final class NodeKeys {
 
   private static final String ALIAS = "node";
 
-  private static final String CHECKED = "raft-tsdb.checked-generation";
-
-  /** {@code generation} counts the reloads. */
+  /**
+   * {@code generation} counts the reloads. {@code accepted} has the certificates that these CAs are
+   * known to have signed.
+   */
   record Loaded(
       X509ExtendedKeyManager key,
       X509ExtendedTrustManager trust,
       Instant expiry,
       String authorities,
-      long generation) {
+      long generation,
+      Set<Certificate> accepted) {
     Optional<String> flaw(List<String> hosts) {
       return TrialHandshake.flaw(context(key, trust), hosts);
     }
@@ -94,7 +100,8 @@ final class NodeKeys {
           expiry(chain, authorities),
           SecurityReport.checksum(
               authorities.stream().map(each -> HexFormat.of().formatHex(each.getSignature()))),
-          generation);
+          generation,
+          ConcurrentHashMap.newKeySet());
     } catch (GeneralSecurityException e) {
       throw new IOException("the certificates can't be used: " + e.getMessage(), e);
     }
@@ -144,16 +151,14 @@ final class NodeKeys {
    */
   boolean isTrusted(SSLSession session) {
     Loaded present = files.get();
-    if (session.getValue(CHECKED) instanceof Long checked && checked == present.generation) {
-      return true;
-    }
     try {
-      present.trust.checkClientTrusted(
-          Stream.of(session.getPeerCertificates())
-              .map(X509Certificate.class::cast)
-              .toArray(X509Certificate[]::new),
-          "UNKNOWN");
-      session.putValue(CHECKED, present.generation);
+      Certificate[] chain = session.getPeerCertificates();
+      // Not noted in the session: the JDK would then send a ticket to resume it.
+      if (!present.accepted.contains(chain[0])) {
+        present.trust.checkClientTrusted(
+            Arrays.copyOf(chain, chain.length, X509Certificate[].class), "UNKNOWN");
+        present.accepted.add(chain[0]);
+      }
       return true;
     } catch (CertificateException | SSLPeerUnverifiedException e) {
       return false;
@@ -248,7 +253,11 @@ final class NodeKeys {
       throw e;
     }
     // Nodes resume no session: it would bring back a certificate that has been replaced since.
-    engine.getHandshakeSession().invalidate();
+    // They speak TLS 1.3. In 1.2, the server has promised a ticket by now.
+    SSLSession session = engine.getHandshakeSession();
+    if (!session.getProtocol().equals("TLSv1.2")) {
+      session.invalidate();
+    }
   }
 
   /** Delegates to the current CAs. */

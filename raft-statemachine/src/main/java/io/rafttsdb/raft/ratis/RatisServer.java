@@ -42,6 +42,10 @@ import org.jspecify.annotations.Nullable;
 /** Starts the Ratis server of this process, and adds and removes its groups. */
 public final class RatisServer {
 
+  /** Read by Ratis's Netty when it makes its first TLS context. */
+  private static final String RESUMES_SESSIONS =
+      "org.apache.ratis.thirdparty.io.netty.handler.ssl.openssl.sessionCacheClient";
+
   private RatisServer() {}
 
   /**
@@ -65,6 +69,8 @@ public final class RatisServer {
     keepProcess();
     Parameters parameters = new Parameters();
     if (tls != null) {
+      // A resumed session would bring back a certificate that has been replaced since.
+      System.setProperty(RESUMES_SESSIONS, "false");
       GrpcConfigKeys.TLS.setConf(parameters, tls);
     }
     ReadIndexRpc.Quorums quorums = new ReadIndexRpc.Quorums();
