@@ -43,12 +43,17 @@ import picocli.CommandLine.Spec;
       "  raft-tsdb init node1=b1.example.org node2=b2.example.org node3=b3.example.org",
       "  raft-tsdb init --data /var/lib/raft-tsdb a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
       "  raft-tsdb init --shards 8 --replicas 3 a=host1 b=host2 c=host3 d=host4",
-      "  raft-tsdb init a=127.0.0.1:9091 b=127.0.0.1:9092 c=127.0.0.1:9093"
+      "  raft-tsdb init a=127.0.0.1:9091 b=127.0.0.1:9092 c=127.0.0.1:9093",
+      "  raft-tsdb init --add node4=b4.example.org"
     })
 final class InitCommand implements Callable<Integer> {
 
   private static final String SECRET = "rw-------";
   private static final String PUBLIC = "rw-r--r--";
+
+  /** For a balancer on each client's own machine, since every certificate is valid for loopback. */
+  private static final Address LOCAL_BALANCER = new Address("127.0.0.1", 9190);
+
   private static final String DASHBOARD = "/grafana/raft-tsdb.json";
 
   @Parameters(
@@ -63,7 +68,8 @@ final class InitCommand implements Callable<Integer> {
       names = "--out",
       paramLabel = "DIR",
       defaultValue = "cluster",
-      description = "Output directory, which must not exist (default: ${DEFAULT-VALUE}).")
+      description =
+          "Output directory, which must not exist, unless with --add (default: ${DEFAULT-VALUE}).")
   private Path directory;
 
   @Option(
@@ -105,6 +111,11 @@ final class InitCommand implements Callable<Integer> {
           "The rack or availability zone of each node. A shard's copies go to different zones.")
   private Map<String, String> zones = new LinkedHashMap<>();
 
+  @Option(
+      names = "--add",
+      description = "Write the folders of further nodes into an existing --out.")
+  private boolean adds;
+
   @Spec private CommandSpec spec;
 
   @Override
@@ -123,6 +134,10 @@ final class InitCommand implements Callable<Integer> {
             dataDirectory,
             new ShardCounts(shards, ShardCounts.parseReplicas(replicas)),
             zones);
+    if (adds) {
+      add(plan, out);
+      return;
+    }
     Optional<Address> shared =
         Optional.ofNullable(loadBalancer)
             .map(text -> InitPlan.httpAddress("--load-balancer", text));
@@ -141,6 +156,51 @@ final class InitCommand implements Callable<Integer> {
     printNextSteps(plan, out);
   }
 
+  private void add(InitPlan plan, PrintWriter out) throws IOException, InterruptedException {
+    if (loadBalancer != null || !plan.counts().equals(ShardCounts.DEFAULT)) {
+      throw new IllegalArgumentException(
+          "--add takes the load balancer and the shards from the other nodes");
+    }
+    for (MemberAddress node : plan.members()) {
+      Path folder = directory.resolve(node.name());
+      if (!Files.isDirectory(directory) || Files.exists(folder, LinkOption.NOFOLLOW_LINKS)) {
+        throw new IOException(
+            "expected the output of init in " + directory + ", without a folder " + node.name());
+      }
+      AddedNode added =
+          new AddedNode(new ClusterFolder(directory), node, dataDirectory, zones.get(node.name()));
+      Path staging = Files.createTempDirectory(directory, "raft-tsdb-init");
+      try {
+        String model = added.write(staging).name();
+        Files.move(staging, folder);
+        out.println("Wrote " + folder + ", with the configuration and the users of " + model + ".");
+      } finally {
+        deleteIfExists(staging);
+      }
+      for (Path file : added.announce()) {
+        out.println("Added its address to " + file + ".");
+      }
+      out.println(
+          "Copy the folder to its machine, start the node, add it, and reload your load balancer:");
+      out.println(
+          "     "
+              + ProgramName.calledAs()
+              + " server --config "
+              + shown(node.name() + "/node.conf"));
+      printAddNode(node, out);
+    }
+  }
+
+  private static void printAddNode(MemberAddress node, PrintWriter out) {
+    out.println(
+        "     "
+            + ProgramName.calledAs()
+            + " add-node "
+            + node.name()
+            + " --http "
+            + InitTemplates.shellWord(node.http().toString()));
+  }
+
   private void writeAll(InitPlan plan, Optional<Address> shared, Path top)
       throws IOException, InterruptedException {
     NodeAuthority authority = NodeAuthority.in(top.resolve("certificates"));
@@ -156,9 +216,9 @@ final class InitCommand implements Callable<Integer> {
     for (MemberAddress node : plan.members()) {
       String name = node.name();
       Path folder = top.resolve(name);
-      write(folder.resolve("node.conf"), PUBLIC, InitTemplates.node(plan, node));
-      write(folder.resolve("authority.crt"), PUBLIC, pem);
-      write(folder.resolve("users"), SECRET, users);
+      write(folder.resolve(ClusterFolder.CONFIG), PUBLIC, InitTemplates.node(plan, node));
+      write(folder.resolve(ClusterFolder.AUTHORITY), PUBLIC, pem);
+      write(folder.resolve(ClusterFolder.USERS), SECRET, users);
       List<String> hosts =
           Stream.concat(Stream.of(node.http()), shared.stream()).map(Address::host).toList();
       var _ = authority.certify(name, hosts);
@@ -168,10 +228,18 @@ final class InitCommand implements Callable<Integer> {
     String url = shared.map(address -> "https://" + address).orElse(plan.url());
     write(top.resolve("prometheus/remote_write.yml"), PUBLIC, InitTemplates.remoteWrite(url));
     write(top.resolve("prometheus/raft-tsdb.secret"), SECRET, sender + "\n");
-    write(top.resolve("prometheus/raft-tsdb-ca.crt"), PUBLIC, pem);
+    write(top.resolve(ClusterFolder.PROMETHEUS_AUTHORITY), PUBLIC, pem);
     writeGrafana(top.resolve("grafana"), InitTemplates.dataSource(url, reader, pem));
     Path published = directory.toAbsolutePath().resolve(top.relativize(authority.certificate()));
-    write(top.resolve("admin.env"), SECRET, InitTemplates.environment(plan, admin, published));
+    Address front = shared.orElse(LOCAL_BALANCER);
+    write(top.resolve(ClusterFolder.HAPROXY), PUBLIC, InitTemplates.haproxy(plan, front));
+    write(top.resolve(ClusterFolder.NGINX), PUBLIC, InitTemplates.nginx(plan, front));
+    List<Address> all =
+        Stream.concat(plan.members().stream().map(MemberAddress::http), shared.stream()).toList();
+    write(
+        top.resolve(ClusterFolder.ENVIRONMENT),
+        SECRET,
+        InitTemplates.environment(all, admin, published));
   }
 
   private static void writeGrafana(Path folder, String dataSource) throws IOException {
@@ -220,15 +288,7 @@ final class InitCommand implements Callable<Integer> {
     if (!plan.joiners().isEmpty()) {
       out.println("   The first " + plan.founders().size() + " nodes create it. Add the others:");
     }
-    for (MemberAddress node : plan.joiners()) {
-      out.println(
-          "     "
-              + program
-              + " add-node "
-              + node.name()
-              + " --http "
-              + InitTemplates.shellWord(node.http().toString()));
-    }
+    plan.joiners().forEach(node -> printAddNode(node, out));
     if (!plan.counts().isOnAllNodes()
         && shards * plan.counts().replicas() < plan.members().size()) {
       out.println("   Some nodes will hold no series, since there are too few --shards.");
@@ -236,6 +296,21 @@ final class InitCommand implements Callable<Integer> {
     out.println("3. Add " + shown("prometheus/remote_write.yml") + " to prometheus.yml,");
     out.println("   and copy the folder's two other files beside prometheus.yml.");
     out.println("4. Copy the contents of " + shown("grafana") + " to /etc/grafana/provisioning.");
+    if (plan.members().size() > 1) {
+      out.println(
+          "5. For a load balancer, use "
+              + shown(ClusterFolder.HAPROXY)
+              + " or "
+              + shown(ClusterFolder.NGINX)
+              + ".");
+      if (loadBalancer == null) {
+        out.println(
+            "   Prometheus and Grafana depend on "
+                + plan.members().getFirst().name()
+                + " until you run one beside each,");
+        out.println("   and change their address to https://" + LOCAL_BALANCER + ".");
+      }
+    }
     out.println();
     out.println("Only their owner can read keys and secrets: chown the copies to their service.");
     out.println("Keep " + shown("certificates") + " safe and off the nodes: it has the CA's key.");

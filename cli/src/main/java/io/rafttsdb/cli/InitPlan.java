@@ -30,7 +30,14 @@ record InitPlan(
 
   /** A node's folder or certificate would collide with these parts of the output. */
   private static final Set<String> RESERVED =
-      Set.of("admin.env", "authority", "certificates", "grafana", "prometheus");
+      Set.of(
+          "admin.env",
+          "authority",
+          "certificates",
+          "grafana",
+          ClusterFolder.HAPROXY,
+          ClusterFolder.NGINX,
+          "prometheus");
 
   InitPlan {
     members = List.copyOf(members);

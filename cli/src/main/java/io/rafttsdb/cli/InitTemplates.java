@@ -2,9 +2,11 @@ package io.rafttsdb.cli;
 
 import static com.typesafe.config.ConfigUtil.quoteString;
 
+import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.ShardCounts;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
@@ -98,7 +100,7 @@ final class InitTemplates {
     return text.toString();
   }
 
-  private static String member(MemberAddress member) {
+  static String member(MemberAddress member) {
     return String.format(
         Locale.ROOT,
         "    { name = \"%s\", http = \"%s\", raft = \"%s\" }",
@@ -114,13 +116,16 @@ final class InitTemplates {
         # Add this to prometheus.yml, and put raft-tsdb.secret and raft-tsdb-ca.crt beside that file.
         remote_write:
           # Any node takes writes, but Prometheus retries only this URL. To fail over, it must lead
-          # to all nodes: see init --load-balancer, or docs/security.md for an existing cluster.
+          # to all nodes: see haproxy.cfg, and docs/load-balancers.md.
           - url: "%s/api/v1/write"
             basic_auth:
               username: prometheus
               password_file: raft-tsdb.secret
             tls_config:
               ca_file: raft-tsdb-ca.crt
+            # The nodes store their own metrics. Scraped copies would count every node twice.
+            write_relabel_configs:
+              - { source_labels: [job], regex: raft-tsdb, action: drop }
         """,
         url);
   }
@@ -136,7 +141,7 @@ final class InitTemplates {
             uid: raft-tsdb
             type: prometheus
             access: proxy
-            # To fail over, this must lead to all nodes: see init --load-balancer, or docs/security.md.
+            # To fail over, this must lead to all nodes: see haproxy.cfg, and docs/load-balancers.md.
             url: "%s"
             basicAuth: true
             basicAuthUser: grafana
@@ -152,25 +157,87 @@ final class InitTemplates {
         authorityPem.indent(8).stripTrailing());
   }
 
-  static String environment(InitPlan plan, String secret, Path authority) {
+  static String environment(List<Address> addresses, String secret, Path authority) {
     return String.format(
         Locale.ROOT,
         """
         # Points the command line at the cluster. Load it with: . ./admin.env
+        # A command takes the first of these addresses that is ready.
         export RAFT_TSDB_URL=%s
-        # If that node is down, use another, here or with --url. The nodes are:
-        %s
         # Change this path if you move the folder.
         export RAFT_TSDB_AUTHORITIES=%s
         # Also the password of the user admin in a browser.
         export RAFT_TSDB_SECRET=%s
         """,
-        shellWord(plan.url()),
-        plan.members().stream()
-            .map(node -> "#   https://" + node.http())
-            .collect(Collectors.joining("\n")),
+        addresses.stream()
+            .map(each -> shellWord("https://" + each))
+            .collect(Collectors.joining(",")),
         shellWord(authority.toString()),
         secret);
+  }
+
+  static String haproxy(InitPlan plan, Address front) {
+    return String.format(
+        Locale.ROOT,
+        """
+        # Leads https://%s to the nodes that are ready. Run it with: haproxy -f haproxy.cfg
+        # TLS passes through, so it needs no certificate. See docs/load-balancers.md.
+        global
+          maxconn 2000
+
+        listen raft-tsdb
+          mode tcp
+          bind %s
+          balance roundrobin
+          option httpchk GET /-/ready
+          # A connection that a node does not take goes to another.
+          retries 3
+          option redispatch 1
+          timeout connect 3s
+          timeout check 5s
+          # The import of a large block is silent for a long time. Nodes close idle connections themselves.
+          timeout client 1d
+          timeout server 1d
+          option tcpka
+          default-server check inter 1s fall 3 rise 2 init-addr libc,none
+        %s\
+        """,
+        front,
+        InitPlan.listenAddress(front),
+        plan.members().stream().map(InitTemplates::haproxyServer).collect(Collectors.joining()));
+  }
+
+  static String haproxyServer(MemberAddress node) {
+    return "  server " + node.name() + " " + node.http() + "\n";
+  }
+
+  static String nginx(InitPlan plan, Address front) {
+    return String.format(
+        Locale.ROOT,
+        """
+        # Leads https://%s to the nodes. Include it at the top level of nginx.conf, outside the http block.
+        # It needs the stream module (Debian: libnginx-mod-stream). See docs/load-balancers.md.
+        stream {
+          # nginx can't probe. A node that is not ready answers 503 and disconnects, so the retry reaches another.
+          upstream raft_tsdb {
+        %s\
+          }
+          server {
+            listen %s so_keepalive=on;
+            proxy_pass raft_tsdb;
+            proxy_connect_timeout 3s;
+            # The import of a large block is silent for a long time. Nodes close idle connections themselves.
+            proxy_timeout 1d;
+          }
+        }
+        """,
+        front,
+        plan.members().stream().map(InitTemplates::nginxServer).collect(Collectors.joining()),
+        InitPlan.listenAddress(front));
+  }
+
+  static String nginxServer(MemberAddress node) {
+    return "    server " + node.http() + ";\n";
   }
 
   static String shellWord(String text) {

@@ -12,8 +12,15 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,12 +34,14 @@ import picocli.CommandLine.Spec;
       "Adds a user to the file that security.users names on each node, and prints the"
           + " new secret, which serves as a basic authentication password or a bearer token."
           + " The file stores only its hash. Nodes reload the file automatically; to remove a"
-          + " user, delete the line."
+          + " user, delete the line.",
+      "With --rotate, a user gets a new secret, and the old one works until --end-rotation."
     },
     footer = {
       "  raft-tsdb user grafana --may read",
       "  raft-tsdb user prometheus --may send --users /etc/raft-tsdb/users",
-      "  raft-tsdb user team-x --may read,write --label tenant=x"
+      "  raft-tsdb user team-x --may read,write --label tenant=x",
+      "  raft-tsdb user prometheus --rotate --users cluster"
     })
 final class UserCommand implements Callable<Integer> {
 
@@ -41,13 +50,21 @@ final class UserCommand implements Callable<Integer> {
 
   @Option(
       names = "--may",
-      paramLabel = "ROLE[,ROLE]",
+      paramLabel = "ROLE",
       split = ",",
-      required = true,
       description =
           "read: query data and the cluster's status; send: write samples;"
               + " write: write samples and change rules; admin: everything.")
-  private Set<Role> roles;
+  private Set<Role> roles = EnumSet.noneOf(Role.class);
+
+  @Option(
+      names = "--rotate",
+      description =
+          "Give an existing user a second secret. Upgrade all nodes first: release 0.2.0 refuses the file until the rotation has ended.")
+  private boolean rotates;
+
+  @Option(names = "--end-rotation", description = "Remove the user's old secret.")
+  private boolean endsRotation;
 
   @Option(
       names = "--label",
@@ -62,8 +79,9 @@ final class UserCommand implements Callable<Integer> {
       names = "--users",
       paramLabel = "FILE",
       defaultValue = "users",
-      description = "The users file (default: ${DEFAULT-VALUE}).")
-  private Path file;
+      description =
+          "The users file, or the folder that init wrote for those of all its nodes (default: ${DEFAULT-VALUE}).")
+  private Path place;
 
   @Spec private CommandSpec spec;
 
@@ -73,15 +91,110 @@ final class UserCommand implements Callable<Integer> {
   }
 
   private void run(PrintWriter out) throws IOException {
-    if (Files.exists(file) && Users.read(file).named(name).isPresent()) {
-      throw new IOException(
-          file + " already has a user " + name + "; delete that line to create a new secret");
+    if (Stream.of(!roles.isEmpty(), rotates, endsRotation).filter(is -> is).count() != 1
+        || (label != null && roles.isEmpty())) {
+      throw new IllegalArgumentException(
+          "expected one of --may (with or without --label), --rotate and --end-rotation");
     }
+    List<Path> files = files();
+    Optional<User> present = present(files);
     String secret = User.newSecret(ServerCommand.secureRandom());
-    User user =
-        new User(name, roles, User.hash(secret), label == null ? null : UserLabel.parse(label));
-    boolean isWithinLine = Files.exists(file) && !Files.readString(file).endsWith("\n");
-    Files.writeString(file, (isWithinLine ? "\n" : "") + user.line() + "\n", UTF_8, CREATE, APPEND);
-    out.println(secret);
+    if (roles.isEmpty()) {
+      User user =
+          rotated(
+              present.orElseThrow(() -> new IOException(place + " has no user " + name)), secret);
+      for (Path file : files) {
+        var _ =
+            ClusterFolder.edit(
+                file,
+                text ->
+                    text.replaceFirst(
+                        "(?m)^\\h*" + Pattern.quote(name) + "\\h.*",
+                        Matcher.quoteReplacement(user.line())));
+      }
+    } else if (present.isPresent()) {
+      throw new IOException(
+          place + " already has a user " + name + "; for a new secret, use --rotate");
+    } else {
+      add(
+          new User(name, roles, User.hash(secret), label == null ? null : UserLabel.parse(label)),
+          files);
+    }
+    if (!endsRotation) {
+      out.println(secret);
+      out.flush();
+    }
+    advise(spec.commandLine().getErr());
+  }
+
+  private List<Path> files() throws IOException {
+    if (!Files.isDirectory(place)) {
+      return List.of(place);
+    }
+    List<Path> files =
+        new ClusterFolder(place)
+            .nodes().stream().map(node -> node.path().resolve(ClusterFolder.USERS)).toList();
+    if (files.isEmpty()) {
+      throw new IOException(place + " has no folder of a node: name a users file");
+    }
+    return files;
+  }
+
+  private Optional<User> present(List<Path> files) throws IOException {
+    Set<Optional<User>> found = new HashSet<>();
+    for (Path file : files) {
+      found.add(Files.exists(file) ? Users.read(file).named(name) : Optional.empty());
+    }
+    if (found.size() > 1) {
+      throw new IOException(
+          "the files " + files + " differ for " + name + ": copy the right one over the others");
+    }
+    return found.iterator().next();
+  }
+
+  private User rotated(User user, String secret) throws IOException {
+    if (endsRotation) {
+      if (user.oldSecretHash() == null) {
+        throw new IOException(name + " has only one secret");
+      }
+      return user.withSecrets(user.secretHash(), null);
+    }
+    if (user.oldSecretHash() != null) {
+      throw new IOException(
+          name
+              + " already has two secrets. Use --end-rotation first or, if the new secret is lost, delete the first of the two hashes and its comma");
+    }
+    return user.withSecrets(User.hash(secret), user.secretHash());
+  }
+
+  private void add(User user, List<Path> files) throws IOException {
+    for (Path file : files) {
+      boolean isNew = !Files.exists(file);
+      boolean isWithinLine = !isNew && !Files.readString(file).endsWith("\n");
+      Files.writeString(
+          file, (isWithinLine ? "\n" : "") + user.line() + "\n", UTF_8, CREATE, APPEND);
+      if (isNew && !spec.commandLine().getParseResult().hasMatchedOption("--users")) {
+        spec.commandLine()
+            .getErr()
+            .println(
+                "Created the new file "
+                    + file
+                    + ". To add to a cluster's users instead, name their file with --users.");
+      }
+    }
+  }
+
+  private void advise(PrintWriter err) {
+    if (rotates) {
+      err.println(
+          "Upgrade all nodes first: release 0.2.0 can't read this file, and would not start with it.");
+      err.println(
+          "1. Copy the users file to every node, and wait until status says that both secrets work.");
+      err.println("2. Give the clients the new secret.");
+      err.println(
+          "3. Once status shows that the old one is no longer used, repeat this with --end-rotation.");
+    } else if (endsRotation) {
+      err.println("Removed the old secret of " + name + ". Copy the users file to every node.");
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,6 +8,9 @@ import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.security.NodeAuthority;
+import io.rafttsdb.node.security.User;
 import io.rafttsdb.testing.FreePorts;
 import io.rafttsdb.testing.Slow;
 import java.io.InputStream;
@@ -149,5 +153,52 @@ final class SecurityCommandsTest {
     Program.run("user", "ann", "--may", "read", "--users", path("u"));
     assertThat(Program.run("user", "ann", "--may", "read", "--users", path("u")).out())
         .contains("already has a user ann");
+  }
+
+  @Test
+  void laterCommandsKeepTheFolderOfInitWhole() throws Exception {
+    String out = "--out=" + path("cluster");
+    succeed("init", out, "--load-balancer=all.example.org", "a=a.example.org", "b=b.example.org");
+    String users = "--users=" + path("cluster");
+    String secret = succeed("user", "grafana", "--rotate", users).strip();
+    assertThat(Program.run("user", "grafana", "--rotate", users).out())
+        .contains("already has two secrets");
+    succeed("user", "grafana", "--end-rotation", users);
+
+    succeed("init", out, "--add", "c=c.example.org");
+    NodeConfig added = ConfigReader.read(file("cluster/c/node.conf"), Map.of());
+    assertThat(added.join()).isTrue();
+    assertThat(added.self()).isEqualTo(InitPlan.member("c", "c.example.org"));
+    assertThat(requireNonNull(added.security()).privateKey()).exists();
+    assertThat(Files.readAllLines(file("cluster/c/users")))
+        .contains("grafana read " + User.hash(secret));
+    for (String list : List.of("haproxy.cfg", "nginx.conf", "admin.env")) {
+      assertThat(file("cluster/" + list))
+          .content()
+          .contains("b.example.org:9090", "c.example.org:9090");
+    }
+
+    succeed("certificates", out, "--new-authority");
+    assertThat(Program.run("certificates", out, "--drop-old-authority").out())
+        .contains("still needs the old CA");
+    succeed("certificates", out, "--renew");
+    succeed("certificates", out, "--drop-old-authority");
+    assertThat(NodeAuthority.hostsOf(file("cluster/c/c.crt")))
+        .containsExactly("c.example.org", "all.example.org", "localhost", "127.0.0.1");
+    String authority = Files.readString(file("cluster/certificates/authority.crt"));
+    assertThat(file("cluster/a/authority.crt")).hasContent(authority);
+    assertThat(file("cluster/" + ClusterFolder.DATA_SOURCE))
+        .content()
+        .contains(authority.indent(8))
+        .containsOnlyOnce("BEGIN");
+    assertThat(
+            PosixFilePermissions.toString(Files.getPosixFilePermissions(file("cluster/a/a.key"))))
+        .isEqualTo("rw-------");
+  }
+
+  private static String succeed(String... arguments) {
+    Program.Run run = Program.run(arguments);
+    assertThat(run.exitCode()).as("%s", run).isZero();
+    return run.out();
   }
 }

@@ -11,12 +11,14 @@ import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.MembersReport.Line;
 import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.cluster.moves.PlacementDetails;
+import io.rafttsdb.node.security.SecurityReport;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,6 +69,7 @@ public final class StatusCommand implements Callable<Integer> {
   @Mixin private ClusterOptions cluster;
 
   private final List<String> scrubs = new ArrayList<>();
+  private final Map<String, SecurityReport> security = new LinkedHashMap<>();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -97,6 +100,9 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private void printNotes(MembersReport report, StatusReport own, PrintWriter err) {
+    new SecurityNotes(security, report.members().size())
+        .lines()
+        .forEach(line -> err.println(Terminal.escaped(line)));
     if (!scrubs.isEmpty()) {
       err.println("Last full scrub: " + String.join(", ", scrubs));
     }
@@ -185,6 +191,9 @@ public final class StatusCommand implements Callable<Integer> {
     StatusReport.Raft raft = status.raft();
     StatusReport.Stored stored = status.stored();
     noteScrub(line.member(), stored);
+    if (status.security() != null) {
+      security.put(line.name(), status.security());
+    }
     return List.of(
         line.name(),
         raft.role(),

@@ -5,16 +5,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -64,6 +68,65 @@ public final class NodeAuthority {
     return authority;
   }
 
+  public static boolean isIn(Path directory) {
+    return Files.exists(new NodeAuthority(directory).store());
+  }
+
+  /**
+   * Begins a change of the CA: a new one signs from now on, and {@link #certificate()} has both.
+   */
+  public void replace() throws IOException, InterruptedException {
+    if (isChanging()) {
+      throw new IOException(
+          certificate()
+              + " already has two CAs: end that change with --renew and --drop-old-authority");
+    }
+    make();
+  }
+
+  public boolean isChanging() throws IOException {
+    return Pem.certificates(certificate()).size() > 1;
+  }
+
+  /** Ends it. */
+  public void dropOld() throws IOException {
+    try {
+      write(certificate(), Pem.text("CERTIFICATE", signer().getEncoded()));
+    } catch (CertificateException e) {
+      throw new IOException(store() + " is damaged: " + FailureText.of(e), e);
+    }
+  }
+
+  /** Whether the CA that signs now has made this certificate. */
+  public boolean hasSigned(Path certificate) throws IOException {
+    return Authorities.hasSigned(signer(), Pem.certificates(certificate).getFirst());
+  }
+
+  /** Whether a file has one of the CAs of {@link #certificate()}. */
+  public boolean isAmong(Path authorities) throws IOException {
+    return !Collections.disjoint(Pem.certificates(authorities), Pem.certificates(certificate()));
+  }
+
+  private X509Certificate signer() throws IOException {
+    try {
+      return (X509Certificate) open(store()).getCertificate(NAME);
+    } catch (GeneralSecurityException e) {
+      throw new IOException(store() + " is damaged: " + FailureText.of(e), e);
+    }
+  }
+
+  /** The host names and IP addresses for which a certificate is valid. */
+  public static List<String> hostsOf(Path certificate) throws IOException {
+    try {
+      var names = Pem.certificates(certificate).getFirst().getSubjectAlternativeNames();
+      return names == null
+          ? List.of()
+          : names.stream().map(name -> String.valueOf(name.get(1))).toList();
+    } catch (CertificateException e) {
+      throw new IOException(certificate + " is damaged: " + FailureText.of(e), e);
+    }
+  }
+
   /** Holds the CA's private key: anyone with this file can impersonate a node. */
   public Path store() {
     return directory.resolve(NAME + ".p12");
@@ -91,9 +154,13 @@ public final class NodeAuthority {
           NAME,
           AUTHORITY_DAYS,
           List.of("-ext", "bc:critical=ca:true", "-ext", "ku:critical=keyCertSign,cRLSign"));
-      write(certificate(), "CERTIFICATE", open(store).getCertificate(NAME).getEncoded());
+      String before =
+          Files.exists(certificate()) ? Files.readString(certificate()).strip() + "\n" : "";
+      write(
+          certificate(),
+          before + Pem.text("CERTIFICATE", open(store).getCertificate(NAME).getEncoded()));
       Files.setPosixFilePermissions(store, PosixFilePermissions.fromString("rw-------"));
-      Files.move(store, store());
+      Files.move(store, store(), StandardCopyOption.ATOMIC_MOVE);
     } catch (GeneralSecurityException e) {
       throw new IOException("creating the certificate authority failed: " + e.getMessage(), e);
     } finally {
@@ -127,8 +194,8 @@ public final class NodeAuthority {
       KeyStore made = open(store);
       X509Certificate certificate = (X509Certificate) made.getCertificate(node);
       byte[] key = made.getKey(node, PASSWORD.toCharArray()).getEncoded();
-      write(certificate(node), "CERTIFICATE", certificate.getEncoded());
-      write(privateKey(node), "PRIVATE KEY", key);
+      write(certificate(node), Pem.text("CERTIFICATE", certificate.getEncoded()));
+      write(privateKey(node), Pem.text("PRIVATE KEY", key));
       return certificate.getNotAfter().toInstant();
     } catch (GeneralSecurityException e) {
       throw new IOException("creating the certificate failed: " + e.getMessage(), e);
@@ -163,6 +230,7 @@ public final class NodeAuthority {
     command.add("-J-XX:TieredStopAtLevel=1"); // too short-lived to gain from C2
     command.addAll(List.of("-genkeypair", "-alias", name, "-dname", "CN=" + name));
     command.addAll(List.of("-keyalg", "EC", "-groupname", "secp256r1"));
+    command.addAll(List.of("-startdate", "-1H")); // a node's clock may be behind this one
     command.addAll(List.of("-validity", Integer.toString(days)));
     command.addAll(List.of("-storetype", "PKCS12", "-storepass", PASSWORD));
     command.addAll(List.of("-keystore", store.toString()));
@@ -177,10 +245,10 @@ public final class NodeAuthority {
   }
 
   /** Writes PEM; a private key is readable only by its owner. */
-  private void write(Path file, String type, byte[] der) throws IOException {
+  private void write(Path file, String pem) throws IOException {
     Path written = Files.createTempFile(directory, file.getFileName().toString(), ".tmp");
-    Files.writeString(written, Pem.text(type, der), US_ASCII);
-    if (type.equals("CERTIFICATE")) {
+    Files.writeString(written, pem, US_ASCII);
+    if (!pem.contains("PRIVATE KEY")) {
       Files.setPosixFilePermissions(written, PosixFilePermissions.fromString("rw-r--r--"));
     }
     Files.move(written, file, REPLACE_EXISTING);
