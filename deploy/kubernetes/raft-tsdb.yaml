@@ -30,18 +30,44 @@ data:
     }
   wait-for-majority: |
     # Runs before a pod stops: waits up to $1 seconds while the other nodes have no majority without this one.
-    # It gives up once waiting has been useless for $2 seconds, so that one failed probe does not end the wait.
-    limit=$1 patience=${2:-30} last_useful=0
+    # Pods that are deleted together stop in turn, the highest number first.
+    set -u
+    limit=$1
+    patience=${2:-30} # once waiting seems useless, so that one failed probe does not end the wait
+    settle=${3:-45}   # longer than a cached DNS answer lives
+    comeback=${4:-300} # for a new pod when all are deleted; after a scale to 0 none comes
     ready() { timeout 3 /opt/raft-tsdb/ready 9090 "$1" 2>/dev/null; }
+    addresses() { getent hosts "$1" | cut -d ' ' -f 1; }
+    is_listed() { grep -qxF "$1" <<<"$listed"; }
+    enough() { local others=$1; ((others > members / 2)); }
+    last_useful=0 last_listed=0 last_short=0
     while ((SECONDS < limit && SECONDS - last_useful < patience)); do
-      members=0 others=0
+      # The Service lists no pod that is being deleted. An answer that still has this pod is out of date.
+      listed=$(addresses "${POD_NAME%-*}-ready")
+      members=0 answering=0 staying=0 later=0 is_fresh=0
       for host in $(sed -n 's/.* http = "\([^:]*\):.*/\1/p' /etc/raft-tsdb/node.conf); do
-        members=$((members + 1))
-        if [ "${host%%.*}" != "$POD_NAME" ] && ready "$host"; then others=$((others + 1)); fi
+        members=$((members + 1)) pod=${host%%.*} address=$(addresses "$host" | head -n 1)
+        [ -n "$address" ] || continue
+        if [ "$pod" = "$POD_NAME" ]; then
+          is_listed "$address" || is_fresh=1
+        elif ready "$address"; then
+          answering=$((answering + 1))
+          if is_listed "$address"; then
+            staying=$((staying + 1))
+          elif ((${pod##*-} < ${POD_NAME##*-})); then
+            later=$((later + 1))
+          fi
+        fi
       done
-      if ((members == 1 || others > members / 2)); then break; fi
-      # The Service lists no pod that is being deleted, so pods that all stop do not wait for each other.
-      if ready 127.0.0.1 && getent hosts "${POD_NAME%-*}-ready" >/dev/null; then last_useful=$SECONDS; fi
+      if ((members == 1)) || { ((is_fresh)) && enough "$staying"; }; then break; fi
+      # A pod whose turn is later may not know of this deletion yet, and stop. So it counts only if it stays for a while.
+      enough $((staying + later)) || last_short=$SECONDS
+      if ((SECONDS - last_short >= settle)); then break; fi
+      [ -z "$listed" ] || last_listed=$SECONDS
+      # After an uninstall no name resolves, so nothing is listed and nobody answers.
+      if [ -n "$listed" ] || ((answering > 0 && SECONDS - last_listed < comeback)); then
+        if ready 127.0.0.1; then last_useful=$SECONDS; fi
+      fi
       sleep 1
     done
 ---
@@ -103,7 +129,7 @@ spec:
       labels: { app.kubernetes.io/name: raft-tsdb }
       annotations:
         # Nodes read their configuration only at startup, so a change must restart them.
-        checksum/config: "4a484f537d08cd66ac820eeea3ffdbdb4d85359ab4ced31570203cec3e8cb093"
+        checksum/config: "a2d6bcb058c4dc8adbd6016128795ce5ab8bc831a556c3c1da555e52a876ed29"
     spec:
       # The preStop hook's wait, and a minute for the snapshot that a stop takes.
       terminationGracePeriodSeconds: 31536060

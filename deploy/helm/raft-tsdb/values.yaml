@@ -64,6 +64,7 @@ rollout:
   # Refuse `helm upgrade` while a pod is not ready. Turn it off for an upgrade that repairs that pod.
   requireReady: true
   # How long a deleted pod keeps running while the others have no majority without it: a year.
+  # With Karpenter or EKS Auto Mode, see deploy/README.md.
   holdSeconds: 31536000
 
 # Lets evictions, as by `kubectl drain`, take one pod at a time.

@@ -110,7 +110,8 @@ class Pod:
                          {"status": {"phase": "Running", "conditions": [condition]}})
 
     def pre_stop(self, patience=""):
-        return spawn("hook", *self.sandbox, *self.container["lifecycle"]["preStop"]["exec"]["command"], str(patience))
+        settle, comeback = "3", "0"  # hook.py tests these waits
+        return spawn("hook", *self.sandbox, *self.container["lifecycle"]["preStop"]["exec"]["command"], str(patience), settle, comeback)
 
     def stop(self, how=signal.SIGTERM):
         # bwrap does not pass signals on to the node.
