@@ -40,6 +40,11 @@ security:
   tlsSecret: ""
   # Holds the file `users`, from `raft-tsdb user`.
   usersSecret: ""
+  # Other names for the files in tlsSecret, such as cert-manager's tls.crt, tls.key and ca.crt. All pods then share
+  # one certificate. Empty for the names above.
+  certificateFile: ""
+  privateKeyFile: ""
+  authorityFile: ""
 
 backup:
   # An existing ReadWriteMany claim that user 10001 can write to. Empty for no scheduled backups.
@@ -57,6 +62,16 @@ extraConfig: ""
 topologyKey: kubernetes.io/hostname
 nodeSelector: {}
 tolerations: []
+
+podAnnotations: {}
+# For the Service that clients use.
+serviceAnnotations: {}
+# If not empty, these replace the chart's security contexts, which meet the `restricted` level with user 10001.
+podSecurityContext: {}
+containerSecurityContext: {}
+# As in a pod and its container; for example a Secret for alertmanager.secret-file.
+extraVolumes: []
+extraVolumeMounts: []
 
 rollout:
   # RollingUpdate, or OnDelete to restart the pods yourself: see deploy/README.md.

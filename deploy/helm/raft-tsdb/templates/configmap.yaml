@@ -37,9 +37,9 @@ data:
       {{- end }}
       {{- if .Values.security.tlsSecret }}
       security {
-        certificate = "/etc/raft-tsdb-tls/"${POD_NAME}".crt"
-        private-key = "/etc/raft-tsdb-tls/"${POD_NAME}".key"
-        node-authorities = /etc/raft-tsdb-tls/authority.crt
+        certificate = "/etc/raft-tsdb-tls/{{ .Values.security.certificateFile | default `"${POD_NAME}".crt` }}"
+        private-key = "/etc/raft-tsdb-tls/{{ .Values.security.privateKeyFile | default `"${POD_NAME}".key` }}"
+        node-authorities = /etc/raft-tsdb-tls/{{ .Values.security.authorityFile | default "authority.crt" }}
         users = /etc/raft-tsdb-users/users
       }
       {{- end }}

@@ -21,7 +21,7 @@ spec:
         # Pods are scraped by IP address, which their certificates do not list.
         serverName: {{ $name }}.{{ .Release.Namespace }}.svc
         ca:
-          secret: { name: {{ quote .Values.security.tlsSecret }}, key: authority.crt }
+          secret: { name: {{ quote .Values.security.tlsSecret }}, key: {{ .Values.security.authorityFile | default "authority.crt" }} }
       authorization:
         credentials:
           name: {{ required "scraping with TLS needs a user: set serviceMonitor.userSecret" .Values.serviceMonitor.userSecret | quote }}

@@ -19,6 +19,9 @@ kind: Service
 metadata:
   name: {{ $name }}
   labels: { app.kubernetes.io/name: {{ $name }} }
+  {{- with .Values.serviceAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   selector: { app.kubernetes.io/name: {{ $name }} }
   ports:

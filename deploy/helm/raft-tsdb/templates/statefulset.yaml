@@ -21,6 +21,9 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: {{ $name }} }
       annotations:
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         # Nodes read their configuration only at startup, so a change must restart them.
         checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum | quote }}
     spec:
@@ -34,12 +37,16 @@ spec:
       {{- end }}
       {{- end }}
       securityContext:
+        {{- with .Values.podSecurityContext }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+        {{- end }}
       {{- with .Values.topologyKey }}
       affinity:
         podAntiAffinity:
@@ -62,8 +69,12 @@ spec:
           image: {{ .Values.image }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
           securityContext:
+            {{- with .Values.containerSecurityContext }}
+            {{- toYaml . | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
+            {{- end }}
           args: ["server", "--config=/etc/raft-tsdb/node.conf"]
           env:
             - name: POD_NAME
@@ -109,6 +120,9 @@ spec:
             {{- if .Values.backup.claim }}
             - { name: backup, mountPath: /var/backups/raft-tsdb }
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: config
           configMap: { name: {{ $name }} }
@@ -121,6 +135,9 @@ spec:
         {{- with .Values.backup.claim }}
         - name: backup
           persistentVolumeClaim: { claimName: {{ quote . }} }
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
