@@ -31,3 +31,18 @@ jobs:
         with:
           name: test-reports
           path: '**/target/surefire-reports'
+
+  compose:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    env:
+      COMPOSE_FILE: deploy/docker/compose.yaml:deploy/docker/compose.grafana.yaml
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: docker compose build
+      - run: docker compose up --wait --wait-timeout 300
+      - run: deploy/docker/check-grafana
+      - if: failure()
+        run: docker compose logs
