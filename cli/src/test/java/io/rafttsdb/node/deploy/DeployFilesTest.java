@@ -353,6 +353,11 @@ final class DeployFilesTest {
   }
 
   @Test
+  void theUnitHidesTheDataFromOtherUsers() {
+    assertThat(unit("StateDirectoryMode")).isEqualTo("0750");
+  }
+
+  @Test
   void theUnitRunsTheProgramAndKnowsItsExitCodes() {
     List<String> command = List.of(unit("ExecStart").split(" ", -1));
 
