@@ -28,7 +28,7 @@ class Probe(BaseHTTPRequestHandler):
 
 
 class Cluster(ExitStack):
-    """A node is ready until its hook ends."""
+    """A node is ready until a second after its hook ends, since a stop takes time."""
 
     def __init__(self, network, pods=3, copies="all"):
         super().__init__()
@@ -49,7 +49,7 @@ class Cluster(ExitStack):
         _, conf, self.script = map(textwrap.dedent, re.split(r"(?m)^  \S+: \|\n", files))
         (self.folder / "node.conf").write_text(conf)
         # A function, since a file that one thread writes while another forks may be too busy to run.
-        self.script = 'getent() { cat "$2" 2>/dev/null; }\n' + self.script
+        self.script = 'getent() { cat "$2" 2>/dev/null; }\n' + self.script + "sleep 1\n"
         self.publish(*range(pods))
 
     def publish(self, *pods):
@@ -77,7 +77,7 @@ class Cluster(ExitStack):
         for i in pods:
             assert self.hooks[i].wait(timeout=60) == 0
         if len(pods) < len(self.hooks):
-            time.sleep(SETTLE_S + 1)  # for the others to stop wrongly
+            time.sleep(SETTLE_S + 2)  # for the others to stop wrongly
         assert self.stopped() == set(pods), f"pods {self.stopped()} have stopped, expected {pods}"
 
 
