@@ -34,8 +34,8 @@ import picocli.CommandLine.Parameters;
           + " and last value."
     },
     footer = {
-      "  raft-tsdb query 'topk(5,rate(node_cpu_seconds_total[1m]))'",
-      "  raft-tsdb query --last 1h 'sum(rate(node_network_receive_bytes_total[5m]))'",
+      "  raft-tsdb query 'topk(5,rate(process_cpu_seconds_total[1m]))'",
+      "  raft-tsdb query --last 1h 'sum(raft_tsdb_ready)'",
       "  raft-tsdb query --csv --start 2026-01-01T00:00:00Z --last 2d --step 1h up"
     })
 public final class QueryCommand implements Callable<Integer>, CommandErrors.Advising {
