@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -226,6 +227,7 @@ final class ServerCommand implements Callable<Integer> {
     if (mistake != null) {
       log.warn("{}", mistake);
     }
+    unusedCacheWarning(System.getProperties()).ifPresent(log::warn);
     reachMembersDirectly();
     try {
       return run(ConfigReader.read(config, flags()));
@@ -244,6 +246,20 @@ final class ServerCommand implements Callable<Integer> {
       }
       return ExitCode.START_REFUSED;
     }
+  }
+
+  /** The JVM drops a cache that does not fit, and the launcher silences its many lines on that. */
+  static Optional<String> unusedCacheWarning(Properties system) {
+    String cache = system.getProperty("rafttsdb.startup.cache");
+    if (cache == null || system.getProperty("java.vm.info", "").contains("sharing")) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the startup cache "
+            + cache
+            + " is unused, so this node starts and warms up slowly. If Java or the jars have"
+            + " changed, run `raft-tsdb train`. With ZGC or a heap of 32 GiB or more, delete the"
+            + " file, so that the launcher no longer tunes the compiler for it");
   }
 
   /**

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The launcher's choice of garbage collector, on one processor as in a small container. */
+/** The launcher's choice of collector and heap, on one processor as in a small container. */
 @Integration
 final class LauncherCollectorTest {
 
@@ -29,6 +29,21 @@ final class LauncherCollectorTest {
   })
   void itIsG1UnlessTheUserNamesAnother(String variable, String value, String collector)
       throws Exception {
+    assertThat(launch(variable, value))
+        .contains("Using " + collector)
+        .doesNotContainIgnoringCase("deprecated");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', true", "-Xmx32g, false", "-XX:MaxRAMPercentage=60, false"})
+  void aLargeMachineKeepsCompressedReferencesUnlessTheUserSizesTheHeap(
+      String heap, boolean isCompressed) throws Exception {
+    assertThat(launch("RAFT_TSDB_JAVA_OPTS", "-XX:MaxRAM=128g -XX:+PrintFlagsFinal " + heap))
+        .containsPattern(" UseCompressedOops += " + isCompressed)
+        .doesNotContain("VM warning");
+  }
+
+  private String launch(String variable, String value) throws Exception {
     // Away from the sources it builds nothing, and with -version the JVM needs no jar.
     Files.copy(Path.of("..", "raft-tsdb"), directory.resolve("raft-tsdb"));
     Files.writeString(directory.resolve("options"), "-XX:+UseParallelGC\n");
@@ -47,6 +62,6 @@ final class LauncherCollectorTest {
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
 
     assertThat(process.waitFor()).as(output).isZero();
-    assertThat(output).contains("Using " + collector).doesNotContainIgnoringCase("deprecated");
+    return output;
   }
 }
