@@ -446,7 +446,7 @@ public final class Node implements AutoCloseable {
 
   private Router routes() {
     Router.Builder router = Router.builder();
-    WebPage.register(router);
+    WebPage.register(router, security != null);
     metrics.register(router);
 
     write.register(router);

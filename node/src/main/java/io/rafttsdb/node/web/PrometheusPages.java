@@ -35,18 +35,30 @@ final class PrometheusPages {
       <meta name="viewport" content="width=device-width, initial-scale=1">
       <meta name="color-scheme" content="light dark">
       <title>No targets - raft-tsdb</title>
+      <body style="font-family: system-ui; max-width: 48rem; margin: 3rem auto; padding: 0 1rem">
       <h1>The targets are in your Prometheus</h1>
       <pre style="white-space: pre-wrap">{advice}</pre>
       <p><a href="./?g0.expr=up">Show the targets whose samples arrive here</a></p>
       </html>
+      """;
+
+  /** Continues the advice's entry, with the names of the files that {@code init} writes. */
+  private static final String LOGIN =
       """
-          .replace("{advice}", PrometheusConfig.ADVICE);
+          basic_auth:
+            username: prometheus # a user with the role send
+            password_file: raft-tsdb.secret
+          tls_config:
+            ca_file: raft-tsdb-ca.crt # the cluster's authority.crt
+      """;
 
   private PrometheusPages() {}
 
-  static void register(Router.Builder router) {
+  static void register(Router.Builder router, boolean hasTls) {
     VIEWS.forEach((path, view) -> router.signpost(path, request -> redirect(request, view)));
-    router.signpost("/targets", _ -> noTargets()).signpost("/service-discovery", _ -> noTargets());
+    router
+        .signpost("/targets", _ -> noTargets(hasTls))
+        .signpost("/service-discovery", _ -> noTargets(hasTls));
   }
 
   /** The location is relative, so that it keeps a proxy's prefix. */
@@ -61,8 +73,13 @@ final class PrometheusPages {
     return uncached(HttpReply.text(302, "Found").withHeader("Location", "./" + query + "#" + view));
   }
 
-  private static HttpReply noTargets() {
-    return uncached(HttpReply.of(200, "text/html; charset=utf-8", NO_TARGETS.getBytes(UTF_8)));
+  private static HttpReply noTargets(boolean hasTls) {
+    String advice =
+        hasTls
+            ? PrometheusConfig.ADVICE.replace("http://", "https://") + LOGIN
+            : PrometheusConfig.ADVICE;
+    String page = NO_TARGETS.replace("{advice}", advice);
+    return uncached(HttpReply.of(200, "text/html; charset=utf-8", page.getBytes(UTF_8)));
   }
 
   /** A cache must never give a program the answer that a browser got. */

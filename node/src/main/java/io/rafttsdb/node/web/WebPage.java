@@ -45,14 +45,14 @@ public final class WebPage {
   private WebPage() {}
 
   /** Registers the page and its files. Links to Prometheus's {@code /graph} open it too. */
-  public static void register(Router.Builder router) {
+  public static void register(Router.Builder router, boolean hasTls) {
     router
         .get("/", Access.READ_OWN, request -> file(PAGE, request))
         .get("/graph", Access.READ_OWN, request -> file(PAGE, request));
     FILES
         .keySet()
         .forEach(name -> router.get("/" + name, Access.READ_OWN, request -> file(name, request)));
-    PrometheusPages.register(router);
+    PrometheusPages.register(router, hasTls);
   }
 
   /** The browser revalidates by ETag on every load, since the node may have been upgraded. */

@@ -26,7 +26,7 @@ final class WebPageTest {
   @Test
   void thePageIsSelfContained() throws Exception {
     Router.Builder router = Router.builder();
-    WebPage.register(router);
+    WebPage.register(router, false);
     try (HttpServer server = PlainServer.start(router.build());
         HttpClient client = HttpClient.newHttpClient()) {
       URI page = URI.create("http://127.0.0.1:" + server.address().getPort() + "/");
@@ -58,7 +58,7 @@ final class WebPageTest {
   void prometheusAddressesLeadBrowsersToViewsAndLeaveProgramsAlone() throws Exception {
     Router.Builder router =
         Router.builder().getOrPost("/rules", Access.ANYONE, _ -> HttpReply.text(200, "yaml"));
-    WebPage.register(router);
+    WebPage.register(router, false);
     try (HttpServer server = PlainServer.start(router.build());
         HttpClient client = HttpClient.newHttpClient()) {
       URI page = URI.create("http://127.0.0.1:" + server.address().getPort() + "/");
@@ -89,6 +89,19 @@ final class WebPageTest {
               .isEqualTo(path.equals("/rules") ? "yaml\n" : "404 page not found\n");
         }
       }
+    }
+  }
+
+  @Test
+  void withTlsTheTargetsPageAdvisesHttpsAndALogin() throws Exception {
+    Router.Builder router = Router.builder();
+    WebPage.register(router, true);
+    try (HttpServer server = PlainServer.start(router.build());
+        HttpClient client = HttpClient.newHttpClient()) {
+      URI targets = URI.create("http://127.0.0.1:" + server.address().getPort() + "/targets");
+      assertThat(send(client, browser(targets)).body())
+          .contains("  - url: https://HOST:PORT/api/v1/write\n    basic_auth:", "ca_file:")
+          .doesNotContain("http://");
     }
   }
 
