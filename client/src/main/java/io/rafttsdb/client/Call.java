@@ -165,7 +165,8 @@ final class Call<B> {
     }
     rotation.timedOut(attempt.node());
     String error =
-        "timed out: no answer within " + Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(took));
+        "timed out: no answer within "
+            + Durations.text(Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(took)));
     failed(attempt, Result.UNANSWERED, error, Duration.ZERO);
   }
 

@@ -65,11 +65,15 @@ public record ClientOptions(
     }
     if (backoffMin.isNegative() || backoffMin.isZero() || backoffMax.compareTo(backoffMin) < 0) {
       throw new IllegalArgumentException(
-          "pauses from " + backoffMin + " to " + backoffMax + ", expected 0 < min <= max");
+          "pauses from "
+              + Durations.text(backoffMin)
+              + " to "
+              + Durations.text(backoffMax)
+              + ", expected 0 < min <= max");
     }
     if (attemptTimeout.isNegative() || attemptTimeout.isZero()) {
       throw new IllegalArgumentException(
-          "attempt timeout of " + attemptTimeout + ", expected a positive one");
+          "attempt timeout of " + Durations.text(attemptTimeout) + ", expected a positive one");
     }
   }
 

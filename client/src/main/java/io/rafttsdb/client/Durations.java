@@ -1,5 +1,6 @@
 package io.rafttsdb.client;
 
+import java.math.BigDecimal;
 import java.time.Duration;
 
 /** Makes durations safe for arithmetic: applications say "forever" with the longest ones. */
@@ -12,6 +13,13 @@ final class Durations {
 
   static Duration capped(Duration duration) {
     return duration.compareTo(FOREVER) > 0 ? FOREVER : duration;
+  }
+
+  /** For messages: "0.3 s", where {@link Duration#toString} gives "PT0.3S". */
+  static String text(Duration duration) {
+    BigDecimal seconds =
+        BigDecimal.valueOf(duration.getSeconds()).add(BigDecimal.valueOf(duration.getNano(), 9));
+    return seconds.stripTrailingZeros().toPlainString() + " s";
   }
 
   /** At least 0, and at most 80 years. */

@@ -66,7 +66,10 @@ final class NodeCalls {
     HttpResponse<B> responseWithin(Duration deadline) throws ClusterUnavailable {
       if (response == null) {
         throw new ClusterUnavailable(
-            "no node answered within " + deadline + "; the last error: " + lastError);
+            "no node answered within "
+                + Durations.text(deadline)
+                + "; the last error: "
+                + lastError);
       }
       return response;
     }

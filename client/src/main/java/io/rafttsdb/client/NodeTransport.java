@@ -102,7 +102,7 @@ final class NodeTransport implements AutoCloseable {
     } catch (CancellationException | ExecutionException e) {
       return result(answer);
     } catch (TimeoutException e) {
-      throw new HttpTimeoutException("timed out: no answer within " + timeout);
+      throw new HttpTimeoutException("timed out: no answer within " + Durations.text(timeout));
     } finally {
       if (!answer.isDone()) {
         abandon(answer);

@@ -191,7 +191,8 @@ sealed interface OpenedBody {
     private void take() throws IOException, InterruptedException {
       Received part = parts.poll(Durations.nanos(idleMax), TimeUnit.NANOSECONDS);
       if (part == null) {
-        throw new IOException("timed out reading the response: no data for " + idleMax);
+        throw new IOException(
+            "timed out reading the response: no data for " + Durations.text(idleMax));
       }
       if (part.failure() != null) {
         throw new IOException(

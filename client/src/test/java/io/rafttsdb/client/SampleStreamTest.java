@@ -251,12 +251,12 @@ class SampleStreamTest {
     try (RaftTsdbClient impatient = client(Duration.ofMillis(300));
         SampleStream stream = impatient.stream(QUERY, STALE)) {
       assertThat(stream.nextSeries()).isTrue();
-      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("no data for PT0.3S");
+      assertThatThrownBy(() -> rest(stream)).hasMessageContaining("no data for 0.3 s");
       ReadOptions shortly = new ReadOptions(Consistency.STALE, Duration.ofMillis(200));
       assertThatThrownBy(() -> impatient.remoteRead(QUERY, shortly))
           .as("an answer that is taken as a whole")
           .isInstanceOf(ClusterUnavailable.class)
-          .hasMessageContaining("no answer within PT");
+          .hasMessageMatching("no node answered within 0.2 s; .* no answer within [0-9.]+ s");
     }
   }
 
