@@ -21,13 +21,19 @@ import java.util.Set;
  */
 record RetentionConfirmation(ClusterOptions cluster, Instant now) {
 
-  boolean confirms(Map<String, String> changes, boolean isInteractive)
+  enum Answer {
+    NOT_ASKED,
+    YES,
+    NO
+  }
+
+  Answer ask(Map<String, String> changes, boolean isInteractive)
       throws IOException, InterruptedException {
     Map<String, String> limits = new HashMap<>(changes);
     limits.keySet().retainAll(Set.of(SettingsTable.RETENTION_TIME, SettingsTable.RETENTION_SIZE));
     Optional<BareMinutes> minutes = BareMinutes.of(limits.get(SettingsTable.RETENTION_TIME));
     if (limits.isEmpty() || (!isInteractive && minutes.isEmpty())) {
-      return true;
+      return Answer.NOT_ASKED;
     }
     Map<String, String> wanted = new HashMap<>(cluster.settings());
     wanted.putAll(limits);
@@ -35,7 +41,7 @@ record RetentionConfirmation(ClusterOptions cluster, Instant now) {
     try {
       lower = SettingsTable.ofBlocks(wanted);
     } catch (IllegalArgumentException e) {
-      return true; // the node refuses it, with the reason
+      return Answer.NOT_ASKED; // the node refuses it, with the reason
     }
     List<RetentionCheck.Loss> losses = RetentionCheck.of(cluster, now).lossesUnder(lower);
     boolean isGrave =
@@ -46,10 +52,12 @@ record RetentionConfirmation(ClusterOptions cluster, Instant now) {
                         .get()
                         .deletesMoreThanADay(loss.from().toEpochMilli(), loss.to().toEpochMilli()));
     if (losses.isEmpty() || (!isInteractive && !isGrave)) {
-      return true;
+      return Answer.NOT_ASKED;
     }
     losses.forEach(loss -> cluster.say(loss + ": up to " + Humanize.bytes(loss.sizeBytes())));
     minutes.ifPresent(each -> cluster.say(each.advice()));
-    return Terminal.confirms("Deleted samples can't be brought back. Continue?", cluster::say);
+    return Terminal.confirms("Deleted samples can't be brought back. Continue?", cluster::say)
+        ? Answer.YES
+        : Answer.NO;
   }
 }

@@ -105,13 +105,17 @@ public final class SettingsCommand implements Callable<Integer> {
         && !new FilterConfirmation(cluster, InstantSource.system().instant()).confirms(filters)) {
       return ExitCode.NOT_DONE;
     }
-    if (!isConfirmed
-        && !new RetentionConfirmation(cluster, InstantSource.system().instant())
-            .confirms(changes, Terminal.isInteractive())) {
+    RetentionConfirmation.Answer consent =
+        isConfirmed
+            ? RetentionConfirmation.Answer.YES
+            : new RetentionConfirmation(cluster, InstantSource.system().instant())
+                .ask(changes, Terminal.isInteractive());
+    if (consent == RetentionConfirmation.Answer.NO) {
       return ExitCode.NOT_DONE;
     }
     BareMinutes.of(changes.get(SettingsTable.RETENTION_TIME))
-        .ifPresent(minutes -> changes.put(SettingsTable.RETENTION_TIME, minutes.inSeconds()));
+        .filter(_ -> consent == RetentionConfirmation.Answer.YES) // otherwise the node judges too
+        .ifPresent(minutes -> changes.put(SettingsTable.RETENTION_TIME, minutes.inMilliseconds()));
     Request request = cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
     changes.forEach(request::with);
     Map<String, String> before = changes.isEmpty() ? Map.of() : cluster.settings();

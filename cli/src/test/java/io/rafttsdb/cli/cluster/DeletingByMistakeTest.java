@@ -1,5 +1,6 @@
 package io.rafttsdb.cli.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.Program;
@@ -44,6 +45,7 @@ final class DeletingByMistakeTest {
       assertThat(post(nodes, follower, settings + "6M")).startsWith("400").contains("186d");
       assertThat(post(nodes, follower, ClusterOptions.SETTINGS + "?retention_size=100"))
           .startsWith("400");
+      assertThat(post(nodes, follower, settings + "1.5m")).startsWith("400");
       Program.Run refused = Program.run("settings", "retention_time=6m", url);
       assertThat(refused.exitCode()).isEqualTo(ExitCode.NOT_DONE);
       assertThat(refused.out()).contains("would drop samples", "up to", "186d", "--yes");
@@ -51,6 +53,18 @@ final class DeletingByMistakeTest {
           List.of("stop=1", "End=1", "edn=1", "start_time=1", "dryRun=true", "end=" + nowMs)) {
         assertThat(post(nodes, follower, DELETE + slip))
             .startsWith("400")
+            .contains("nothing was deleted");
+      }
+      for (String type : List.of("application/json", "application/x-www-form-urlencoded")) {
+        assertThat(
+                nodes
+                    .post(
+                        follower,
+                        DELETE,
+                        "{\"dry_run\":true}".getBytes(UTF_8),
+                        "Content-Type",
+                        type)
+                    .body())
             .contains("nothing was deleted");
       }
       for (String dry : List.of("dry_run=true", "dry_run", "dry_run=false&dry_run=yes")) {

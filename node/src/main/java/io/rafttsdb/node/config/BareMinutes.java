@@ -2,32 +2,33 @@ package io.rafttsdb.node.config;
 
 import static java.util.Objects.requireNonNullElse;
 
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A retention such as {@code 6m}, which people write for months. */
-public record BareMinutes(int count) {
+public record BareMinutes(BigDecimal count) {
 
-  private static final Pattern FORM = Pattern.compile("\\s*0*(\\d{1,3})\\s*m\\s*");
+  private static final Pattern FORM = Pattern.compile("\\s*0*(\\d{1,3}(\\.\\d{1,9})?)\\s*m\\s*");
   private static final int COUNT_MAX = 120;
 
   public static Optional<BareMinutes> of(@Nullable String text) {
     var found = FORM.matcher(requireNonNullElse(text, ""));
     return found.matches()
-        ? Optional.of(new BareMinutes(Integer.parseInt(found.group(1))))
-            .filter(each -> each.count <= COUNT_MAX)
+        ? Optional.of(new BareMinutes(new BigDecimal(found.group(1))))
+            .filter(each -> each.count.doubleValue() <= COUNT_MAX)
         : Optional.empty();
   }
 
   public long toMillis() {
-    return Duration.ofMinutes(count).toMillis();
+    return PrometheusDuration.parse(count.toPlainString() + "m").toMillis();
   }
 
   /** Every release reads this, and none asks about it. */
-  public String inSeconds() {
-    return Duration.ofMinutes(count).toSeconds() + "s";
+  public String inMilliseconds() {
+    return toMillis() + "ms";
   }
 
   /** Whether it has to be confirmed, given the first and the last time of the history. */
@@ -38,7 +39,7 @@ public record BareMinutes(int count) {
   public String advice() {
     return count
         + "m means minutes: write "
-        + PrometheusDuration.ofMonths(count)
+        + PrometheusDuration.ofMonths((int) Math.ceil(count.doubleValue()))
         + " for months, or "
         + count
         + "min for minutes";

@@ -2,8 +2,6 @@ package io.rafttsdb.node.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -61,6 +59,11 @@ public record HttpRequest(
   /** The name is case-insensitive. Null if the header is missing. */
   public @Nullable String header(String name) {
     return headers.get(name.toLowerCase(Locale.ROOT));
+  }
+
+  /** If so, its fields are among the parameters. */
+  public boolean isForm() {
+    return Parameters.isForm(header("Content-Type"));
   }
 
   public String segment(String name) {
@@ -144,8 +147,7 @@ public record HttpRequest(
       return at;
     }
 
-    static boolean isForm(HttpHeaders headers) {
-      String type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    static boolean isForm(@Nullable String type) {
       return type != null && type.regionMatches(true, 0, FORM, 0, FORM.length());
     }
 

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.query;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.text.Spelling;
@@ -23,11 +25,18 @@ final class DeleteMistakes {
       Pattern.compile(
           "(amp)?(time)?(start|end|begin|stop|from|to|since|until|till|before|after|min|max)(t|ts|ms|at|date|time|timems|timestamp)?|time|range|dry|dryrun");
 
+  private static final Pattern IN_BODY = Pattern.compile("(?i)\\b(start|end|stop|dry.?run)\\b");
+  private static final int BODY_BYTES_SEARCHED = 64 << 10;
+
   private static final Duration YEAR = Duration.ofDays(366);
 
   private DeleteMistakes() {}
 
   static void refuse(HttpRequest request, Instant now) throws ApiError {
+    if (hasUnreadParameters(request)) {
+      throw ApiError.badData(
+          "nothing was deleted, since the body is no form: put start, end and dry_run into the URL");
+    }
     for (String name : request.parameters().keySet()) {
       if (!KNOWN.contains(name) && isNearMiss(name.toLowerCase(Locale.ROOT))) {
         throw ApiError.badParameter(
@@ -46,6 +55,14 @@ final class DeleteMistakes {
                 + ifMilliseconds);
       }
     }
+  }
+
+  /** curl calls any body a form, also JSON. */
+  private static boolean hasUnreadParameters(HttpRequest request) {
+    String body =
+        new String(request.body(), 0, Math.min(request.body().length, BODY_BYTES_SEARCHED), UTF_8)
+            .strip();
+    return (!request.isForm() || body.startsWith("{")) && IN_BODY.matcher(body).find();
   }
 
   private static boolean isNearMiss(String name) {

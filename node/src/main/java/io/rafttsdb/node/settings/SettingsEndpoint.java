@@ -160,9 +160,9 @@ public record SettingsEndpoint(
         throw new IllegalArgumentException(
             "retention_time would delete more than a day of history, since "
                 + minutes.advice()
-                + ", or add confirm=true");
+                + ", or add --yes (confirm=true)");
       }
-      parameters.put(SettingsTable.RETENTION_TIME, List.of(minutes.inSeconds()));
+      parameters.put(SettingsTable.RETENTION_TIME, List.of(minutes.inMilliseconds()));
     }
     return request.withParameters(parameters);
   }
