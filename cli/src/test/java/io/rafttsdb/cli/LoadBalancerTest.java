@@ -36,7 +36,8 @@ final class LoadBalancerTest {
   @Test
   void everyCommandWorks() throws Exception {
     SSLContext tls =
-        new NodeSecurity(TestAuthority.in(directory.resolve("ca")).certify("proxy"), List::of)
+        new NodeSecurity(
+                TestAuthority.in(directory.resolve("ca")).certify("proxy"), List::of, () -> false)
             .ofClient();
     try (NodesInProcess nodes = cluster("first", 4);
         RoundRobinProxy proxy = new RoundRobinProxy(nodes, 3, tls)) {

@@ -17,11 +17,13 @@ import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.settings.RetentionFilterText;
 import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -235,7 +237,7 @@ public final class RestoreCommand implements Callable<Integer> {
       // description.
       return prepare(
           directory,
-          backup.isIn(directory)
+          Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))
               ? backup.withoutState().withBlocks(List.of()).toBytes()
               : new byte[0]);
     }

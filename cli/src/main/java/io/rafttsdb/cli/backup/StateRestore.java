@@ -297,7 +297,7 @@ final class StateRestore {
       Pause.of(PAUSE);
       answer = request.send();
     }
-    String problem = "says: " + answer.body().strip();
+    String problem = "says: " + ClusterOptions.readable(answer.statusCode(), answer.body());
     return switch (answer.statusCode() / 100) {
       case 2 -> answer.body();
       case 4 -> throw new ClusterOptions.Refused(problem);

@@ -61,7 +61,7 @@ public final class ClusterOptions {
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
   private static final Duration ANSWER_LIMIT = Duration.ofMinutes(2);
   private static final int ANSWER_BYTES_MAX = 64 << 20;
-  private static final int PIECE_TRIES = 4;
+  private static final int TRIES = 4;
   private static final Duration PIECE_PAUSE = Duration.ofSeconds(1);
   private static final int DONE = 200;
   private static final int UNDERWAY = 202; // in progress, or accepted
@@ -277,6 +277,10 @@ public final class ClusterOptions {
   public StatusReport transferNode() throws IOException, InterruptedException {
     if (transferNode == null) {
       transferNode = status();
+      // A balancer without probes also leads to nodes that are not ready.
+      for (int tries = 1; tries < TRIES && !transferNode.ready(); tries++) {
+        transferNode = status();
+      }
     }
     return transferNode;
   }
@@ -295,9 +299,14 @@ public final class ClusterOptions {
           .with("incarnation", member.incarnation())
           .text();
     } catch (IOException e) { // the node is too old to ask, or can't reach the member
-      return request(method, "/api/v1/cluster" + route.substring(route.lastIndexOf('/')))
-          .to(member(member.httpAddress()))
-          .text();
+      try {
+        return request(method, "/api/v1/cluster" + route.substring(route.lastIndexOf('/')))
+            .to(member(member.httpAddress()))
+            .text();
+      } catch (IOException direct) {
+        direct.addSuppressed(e);
+        throw direct;
+      }
     }
   }
 
@@ -306,7 +315,7 @@ public final class ClusterOptions {
   }
 
   /** A proxy's page of HTML helps nobody on a terminal. */
-  private static String readable(int status, String body) {
+  public static String readable(int status, String body) {
     if (!body.stripLeading().startsWith("<")) {
       return body.strip();
     }
@@ -458,7 +467,7 @@ public final class ClusterOptions {
         } catch (Refused | TooLarge e) {
           throw e;
         } catch (IOException e) {
-          if (tries == PIECE_TRIES) {
+          if (tries == TRIES) {
             throw e;
           }
           Pause.of(PIECE_PAUSE);

@@ -178,7 +178,7 @@ public record BackupDescription(
     return all.filter(block -> block.ulid().equals(ulid)).findFirst();
   }
 
-  public boolean isIn(Path backup) {
+  boolean isIn(Path backup) {
     return blocks().stream().allMatch(block -> block.isIn(backup));
   }
 

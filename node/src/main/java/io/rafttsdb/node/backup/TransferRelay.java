@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 /**
@@ -64,17 +65,27 @@ record TransferRelay(ShardTable table, PeerTransport peers) {
     Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
     parameters.remove(NODE);
     String type = requireNonNullElse(request.header("Content-Type"), HttpReply.TEXT);
-    boolean isForm =
-        type.startsWith("application/x-www-form-urlencoded"); // its fields are among the parameters
+    Thread thread = Thread.currentThread();
+    AtomicBoolean isGone = new AtomicBoolean();
+    request
+        .client()
+        .whenGone(() -> {
+          isGone.set(true);
+          thread.interrupt();
+        });
     PeerRequest passed =
-        PeerRequest.of(
-                to,
-                request.method(),
-                request.path() + PeerRequest.query(parameters),
-                isForm ? new byte[0] : request.body(),
-                ANSWER_LIMIT)
-            .withHeader("Content-Type", type);
-    request.client().whenGone(Thread.currentThread()::interrupt);
+        new PeerRequest(
+            to,
+            request.method(),
+            request.path() + PeerRequest.query(parameters),
+            Map.of("Content-Type", type),
+            request.isForm() ? new byte[0] : request.body(),
+            ANSWER_LIMIT,
+            () -> {
+              if (isGone.get()) {
+                throw new IOException("the client has left");
+              }
+            });
     if (!request.method().equals("GET")) {
       return peers.call(passed).relayed(List.of("Retry-After"));
     }
