@@ -115,8 +115,8 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} can't use its changed {{ $labels.files }}"
-          description: It keeps the previous ones, but not over a restart. raft-tsdb status says what is wrong.
+          summary: "{{ $labels.instance }} has a fault in the files of its {{ $labels.files }}"
+          description: Do not restart it, since it may run on the previous files. raft-tsdb status says what is wrong.
       - alert: RaftTsdbSecurityFilesDiffer
         expr: |-
           count by (job, files) (count_values by (job, files) ("checksum",
@@ -132,7 +132,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Requests are refused for their credentials ({{ $labels.reason }})"
-          description: Prometheus drops the samples of such a write. The nodes' logs have the client's address.
+          description: The nodes' logs have the client's address.
+      # One is enough. A write without a secret is left to the alert above, since some clients send theirs only when asked.
+      - alert: RaftTsdbSenderLockedOut
+        expr: sum by (job) (increase(raft_tsdb_logins_refused_total{request="write", reason!="no_secret"}[15m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A write was refused for its secret or role
+          description: Prometheus drops such samples. The nodes' logs name the sender.
       - alert: RaftTsdbHeadFillsUp
         expr: sum by (job, instance) (raft_tsdb_head_bytes) > on (job, instance) 0.7 * raft_tsdb_head_bytes_max
         for: 5m

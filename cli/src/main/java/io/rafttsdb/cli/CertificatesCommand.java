@@ -6,6 +6,7 @@ import io.rafttsdb.cli.ClusterFolder.NodeFolder;
 import io.rafttsdb.node.security.NodeAuthority;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -160,11 +161,16 @@ final class CertificatesCommand implements Callable<Integer> {
     }
     out.println(
         "Copy each node's two files to it. It loads them within seconds; status tells if it can't.");
+    if (all.authority().isChanging()) {
+      out.println(
+          "Go on with --drop-old-authority once status says that no node needs the old CA.");
+    }
   }
 
   private void changeAuthority(Certificates all, PrintWriter out)
       throws IOException, InterruptedException {
     NodeAuthority authority = all.authority();
+    String before = Files.readString(authority.certificate());
     if (replacesAuthority) {
       authority.replace();
     } else {
@@ -182,11 +188,11 @@ final class CertificatesCommand implements Callable<Integer> {
             ? "These files have the old and the new CA now:"
             : "These files have only the new CA now:");
     out.println("  " + authority.certificate());
-    all.folder().spread(authority).forEach(file -> out.println("  " + file));
+    all.folder().spread(authority, before).forEach(file -> out.println("  " + file));
     out.println(
         replacesAuthority
-            ? "Copy them to every node and client. Go on with --renew once status shows no difference."
-            : "Copy them to every node and client.");
+            ? "Copy them to every node and client. Go on with --renew once status says that all nodes trust 2 CAs."
+            : "Copy them to every node and client, but only if status has said that no node needs the old one.");
   }
 
   private static void print(

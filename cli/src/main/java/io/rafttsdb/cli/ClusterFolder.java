@@ -1,15 +1,18 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.node.security.NodeAuthority;
+import io.rafttsdb.node.security.User;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -22,10 +25,16 @@ record ClusterFolder(Path top) {
   static final String USERS = "users";
   static final String AUTHORITY = "authority.crt";
   static final String PROMETHEUS_AUTHORITY = "prometheus/raft-tsdb-ca.crt";
+  static final String PROMETHEUS_SECRET = "prometheus/raft-tsdb.secret";
   static final String DATA_SOURCE = "grafana/datasources/raft-tsdb.yaml";
   static final String ENVIRONMENT = "admin.env";
   static final String HAPROXY = "haproxy.cfg";
   static final String NGINX = "nginx.conf";
+
+  private static final Pattern CERTIFICATE =
+      Pattern.compile(" *-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n");
+  private static final Pattern IN_DATA_SOURCE =
+      Pattern.compile("(?<=tlsCACert: \\|\n)(" + CERTIFICATE + ")+");
 
   record NodeFolder(String name, Path path) {
     Path certificate() {
@@ -67,25 +76,49 @@ record ClusterFolder(Path top) {
     return Files.exists(file) && authority.isAmong(file);
   }
 
-  /** Gives the nodes and clients the present CAs, and returns the files that have changed. */
-  List<Path> spread(NodeAuthority authority) throws IOException {
+  /**
+   * Gives the nodes and clients the present CAs in place of those {@code before}, and returns the
+   * files that have changed. Other CAs in them stay.
+   */
+  List<Path> spread(NodeAuthority authority, String before) throws IOException {
     String pem = Files.readString(authority.certificate());
+    UnaryOperator<String> change =
+        text ->
+            CERTIFICATE
+                    .matcher(text.strip().replaceAll("(?m)^ +|\r", "") + "\n")
+                    .replaceAll(found -> (before + pem).contains(found.group()) ? "" : "$0")
+                + pem;
     List<Path> changed = new ArrayList<>();
     List<NodeFolder> nodes = nodesOf(authority);
     for (NodeFolder node : nodes) {
-      edit(node.path.resolve(AUTHORITY), _ -> pem).ifPresent(changed::add);
+      edit(node.path.resolve(AUTHORITY), change).ifPresent(changed::add);
     }
     if (!nodes.isEmpty() || trusts(top.resolve(PROMETHEUS_AUTHORITY), authority)) {
       edit(
               top.resolve(DATA_SOURCE),
               text ->
-                  text.replaceFirst(
-                      "(?s)(?<=tlsCACert: \\|\n)( *-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n)+",
-                      pem.indent(8)))
+                  IN_DATA_SOURCE
+                      .matcher(text)
+                      .replaceFirst(found -> change.apply(found.group()).indent(8)))
           .ifPresent(changed::add);
-      edit(top.resolve(PROMETHEUS_AUTHORITY), _ -> pem).ifPresent(changed::add);
+      edit(top.resolve(PROMETHEUS_AUTHORITY), change).ifPresent(changed::add);
     }
     return changed;
+  }
+
+  /** The clients' files that have the secret with this hash. */
+  List<Path> holding(String secretHash) throws IOException {
+    List<Path> found = new ArrayList<>();
+    for (String name : List.of(ENVIRONMENT, PROMETHEUS_SECRET, DATA_SOURCE)) {
+      Path file = top.resolve(name);
+      if (Files.isReadable(file)
+          && Stream.of(Files.readString(file).split("[^\\w-]+", -1))
+              .map(User::hash)
+              .anyMatch(secretHash::equals)) {
+        found.add(file);
+      }
+    }
+    return found;
   }
 
   /**
@@ -106,7 +139,10 @@ record ClusterFolder(Path top) {
     try {
       Files.copy(
           real, next, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
+      Files.setPosixFilePermissions(
+          next, PosixFilePermissions.fromString("rw-------")); // a key may be read-only
       Files.writeString(next, after, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
+      Files.setPosixFilePermissions(next, Files.getPosixFilePermissions(real));
       Files.move(next, real, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(next);

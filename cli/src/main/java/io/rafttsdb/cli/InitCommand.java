@@ -181,7 +181,7 @@ final class InitCommand implements Callable<Integer> {
         out.println("Added its address to " + file + ".");
       }
       out.println(
-          "Copy the folder to its machine, start the node, add it, and reload your load balancer:");
+          "Copy the folder to its machine, start the node, add it, and tell your load balancer of it:");
       out.println(
           "     "
               + ProgramName.calledAs()
@@ -227,7 +227,7 @@ final class InitCommand implements Callable<Integer> {
     }
     String url = shared.map(address -> "https://" + address).orElse(plan.url());
     write(top.resolve("prometheus/remote_write.yml"), PUBLIC, InitTemplates.remoteWrite(url));
-    write(top.resolve("prometheus/raft-tsdb.secret"), SECRET, sender + "\n");
+    write(top.resolve(ClusterFolder.PROMETHEUS_SECRET), SECRET, sender + "\n");
     write(top.resolve(ClusterFolder.PROMETHEUS_AUTHORITY), PUBLIC, pem);
     writeGrafana(top.resolve("grafana"), InitTemplates.dataSource(url, reader, pem));
     Path published = directory.toAbsolutePath().resolve(top.relativize(authority.certificate()));

@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.User;
@@ -124,7 +125,17 @@ final class UserCommand implements Callable<Integer> {
       out.println(secret);
       out.flush();
     }
-    advise(spec.commandLine().getErr());
+    PrintWriter err = spec.commandLine().getErr();
+    advise(err);
+    if (present.isPresent() && Files.isDirectory(place)) {
+      for (Path file :
+          new ClusterFolder(place)
+              .holding(
+                  requireNonNullElse(present.get().oldSecretHash(), present.get().secretHash()))) {
+        err.println(
+            file + " has the old secret. Put the new one there" + (rotates ? " in step 2." : "."));
+      }
+    }
   }
 
   private List<Path> files() throws IOException {
@@ -189,10 +200,10 @@ final class UserCommand implements Callable<Integer> {
       err.println(
           "Upgrade all nodes first: release 0.2.0 can't read this file, and would not start with it.");
       err.println(
-          "1. Copy the users file to every node, and wait until status says that both secrets work.");
+          "1. Copy the users file to every node, and wait until status says that both secrets work on all nodes.");
       err.println("2. Give the clients the new secret.");
       err.println(
-          "3. Once status shows that the old one is no longer used, repeat this with --end-rotation.");
+          "3. Once status shows the old one unused for longer than any client pauses, repeat this with --end-rotation.");
     } else if (endsRotation) {
       err.println("Removed the old secret of " + name + ". Copy the users file to every node.");
     }

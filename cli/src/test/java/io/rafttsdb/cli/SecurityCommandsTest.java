@@ -16,6 +16,7 @@ import io.rafttsdb.testing.Slow;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
@@ -87,6 +88,14 @@ final class SecurityCommandsTest {
           .startsWith("not done: " + url + " needs --authorities")
           .doesNotContain("PKIX", "sun.security");
       unreadableInputIsNotBlamedOnTheNode(url);
+
+      Files.writeString(file("c/node1.key"), "half a key");
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .untilAsserted(() ->
+              assertThat(asked("status", url).err())
+                  .contains("must not be restarted", "has no private key"));
+      assertThat(asked("status", url).exitCode()).isEqualTo(ExitCode.NOT_DONE);
     }
   }
 
@@ -163,7 +172,8 @@ final class SecurityCommandsTest {
     String secret = succeed("user", "grafana", "--rotate", users).strip();
     assertThat(Program.run("user", "grafana", "--rotate", users).out())
         .contains("already has two secrets");
-    succeed("user", "grafana", "--end-rotation", users);
+    assertThat(Program.run("user", "grafana", "--end-rotation", users).err())
+        .contains("raft-tsdb.yaml has the old secret");
 
     succeed("init", out, "--add", "c=c.example.org");
     NodeConfig added = ConfigReader.read(file("cluster/c/node.conf"), Map.of());
@@ -178,6 +188,9 @@ final class SecurityCommandsTest {
           .contains("b.example.org:9090", "c.example.org:9090");
     }
 
+    String ofProxy = Files.readString(file("cluster/a/a.crt"));
+    Files.writeString(
+        file("cluster/" + ClusterFolder.PROMETHEUS_AUTHORITY), ofProxy, StandardOpenOption.APPEND);
     succeed("certificates", out, "--new-authority");
     assertThat(Program.run("certificates", out, "--drop-old-authority").out())
         .contains("still needs the old CA");
@@ -187,6 +200,8 @@ final class SecurityCommandsTest {
         .containsExactly("c.example.org", "all.example.org", "localhost", "127.0.0.1");
     String authority = Files.readString(file("cluster/certificates/authority.crt"));
     assertThat(file("cluster/a/authority.crt")).hasContent(authority);
+    assertThat(file("cluster/" + ClusterFolder.PROMETHEUS_AUTHORITY))
+        .hasContent(ofProxy + authority);
     assertThat(file("cluster/" + ClusterFolder.DATA_SOURCE))
         .content()
         .contains(authority.indent(8))

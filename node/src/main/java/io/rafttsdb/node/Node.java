@@ -184,7 +184,7 @@ public final class Node implements AutoCloseable {
     this.directory = directory;
     this.tracker = tracker;
 
-    this.security = NodeSecurity.of(config, this::ownHosts);
+    this.security = NodeSecurity.of(config, this::ownHosts, this::isAlone);
     this.transport =
         new PeerTransport(security == null ? null : security.ofClient(), this::areMembersNamed);
     this.peers = new PeerClient(transport);
@@ -505,6 +505,11 @@ public final class Node implements AutoCloseable {
             .distinct()
             .toList()
         : List.of();
+  }
+
+  private boolean isAlone() {
+    ShardMap shards = table.current();
+    return (shards.isEmpty() ? config.members().size() : shards.members().all().size()) == 1;
   }
 
   private long damagedBlocks() {

@@ -52,7 +52,7 @@ final class AuthorityChangeTest {
     certifyNodes(files);
     NodeAuthority authority = NodeAuthority.in(directory.resolve("certificates"));
     authority.replace();
-    NodeSecurity retired = new NodeSecurity(ofRetired, List::of);
+    NodeSecurity retired = new NodeSecurity(ofRetired, List::of, () -> false);
     String security = TestAuthority.configuration(ofRetired).replace("retired.", "NODE.");
     try (NodesInProcess nodes =
             new NodesInProcess(directory, NODES, security, files.client(), admin);

@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.peer.PeerAddress;
@@ -26,6 +30,7 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Nodes that let in nobody but each other and their users. */
 @Slow
@@ -52,6 +57,11 @@ final class SecuredClusterTest {
     String admin = authority.add("admin", Role.ADMIN);
     String sender = "Bearer " + authority.add("prometheus", Role.WRITE);
     String reader = "Bearer " + authority.add("grafana", Role.READ);
+    ListAppender<ILoggingEvent> audit = new ListAppender<>();
+    audit.start();
+    Logger logger = (Logger) LoggerFactory.getLogger("io.rafttsdb.node.http.AuditLog");
+    logger.setLevel(Level.INFO);
+    logger.addAppender(audit);
     try (NodesInProcess nodes =
         new NodesInProcess(directory, 3, security(3), authority.client(), admin)) {
       nodes.startAll();
@@ -91,6 +101,13 @@ final class SecuredClusterTest {
       assertThat(nodes.get(follower, "/metrics", "Authorization", reader).body())
           .contains("raft_tsdb_certificate_expiry_timestamp_seconds");
       await().atMost(LIMIT).until(() -> nodes.get(follower, "/-/ready").statusCode() == 200);
+      logger.detachAppender(audit);
+      logger.setLevel(null);
+      assertThat(audit.list)
+          .as("only on the node that was asked")
+          .extracting(ILoggingEvent::getFormattedMessage)
+          .containsExactly(
+              "user admin at 127.0.0.1: POST \"/api/v1/cluster/settings\" \"retention_time=30d\"");
       assertThatAStrangerGetsNothing(nodes, follower);
       assertThatForeignClientsAreUnderstood(nodes, follower, sender, reader);
 
@@ -126,7 +143,7 @@ final class SecuredClusterTest {
     assertThat(nodes.get(node, "/api/v1/status/buildinfo", "Authorization", reader).body())
         .contains("\"ruler_config_api\":\"false\"");
     assertThat(nodes.get(node, "/metrics").body())
-        .contains("raft_tsdb_logins_refused_total{reason=\"wrong_secret\"} 1");
+        .contains("raft_tsdb_logins_refused_total{reason=\"wrong_secret\",request=\"other\"} 1");
   }
 
   private static String[] browser(String authorization) {

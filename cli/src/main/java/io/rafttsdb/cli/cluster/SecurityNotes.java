@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -35,12 +36,15 @@ record SecurityNotes(Map<String, SecurityReport> reports, int members) {
                   node
                       + " keeps its previous security files, and must not be restarted: "
                       + problem));
+      if (!report.flaw().isEmpty()) {
+        lines.add("Other nodes refuse the certificate of " + node + ": " + report.flaw());
+      }
       if (report.isReloading()) {
         lines.add(node + " is about to load changed security files.");
       }
     });
     difference("users", SecurityReport::users).ifPresent(lines::add);
-    difference("CAs", SecurityReport::authorities).ifPresent(lines::add);
+    difference("CAs", report -> Set.copyOf(report.authorities())).ifPresent(lines::add);
     boolean isSettled = lines.isEmpty() && reports.size() == members;
     if (isSettled) {
       long endMs =
@@ -49,7 +53,10 @@ record SecurityNotes(Map<String, SecurityReport> reports, int members) {
           "All nodes have loaded the same users and CAs. The first certificate ends on "
               + LocalDate.ofInstant(Instant.ofEpochMilli(endMs), ZoneOffset.UTC)
               + ".");
+      changeOfAuthority().ifPresent(lines::add);
     }
+    boolean haveSameUsers =
+        reports.size() == members && difference("users", SecurityReport::users).isEmpty();
     reports.values().stream()
         .flatMap(report -> report.rotations().stream())
         .collect(
@@ -58,18 +65,36 @@ record SecurityNotes(Map<String, SecurityReport> reports, int members) {
             lines.add(
                 "Both secrets of "
                     + user
-                    + " work on "
-                    + (all.size() == members
-                        ? "all nodes"
-                        : "only " + all.size() + " of " + members + " nodes")
+                    + (haveSameUsers
+                        ? " work on all nodes"
+                        : " are not known to work everywhere yet")
                     + ". The old one "
                     + use(all)
                     + "."));
     return lines;
   }
 
-  private Optional<String> difference(String what, Function<SecurityReport, String> checksum) {
-    Map<String, List<String>> groups = new LinkedHashMap<>();
+  /** The new CA is the last in the file. */
+  private Optional<String> changeOfAuthority() {
+    List<String> trusted = reports.values().iterator().next().authorities();
+    List<String> old =
+        reports.entrySet().stream()
+            .filter(each -> !each.getValue().issuer().equals(trusted.getLast()))
+            .map(Map.Entry::getKey)
+            .toList();
+    return trusted.size() == 1
+        ? Optional.empty()
+        : Optional.of(
+            "All nodes trust "
+                + trusted.size()
+                + " CAs. "
+                + (old.isEmpty()
+                    ? "None needs the old one."
+                    : "These still need the old one: " + String.join(", ", old) + "."));
+  }
+
+  private Optional<String> difference(String what, Function<SecurityReport, Object> checksum) {
+    Map<Object, List<String>> groups = new LinkedHashMap<>();
     reports.forEach((node, report) ->
         groups.computeIfAbsent(checksum.apply(report), _ -> new ArrayList<>()).add(node));
     return groups.size() < 2
@@ -81,7 +106,7 @@ record SecurityNotes(Map<String, SecurityReport> reports, int members) {
                 + groups.values().stream()
                     .map(Object::toString)
                     .collect(Collectors.joining(" and "))
-                + ". Copy the same file to every node.");
+                + ". Every node must load the same file.");
   }
 
   private static String use(List<SecurityReport.Rotation> all) {

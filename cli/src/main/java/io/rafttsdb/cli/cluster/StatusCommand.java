@@ -3,6 +3,7 @@ package io.rafttsdb.cli.cluster;
 import static java.util.Objects.requireNonNullElse;
 
 import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Terminal;
@@ -14,6 +15,7 @@ import io.rafttsdb.node.cluster.moves.PlacementDetails;
 import io.rafttsdb.node.security.SecurityReport;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -22,7 +24,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -68,6 +72,7 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
+  private final List<String> handshakes = new ArrayList<>();
   private final List<String> scrubs = new ArrayList<>();
   private final Map<String, SecurityReport> security = new LinkedHashMap<>();
 
@@ -103,6 +108,7 @@ public final class StatusCommand implements Callable<Integer> {
     new SecurityNotes(security, report.members().size())
         .lines()
         .forEach(line -> err.println(Terminal.escaped(line)));
+    handshakes.forEach(line -> err.println(Terminal.escaped(line)));
     if (!scrubs.isEmpty()) {
       err.println("Last full scrub: " + String.join(", ", scrubs));
     }
@@ -147,7 +153,9 @@ public final class StatusCommand implements Callable<Integer> {
       out.flush();
       List<String> unhealthy = placement.unhealthyCopies();
       unhealthy.forEach(err::println);
-      placement.whoMayStop().ifPresent(err::println);
+      if (security.values().stream().allMatch(each -> each.problems().isEmpty())) {
+        placement.whoMayStop().ifPresent(err::println);
+      }
       return unhealthy.isEmpty();
     } catch (IOException e) {
       (isScaledOut ? out : err).println("Failed to get the state of the shards: " + e.getMessage());
@@ -173,8 +181,32 @@ public final class StatusCommand implements Callable<Integer> {
         return ExitCode.NOT_DONE;
       }
     }
-    cluster.out().println(name + " may be stopped now");
-    return ExitCode.OK;
+    Optional<String> unfit = whyNotStartable(name);
+    cluster.say(
+        name + unfit.map(why -> " must keep running: " + why).orElse(" may be stopped now"));
+    return unfit.isPresent() ? ExitCode.NOT_DONE : ExitCode.OK;
+  }
+
+  /** A start reads the security files that the running node has turned down. */
+  private Optional<String> whyNotStartable(String name) throws InterruptedException {
+    SecurityReport files;
+    try {
+      files =
+          cluster
+              .request("GET", ClusterOptions.memberPath(name) + "/status")
+              .read(StatusReport.class)
+              .security();
+    } catch (IOException e) {
+      return Optional.empty(); // it has stopped already
+    }
+    if (files == null) {
+      return Optional.empty();
+    }
+    return files.isReloading()
+        ? Optional.of("it has yet to check its changed security files")
+        : files.problems().stream()
+            .findFirst()
+            .map(problem -> "it would not come back, since " + problem);
   }
 
   private List<String> row(Line line, StatusReport own) throws InterruptedException {
@@ -183,6 +215,11 @@ public final class StatusCommand implements Callable<Integer> {
     try {
       status = line.incarnation().equals(own.incarnation()) ? own : cluster.status(line.member());
     } catch (IOException e) {
+      Stream.concat(
+              Stream.of(e.getSuppressed()).map(FailureText::of), Stream.of(CommandErrors.text(e)))
+          .filter(why -> why.contains("certificate"))
+          .findFirst()
+          .ifPresent(why -> handshakes.add("TLS with " + line.name() + " fails: " + why));
       Map<String, String> known =
           Map.of(
               "NODE", line.name(), "ROLE", line.role(), "BEHIND", lag, "HEALTH", "does not answer");
@@ -221,6 +258,10 @@ public final class StatusCommand implements Callable<Integer> {
   private static String health(StatusReport status) {
     if (!status.ready()) {
       return status.reason().isEmpty() ? "not ready" : status.reason();
+    }
+    SecurityReport files = status.security();
+    if (files != null && !(files.problems().isEmpty() && files.flaw().isEmpty())) {
+      return "ready; its security files are faulty";
     }
     String warning = requireNonNullElse(status.stored().warning(), "");
     if (!warning.isEmpty()) {

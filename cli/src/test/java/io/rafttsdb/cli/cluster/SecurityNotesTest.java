@@ -14,9 +14,24 @@ final class SecurityNotesTest {
   void nodesWhoseFilesDifferOrFailAreNamed() {
     SecurityReport rotating =
         new SecurityReport(
-            "new", "ca", 0, false, List.of(), List.of(new SecurityReport.Rotation("ann", 1, 5L)));
+            "new",
+            List.of("ca"),
+            "ca",
+            "",
+            0,
+            false,
+            List.of(),
+            List.of(new SecurityReport.Rotation("ann", 1, 5L)));
     SecurityReport failing =
-        new SecurityReport("old", "ca", 0, false, List.of("users: permission denied"), List.of());
+        new SecurityReport(
+            "old",
+            List.of("ca"),
+            "ca",
+            "",
+            0,
+            false,
+            List.of("users: permission denied"),
+            List.of());
 
     assertThat(
             String.join(
@@ -28,7 +43,21 @@ final class SecurityNotesTest {
             "b keeps its previous",
             "permission denied",
             "users differ between [a, c] and [b]",
-            "only 2 of 3 nodes. The old one is in use")
+            "not known to work everywhere yet. The old one is in use")
         .doesNotContain("All nodes", "CAs differ");
+  }
+
+  @Test
+  void nodesThatStillNeedTheOldAuthorityAreNamed() {
+    assertThat(new SecurityNotes(Map.of("a", signedBy("new"), "b", signedBy("old")), 2).lines())
+        .contains("All nodes trust 2 CAs. These still need the old one: b.");
+    assertThat(new SecurityNotes(Map.of("a", signedBy("new")), 2).lines())
+        .as("while b is silent")
+        .isEmpty();
+  }
+
+  private static SecurityReport signedBy(String issuer) {
+    return new SecurityReport(
+        "users", List.of("old", "new"), issuer, "", 0, false, List.of(), List.of());
   }
 }

@@ -1,6 +1,8 @@
 package io.rafttsdb.node.http;
 
 import io.rafttsdb.promql.ast.Quoting;
+import java.util.Locale;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -14,15 +16,30 @@ final class AuditLog {
   private static final int VALUES_MAX = 40;
   private static final Pattern URL_CREDENTIALS = Pattern.compile("//[^/@]*@");
 
-  /** Its many pieces change nothing until the import, which is logged. */
-  private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
+  /**
+   * These change nothing: the pieces of an upload, whose import is logged, and the steps of a
+   * verification.
+   */
+  private static final Pattern HARMLESS =
+      Pattern.compile("/api/v1/(admin/tsdb/upload|cluster/members/[^/]+/verify/\\w+)");
 
   private AuditLog() {}
 
-  static void note(HttpRequest request, int status) {
-    if (Router.onlyAsks(request.method()) || request.path().equals(UPLOAD)) {
-      return;
+  /** The line comes first, since the node may die during the change. */
+  static HttpReply around(HttpRequest request, Supplier<HttpReply> handling) {
+    if (Router.onlyAsks(request.method()) || HARMLESS.matcher(request.path()).matches()) {
+      return handling.get();
     }
+    String line = describe(request);
+    log.info("{}", line);
+    HttpReply reply = handling.get();
+    if (reply.status() >= 400) {
+      log.info("{} failed with {}", line, reply.status());
+    }
+    return reply;
+  }
+
+  private static String describe(HttpRequest request) {
     String user = request.client().pass().user();
     String forwardedFor = request.header("X-Forwarded-For");
     String parameters =
@@ -32,15 +49,15 @@ final class AuditLog {
                 each.getValue().stream().map(value -> " " + quoted(each.getKey() + "=" + value)))
             .limit(VALUES_MAX)
             .collect(Collectors.joining());
-    log.info(
-        "{} at {}{}: {} {}{}: {}",
+    return String.format(
+        Locale.ROOT,
+        "%s at %s%s: %s %s%s",
         user.isEmpty() ? "a client" : "user " + user,
         request.client().address(),
         forwardedFor == null ? "" : " for " + quoted(forwardedFor),
         request.method(),
         quoted(request.path()),
-        parameters,
-        status);
+        parameters);
   }
 
   private static String quoted(String text) {

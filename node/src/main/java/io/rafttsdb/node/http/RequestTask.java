@@ -336,11 +336,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         return wrongMethod(method).withHeader("Allow", route.allow());
       }
       HttpRequest request = request(method, handler, segments);
-      HttpReply reply = handle(handler, request);
-      if (isAudited) {
-        AuditLog.note(request, reply.status());
-      }
-      return withCors(reply);
+      return withCors(
+          isAudited
+              ? AuditLog.around(request, () -> handle(handler, request))
+              : handle(handler, request));
     } catch (IllegalArgumentException e) {
       return HttpReply.text(400, "malformed request: " + e.getMessage());
     }
@@ -370,7 +369,9 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     String path = Connection.path(head);
     String query = path.equals(head.uri()) ? "" : head.uri().substring(path.length() + 1);
     boolean isForm =
-        handler.takesForms() && !Router.isProbe(path) && Parameters.isForm(head.headers());
+        handler.takesForms()
+            && !Router.isProbe(path)
+            && Parameters.isForm(head.headers().get(HttpHeaderNames.CONTENT_TYPE));
     track(path, Map.of());
     Map<String, List<String>> parameters = Parameters.of(query, isForm ? body : NO_BYTES);
     if (!parameters.isEmpty()) {

@@ -37,21 +37,21 @@ final class Logins implements AccessCheck, MetricSource {
 
   private record Uses(long count, long lastNanos) {}
 
-  private record Refused(String reason, LongAdder count, LogGate gate) {
+  private record Refused(String reason, LongAdder writes, LongAdder others, LogGate gate) {
     Refused(String reason) {
-      this(reason, new LongAdder(), new LogGate(Duration.ofMinutes(1)));
+      this(reason, new LongAdder(), new LongAdder(), new LogGate(Duration.ofMinutes(1)));
     }
 
-    Refusal note(Refusal refusal, Access access, String address) {
-      count.increment();
+    Refusal note(Refusal refusal, Access access, Supplier<String> client) {
+      (access == Access.SEND ? writes : others).increment();
       if (gate.pass()) {
         log.warn(
             "refused a {} from {} with {}: {}. {} such since the start; at most one a minute is logged",
             access == Access.SEND ? "write" : "request",
-            address,
+            client.get(),
             refusal.status(),
             refusal.reason(),
-            count.sum());
+            writes.sum() + others.sum());
       }
       return refusal;
     }
@@ -68,11 +68,16 @@ final class Logins implements AccessCheck, MetricSource {
       return Pass.TO_ALL;
     }
     if (authorization == null) {
-      return withoutSecret.note(new Refusal(401, Users.NO_SECRET), access, address);
+      return withoutSecret.note(new Refusal(401, Users.NO_SECRET), access, () -> address);
     }
     Users.Login login = users.get().of(authorization);
     if (login == null) {
-      return wrongSecret.note(new Refusal(401, Users.WRONG_SECRET), access, address);
+      return wrongSecret.note(
+          new Refusal(401, Users.WRONG_SECRET),
+          access,
+          () ->
+              users.get().claimedBy(authorization).map(user -> user.name() + " at ").orElse("")
+                  + address);
     }
     if (login.isOld()) {
       oldSecrets.merge(
@@ -81,7 +86,7 @@ final class Logins implements AccessCheck, MetricSource {
           (before, now) -> new Uses(before.count + 1, now.lastNanos));
     }
     Refusal refusal = Users.refusal(login.user(), access);
-    return refusal == null ? login.pass() : withoutRole.note(refusal, access, address);
+    return refusal == null ? login.pass() : withoutRole.note(refusal, access, () -> address);
   }
 
   /** Also forgets the rotations that have ended. */
@@ -106,13 +111,11 @@ final class Logins implements AccessCheck, MetricSource {
 
   @Override
   public void collect(MetricSink sink) {
+    String name = "raft_tsdb_logins_refused_total";
+    String help = "Requests that were refused for their credentials.";
     for (Refused each : List.of(withoutSecret, wrongSecret, withoutRole)) {
-      sink.counter(
-          "raft_tsdb_logins_refused_total",
-          "Requests that were refused for their credentials.",
-          each.count.sum(),
-          "reason",
-          each.reason);
+      sink.counter(name, help, each.writes.sum(), "reason", each.reason, "request", "write");
+      sink.counter(name, help, each.others.sum(), "reason", each.reason, "request", "other");
     }
     for (SecurityReport.Rotation each : rotations()) {
       sink.counter(

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -52,7 +53,8 @@ final class NodeKeys {
       X509ExtendedKeyManager key,
       X509ExtendedTrustManager trust,
       Instant expiry,
-      String authorities,
+      List<String> authorities,
+      String issuer,
       long generation,
       Set<Certificate> accepted) {
     Optional<String> flaw(List<String> hosts) {
@@ -66,19 +68,23 @@ final class NodeKeys {
   private final X509ExtendedTrustManager trust = new ReloadedTrust();
 
   /** {@code hosts} are those at which the other members reach this node, as far as known. */
-  NodeKeys(SecurityFiles where, Supplier<List<String>> hosts) throws IOException {
+  NodeKeys(SecurityFiles where, Supplier<List<String>> hosts, BooleanSupplier isAlone)
+      throws IOException {
     this.files =
         new ReloadedFiles<>(
             List.of(where.certificate(), where.privateKey(), where.nodeAuthorities()),
-            present -> present == null ? load(where, 0) : reload(where, present, hosts.get()));
+            present ->
+                present == null
+                    ? load(where, 0)
+                    : reload(where, present, hosts.get(), isAlone.getAsBoolean()));
   }
 
   /** A single node may have a certificate that no peer would take, and must be able to renew it. */
-  private static Loaded reload(SecurityFiles where, Loaded present, List<String> hosts)
-      throws IOException {
+  private static Loaded reload(
+      SecurityFiles where, Loaded present, List<String> hosts, boolean isAlone) throws IOException {
     Loaded next = load(where, present.generation + 1);
     Optional<String> flaw = next.flaw(hosts);
-    if (flaw.isPresent() && present.flaw(hosts).isEmpty()) {
+    if (flaw.isPresent() && (!isAlone || present.flaw(hosts).isEmpty())) {
       throw new IOException("other nodes would refuse " + where.certificate() + ": " + flaw.get());
     }
     return next;
@@ -87,6 +93,7 @@ final class NodeKeys {
   private static Loaded load(SecurityFiles where, long generation) throws IOException {
     List<X509Certificate> chain = Pem.certificates(where.certificate());
     List<X509Certificate> authorities = Pem.certificates(where.nodeAuthorities());
+    Optional<X509Certificate> issuer = issuer(chain, authorities);
     PrivateKey key = Pem.privateKey(where.privateKey());
     try {
       requirePair(where, key, chain.getFirst().getPublicKey());
@@ -97,9 +104,12 @@ final class NodeKeys {
       return new Loaded(
           Authorities.only(keys.getKeyManagers(), X509ExtendedKeyManager.class),
           Authorities.trust(where.nodeAuthorities()),
-          expiry(chain, authorities),
-          SecurityReport.checksum(
-              authorities.stream().map(each -> HexFormat.of().formatHex(each.getSignature()))),
+          Stream.concat(chain.stream(), issuer.stream())
+              .map(each -> each.getNotAfter().toInstant())
+              .min(Comparator.naturalOrder())
+              .orElseThrow(),
+          authorities.stream().map(NodeKeys::checksum).toList(),
+          issuer.map(NodeKeys::checksum).orElse(""),
           generation,
           ConcurrentHashMap.newKeySet());
     } catch (GeneralSecurityException e) {
@@ -134,15 +144,15 @@ final class NodeKeys {
   }
 
   /** A CA may be listed twice, with the same key and a later end. */
-  private static Instant expiry(List<X509Certificate> chain, List<X509Certificate> authorities) {
-    Optional<X509Certificate> authority =
-        authorities.stream()
-            .filter(each -> chain.stream().anyMatch(link -> Authorities.hasSigned(each, link)))
-            .max(Comparator.comparing(X509Certificate::getNotAfter));
-    return Stream.concat(chain.stream(), authority.stream())
-        .map(each -> each.getNotAfter().toInstant())
-        .min(Comparator.naturalOrder())
-        .orElseThrow();
+  private static Optional<X509Certificate> issuer(
+      List<X509Certificate> chain, List<X509Certificate> authorities) {
+    return authorities.stream()
+        .filter(each -> chain.stream().anyMatch(link -> Authorities.hasSigned(each, link)))
+        .max(Comparator.comparing(X509Certificate::getNotAfter));
+  }
+
+  private static String checksum(X509Certificate authority) {
+    return SecurityReport.checksum(Stream.of(HexFormat.of().formatHex(authority.getSignature())));
   }
 
   /**
@@ -250,7 +260,7 @@ final class NodeKeys {
             Quoting.quote(chain[0].getSubjectX500Principal().getName()),
             TrialHandshake.reason(e));
       }
-      throw e;
+      throw new CertificateException("its certificate was refused: " + TrialHandshake.reason(e), e);
     }
     // Nodes resume no session: it would bring back a certificate that has been replaced since.
     // They speak TLS 1.3. In 1.2, the server has promised a ticket by now.

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -37,16 +38,20 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
   private final Supplier<List<String>> hosts;
   private final ReloadedFiles<Users> users;
   private final Logins logins;
+  private final BooleanSupplier isAlone;
+  private volatile String flaw = "";
   private final Rounds reloading = new Rounds("security-files", this::reload);
 
   // Owned by that thread.
   private Runnable reconnect = () -> {};
-  private boolean isKeyJudged;
+  private @Nullable List<String> judgedFor;
 
   /** Reads the files. {@code hosts} are those at which the other members reach this node. */
-  public NodeSecurity(SecurityFiles files, Supplier<List<String>> hosts) throws IOException {
+  public NodeSecurity(SecurityFiles files, Supplier<List<String>> hosts, BooleanSupplier isAlone)
+      throws IOException {
     this.hosts = hosts;
-    this.keys = new NodeKeys(files, hosts);
+    this.isAlone = isAlone;
+    this.keys = new NodeKeys(files, hosts, isAlone);
     this.users = new ReloadedFiles<>(List.of(files.users()), _ -> Users.read(files.users()));
     this.logins = new Logins(users);
   }
@@ -64,34 +69,41 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
     boolean _ = users.check();
     if (keys.files.check()) {
       reconnect.run();
-      isKeyJudged = false;
+      judgedFor = null;
     }
-    if (!isKeyJudged) {
-      isKeyJudged = true;
-      keys.files
-          .get()
-          .flaw(hosts.get())
-          .ifPresent(flaw ->
-              log.warn(
-                  "other nodes will refuse this node's certificate: {}. See docs/security.md",
-                  flaw));
+    // A flaw may pass by itself, as that of a certificate that is not valid yet.
+    if (!isAlone.getAsBoolean() && (!hosts.get().equals(judgedFor) || !flaw.isEmpty())) {
+      judgeCertificate();
     }
     return CHECK_PERIOD;
+  }
+
+  private void judgeCertificate() {
+    judgedFor = hosts.get();
+    String found = keys.files.get().flaw(judgedFor).orElse("");
+    if (!found.isEmpty() && !found.equals(flaw)) {
+      log.error("other nodes refuse this node's certificate: {}. See docs/security.md", found);
+    }
+    flaw = found;
+  }
+
+  private String flaw() {
+    return isAlone.getAsBoolean() ? "" : flaw;
   }
 
   /**
    * Returns null if security is not configured, with a warning unless the node listens only on
    * loopback.
    */
-  public static @Nullable NodeSecurity of(NodeConfig config, Supplier<List<String>> hosts)
-      throws ConfigError {
+  public static @Nullable NodeSecurity of(
+      NodeConfig config, Supplier<List<String>> hosts, BooleanSupplier isAlone) throws ConfigError {
     SecurityFiles files = config.security();
     if (files == null) {
       warnOfOpenAddresses(config);
       return null;
     }
     try {
-      return new NodeSecurity(files, hosts);
+      return new NodeSecurity(files, hosts, isAlone);
     } catch (IOException e) {
       throw new ConfigError("configuration: raft-tsdb.security: " + explain(e), e);
     }
@@ -147,6 +159,8 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
     return new SecurityReport(
         usersChecksum(),
         keys.files.get().authorities(),
+        keys.files.get().issuer(),
+        flaw(),
         keys.files.get().expiry().toEpochMilli(),
         isReloading,
         Stream.of(users.problem(), keys.files.problem()).flatMap(Optional::stream).toList(),
@@ -163,16 +177,19 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
         "raft_tsdb_certificate_expiry_timestamp_seconds",
         "The first end among this node's certificate, its chain and its CA, in seconds since the Unix epoch.",
         keys.files.get().expiry().getEpochSecond());
-    collect(sink.with("files", "users"), users, usersChecksum());
-    collect(sink.with("files", "certificates"), keys.files, keys.files.get().authorities());
+    collect(sink.with("files", "users"), users.problem().isPresent(), usersChecksum());
+    collect(
+        sink.with("files", "certificates"),
+        keys.files.problem().isPresent() || !flaw().isEmpty(),
+        SecurityReport.checksum(keys.files.get().authorities().stream()));
     logins.collect(sink);
   }
 
-  private static void collect(MetricSink sink, ReloadedFiles<?> files, String checksum) {
+  private static void collect(MetricSink sink, boolean isFailing, String checksum) {
     sink.gauge(
         "raft_tsdb_security_reload_failing",
-        "Whether changed security files can't be used, so that the previous ones stay in force.",
-        files.problem().isPresent() ? 1 : 0);
+        "Whether changed security files can't be loaded, or other nodes refuse the certificate in force.",
+        isFailing ? 1 : 0);
     sink.gauge(
         "raft_tsdb_security_checksum",
         "Checksum of the users or the CAs in force, which should be equal on all nodes.",

@@ -9,14 +9,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * The security files that a node has loaded, as its status shows them.
  *
- * @param users with {@code authorities}, a checksum that order and comments do not change
+ * @param users a checksum that order and comments do not change
+ * @param authorities a checksum of each trusted CA, in the order of the file
+ * @param issuer the one that has signed this node's certificate; empty if none has
+ * @param flaw why other nodes refuse the certificate in force; else empty
  * @param expiresMs the first end among the node's certificate, its chain and its CA
  * @param isReloading whether a file has changed, and has not been tried yet
  * @param problems why changed files are not in force
  */
 public record SecurityReport(
     String users,
-    String authorities,
+    List<String> authorities,
+    String issuer,
+    String flaw,
     long expiresMs,
     @JsonProperty("reloading") boolean isReloading,
     List<String> problems,

@@ -114,9 +114,18 @@ public final class Users {
     return switch (parts[0].toLowerCase(Locale.ROOT)) {
       case "bearer" -> bySecret(proof);
       case "token" -> byToken(proof);
-      case "basic" -> byEncodedPair(proof);
+      case "basic" -> byPair(decoded(proof));
       default -> null;
     };
+  }
+
+  /**
+   * The name in basic authentication, but only if it is a user's: another may be a misplaced
+   * secret.
+   */
+  Optional<User> claimedBy(String authorization) {
+    String pair = decoded(authorization.substring(authorization.indexOf(' ') + 1).strip());
+    return named(pair.substring(0, Math.max(0, pair.indexOf(':'))));
   }
 
   private @Nullable Login byToken(String token) {
@@ -124,11 +133,11 @@ public final class Users {
     return login != null ? login : byPair(token);
   }
 
-  private @Nullable Login byEncodedPair(String encoded) {
+  private static String decoded(String base64) {
     try {
-      return byPair(new String(Base64.getDecoder().decode(encoded.getBytes(ISO_8859_1)), UTF_8));
+      return new String(Base64.getDecoder().decode(base64.getBytes(ISO_8859_1)), UTF_8);
     } catch (IllegalArgumentException e) {
-      return null;
+      return "";
     }
   }
 

@@ -34,7 +34,7 @@ final class SecuredHttpServerTest extends HttpServerTest {
   static void makeCertificates(@TempDir Path files) throws Exception {
     TestAuthority authority = TestAuthority.in(files);
     SecurityFiles ofNode = authority.certify("node");
-    NodeSecurity ofServer = new NodeSecurity(ofNode, List::of);
+    NodeSecurity ofServer = new NodeSecurity(ofNode, List::of, () -> false);
     user = authority.client();
     node = ofServer.ofClient();
     SecurityFiles foreign = TestAuthority.in(files.resolve("foreign")).certify("node");
@@ -45,7 +45,8 @@ final class SecuredHttpServerTest extends HttpServerTest {
                     foreign.privateKey(),
                     ofNode.nodeAuthorities(),
                     foreign.users()),
-                List::of)
+                List::of,
+                () -> false)
             .ofClient();
     security =
         new ServerSecurity(

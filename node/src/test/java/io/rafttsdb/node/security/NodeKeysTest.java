@@ -32,7 +32,7 @@ final class NodeKeysTest {
   void aRenewedCertificateIsShownOnceItsKeyIsThere() throws Exception {
     TestAuthority authority = TestAuthority.in(directory);
     SecurityFiles files = authority.certify("node");
-    NodeKeys keys = new NodeKeys(files, List::of);
+    NodeKeys keys = new NodeKeys(files, List::of, () -> false);
     X509Certificate first = shown(keys);
     assertThat(keys.files.get().expiry()).isEqualTo(first.getNotAfter().toInstant());
 
@@ -63,7 +63,9 @@ final class NodeKeysTest {
     for (SecurityFiles own : List.of(before, after)) {
       NodeKeys keys =
           new NodeKeys(
-              new SecurityFiles(own.certificate(), own.privateKey(), both, own.users()), List::of);
+              new SecurityFiles(own.certificate(), own.privateKey(), both, own.users()),
+              List::of,
+              () -> false);
       for (SecurityFiles other : List.of(before, after)) {
         X509Certificate[] chain =
             Pem.certificates(other.certificate()).toArray(X509Certificate[]::new);
@@ -72,7 +74,7 @@ final class NodeKeysTest {
     }
     X509Certificate[] stranger =
         Pem.certificates(after.certificate()).toArray(X509Certificate[]::new);
-    NodeKeys ofOne = new NodeKeys(before, List::of);
+    NodeKeys ofOne = new NodeKeys(before, List::of, () -> false);
     assertThatThrownBy(() -> ofOne.trust().checkClientTrusted(stranger, "EC"))
         .isInstanceOf(CertificateException.class);
   }
@@ -87,7 +89,8 @@ final class NodeKeysTest {
             new NodeKeys(
                 new SecurityFiles(
                     one.certificate(), other.privateKey(), one.nodeAuthorities(), one.users()),
-                List::of))
+                List::of,
+                () -> false))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("other.key is not the key of the certificate in");
   }
@@ -97,7 +100,7 @@ final class NodeKeysTest {
     SecurityFiles files = TestAuthority.in(directory).certify("node");
     NodeAuthority own = NodeAuthority.in(directory);
     own.certify("node", List.of("*.example.org"));
-    NodeKeys keys = new NodeKeys(files, () -> List.of("b1.example.org"));
+    NodeKeys keys = new NodeKeys(files, () -> List.of("b1.example.org"), () -> false);
     X509Certificate first = shown(keys);
 
     own.certify("node", List.of("b2.example.org"));

@@ -26,7 +26,7 @@ final class NodeSecurityTest {
         ConfigReader.read(Files.writeString(directory.resolve("node.conf"), text), Map.of());
     Files.delete(files.privateKey());
 
-    assertThatThrownBy(() -> NodeSecurity.of(config, List::of))
+    assertThatThrownBy(() -> NodeSecurity.of(config, List::of, () -> false))
         .hasMessageContaining(files.privateKey() + ": no such file")
         .hasMessageNotContaining("Exception");
   }

@@ -18,7 +18,7 @@ final class SecuredShardPeersTest extends ShardPeersTest {
 
   @BeforeAll
   static void makeCertificate(@TempDir Path files) throws Exception {
-    node = new NodeSecurity(TestAuthority.in(files).certify("node"), List::of);
+    node = new NodeSecurity(TestAuthority.in(files).certify("node"), List::of, () -> false);
   }
 
   @Override

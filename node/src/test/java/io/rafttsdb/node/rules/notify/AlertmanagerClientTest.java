@@ -47,7 +47,7 @@ final class AlertmanagerClientTest {
     AtomicReference<String> shown = new AtomicReference<>();
     HttpsServer server =
         HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    NodeSecurity ofServer = new NodeSecurity(authority.certify("am"), List::of);
+    NodeSecurity ofServer = new NodeSecurity(authority.certify("am"), List::of, () -> false);
     server.setHttpsConfigurator(new HttpsConfigurator(ofServer.ofClient()));
     server.createContext(
         "/",
