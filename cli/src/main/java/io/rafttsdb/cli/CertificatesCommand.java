@@ -170,9 +170,10 @@ final class CertificatesCommand implements Callable<Integer> {
   private void changeAuthority(Certificates all, PrintWriter out)
       throws IOException, InterruptedException {
     NodeAuthority authority = all.authority();
-    String before = Files.readString(authority.certificate());
+    List<Path> changed;
     if (replacesAuthority) {
       authority.replace();
+      changed = all.folder().spread(authority, Files.readString(authority.certificate()));
     } else {
       for (NodeFolder copy : all.copies()) {
         if (!authority.hasSigned(copy.certificate())) {
@@ -181,14 +182,15 @@ final class CertificatesCommand implements Callable<Integer> {
                   + " still needs the old CA: use --renew first, or delete it if that node is gone");
         }
       }
-      authority.dropOld();
+      changed = all.folder().spread(authority, authority.signerAsPem());
+      authority.dropOld(); // last, so that a second try still knows the old CA
     }
     out.println(
         replacesAuthority
             ? "These files have the old and the new CA now:"
             : "These files have only the new CA now:");
     out.println("  " + authority.certificate());
-    all.folder().spread(authority, before).forEach(file -> out.println("  " + file));
+    changed.forEach(file -> out.println("  " + file));
     out.println(
         replacesAuthority
             ? "Copy them to every node and client. Go on with --renew once status says that all nodes trust 2 CAs."

@@ -77,16 +77,16 @@ record ClusterFolder(Path top) {
   }
 
   /**
-   * Gives the nodes and clients the present CAs in place of those {@code before}, and returns the
+   * Gives the nodes and clients the CAs in {@code pem} in place of the authority's, and returns the
    * files that have changed. Other CAs in them stay.
    */
-  List<Path> spread(NodeAuthority authority, String before) throws IOException {
-    String pem = Files.readString(authority.certificate());
+  List<Path> spread(NodeAuthority authority, String pem) throws IOException {
+    String before = Files.readString(authority.certificate());
     UnaryOperator<String> change =
         text ->
             CERTIFICATE
                     .matcher(text.strip().replaceAll("(?m)^ +|\r", "") + "\n")
-                    .replaceAll(found -> (before + pem).contains(found.group()) ? "" : "$0")
+                    .replaceAll(found -> before.contains(found.group()) ? "" : "$0")
                 + pem;
     List<Path> changed = new ArrayList<>();
     List<NodeFolder> nodes = nodesOf(authority);

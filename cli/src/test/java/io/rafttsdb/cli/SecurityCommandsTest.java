@@ -195,6 +195,11 @@ final class SecurityCommandsTest {
     assertThat(Program.run("certificates", out, "--drop-old-authority").out())
         .contains("still needs the old CA");
     succeed("certificates", out, "--renew");
+    Path dataSource = file("cluster/" + ClusterFolder.DATA_SOURCE);
+    byte[] readable = Files.readAllBytes(dataSource);
+    Files.write(dataSource, new byte[] {-1});
+    assertThat(Program.run("certificates", out, "--drop-old-authority").exitCode()).isNotZero();
+    Files.write(dataSource, readable);
     succeed("certificates", out, "--drop-old-authority");
     assertThat(NodeAuthority.hostsOf(file("cluster/c/c.crt")))
         .containsExactly("c.example.org", "all.example.org", "localhost", "127.0.0.1");

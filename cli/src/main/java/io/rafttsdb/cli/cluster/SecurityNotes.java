@@ -54,6 +54,8 @@ record SecurityNotes(Map<String, SecurityReport> reports, int members) {
               + LocalDate.ofInstant(Instant.ofEpochMilli(endMs), ZoneOffset.UTC)
               + ".");
       changeOfAuthority().ifPresent(lines::add);
+    } else if (!reports.isEmpty() && reports.size() < members) {
+      lines.add("The users and CAs of nodes that are down, or run 0.2.0, are unknown.");
     }
     boolean haveSameUsers =
         reports.size() == members && difference("users", SecurityReport::users).isEmpty();
@@ -74,7 +76,6 @@ record SecurityNotes(Map<String, SecurityReport> reports, int members) {
     return lines;
   }
 
-  /** The new CA is the last in the file. */
   private Optional<String> changeOfAuthority() {
     List<String> trusted = reports.values().iterator().next().authorities();
     List<String> old =

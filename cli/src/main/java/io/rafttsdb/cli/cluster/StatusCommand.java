@@ -67,7 +67,7 @@ public final class StatusCommand implements Callable<Integer> {
       names = "--may-stop",
       paramLabel = "NODE",
       description =
-          "Only tell whether every shard keeps a healthy majority without this node: exit code 0 if so, otherwise 5.")
+          "Only tell whether every shard keeps a healthy majority without this node, and its security files would let it start again: exit code 0 if so, otherwise 5.")
   private @Nullable String toStop;
 
   @Mixin private ClusterOptions cluster;
@@ -181,7 +181,10 @@ public final class StatusCommand implements Callable<Integer> {
         return ExitCode.NOT_DONE;
       }
     }
-    Optional<String> unfit = whyNotStartable(name);
+    Optional<String> unfit =
+        named.stream().anyMatch(PlacementDetails.OfNode::up)
+            ? whyNotStartable(name)
+            : Optional.empty();
     cluster.say(
         name + unfit.map(why -> " must keep running: " + why).orElse(" may be stopped now"));
     return unfit.isPresent() ? ExitCode.NOT_DONE : ExitCode.OK;
@@ -197,14 +200,15 @@ public final class StatusCommand implements Callable<Integer> {
               .read(StatusReport.class)
               .security();
     } catch (IOException e) {
-      return Optional.empty(); // it has stopped already
+      return Optional.of("it is up, but its status could not be read: " + CommandErrors.text(e));
     }
     if (files == null) {
       return Optional.empty();
     }
     return files.isReloading()
         ? Optional.of("it has yet to check its changed security files")
-        : files.problems().stream()
+        : Stream.concat(files.problems().stream(), Stream.of(files.flaw()))
+            .filter(problem -> !problem.isEmpty())
             .findFirst()
             .map(problem -> "it would not come back, since " + problem);
   }

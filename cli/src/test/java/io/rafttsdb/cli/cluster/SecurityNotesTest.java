@@ -51,9 +51,12 @@ final class SecurityNotesTest {
   void nodesThatStillNeedTheOldAuthorityAreNamed() {
     assertThat(new SecurityNotes(Map.of("a", signedBy("new"), "b", signedBy("old")), 2).lines())
         .contains("All nodes trust 2 CAs. These still need the old one: b.");
+
     assertThat(new SecurityNotes(Map.of("a", signedBy("new")), 2).lines())
         .as("while b is silent")
-        .isEmpty();
+        .singleElement()
+        .asString()
+        .endsWith("are unknown.");
   }
 
   private static SecurityReport signedBy(String issuer) {

@@ -90,8 +90,13 @@ public final class NodeAuthority {
 
   /** Ends it. */
   public void dropOld() throws IOException {
+    write(certificate(), signerAsPem());
+  }
+
+  /** The CA that signs; during a change, the new one. */
+  public String signerAsPem() throws IOException {
     try {
-      write(certificate(), Pem.text("CERTIFICATE", signer().getEncoded()));
+      return Pem.text("CERTIFICATE", signer().getEncoded());
     } catch (CertificateException e) {
       throw new IOException(store() + " is damaged: " + FailureText.of(e), e);
     }

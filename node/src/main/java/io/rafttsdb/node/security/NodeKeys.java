@@ -108,7 +108,10 @@ final class NodeKeys {
               .map(each -> each.getNotAfter().toInstant())
               .min(Comparator.naturalOrder())
               .orElseThrow(),
-          authorities.stream().map(NodeKeys::checksum).toList(),
+          authorities.stream()
+              .sorted(Comparator.comparing(X509Certificate::getNotBefore))
+              .map(NodeKeys::checksum)
+              .toList(),
           issuer.map(NodeKeys::checksum).orElse(""),
           generation,
           ConcurrentHashMap.newKeySet());

@@ -16,6 +16,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -71,8 +72,9 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
       reconnect.run();
       judgedFor = null;
     }
-    // A flaw may pass by itself, as that of a certificate that is not valid yet.
-    if (!isAlone.getAsBoolean() && (!hosts.get().equals(judgedFor) || !flaw.isEmpty())) {
+    // Time alone can end a flaw, or bring one.
+    boolean isInDoubt = !flaw.isEmpty() || keys.files.get().expiry().isBefore(Instant.now());
+    if (!isAlone.getAsBoolean() && (!hosts.get().equals(judgedFor) || isInDoubt)) {
       judgeCertificate();
     }
     return CHECK_PERIOD;

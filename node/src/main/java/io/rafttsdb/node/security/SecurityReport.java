@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The security files that a node has loaded, as its status shows them.
  *
  * @param users a checksum that order and comments do not change
- * @param authorities a checksum of each trusted CA, in the order of the file
+ * @param authorities a checksum of each trusted CA, the newest last
  * @param issuer the one that has signed this node's certificate; empty if none has
  * @param flaw why other nodes refuse the certificate in force; else empty
  * @param expiresMs the first end among the node's certificate, its chain and its CA
