@@ -336,10 +336,12 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         return wrongMethod(method).withHeader("Allow", route.allow());
       }
       HttpRequest request = request(method, handler, segments);
-      return withCors(
-          isAudited
-              ? AuditLog.around(request, () -> handle(handler, request))
-              : handle(handler, request));
+      HttpReply reply =
+          withCors(
+              isAudited
+                  ? AuditLog.around(request, () -> handle(handler, request))
+                  : handle(handler, request));
+      return method.equals("OPTIONS") ? reply.withHeader("Allow", route.allow()) : reply;
     } catch (IllegalArgumentException e) {
       return HttpReply.text(400, "malformed request: " + e.getMessage());
     }
