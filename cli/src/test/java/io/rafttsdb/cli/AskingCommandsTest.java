@@ -174,9 +174,9 @@ final class AskingCommandsTest {
                "role":"voter","leader":false,"commitIndex":5,"appliedIndex":5,"lag":0,"silentMs":9}]}
             """,
             "/api/v1/cluster/status",
-            "{\"incarnation\":\"a1\",\"role\":\"leader\",\"ready\":true}",
+            FirstReleaseStatus.of("n1", "a1", "leader"),
             "/api/v1/cluster/members/n2/status",
-            "{\"incarnation\":\"b2\",\"role\":\"follower\",\"ready\":true}");
+            FirstReleaseStatus.of("n2", "b2", "follower"));
     HttpServer asked =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     asked.createContext(

@@ -76,7 +76,7 @@ final class LogLinesTest {
     assertThat(line("yaml", "a text", null)).isEqualTo("WARN a text\n");
     assertThat(LogLines.mistake("yaml"))
         .contains("RAFT_TSDB_LOG_FORMAT", "\"yaml\"", "expected json or text");
-    assertThat(LogLines.mistake("JsonRecords")).isNull();
+    assertThat(LogLines.mistake("Json")).isNull();
     assertThat(LogLines.mistake(null)).isNull();
   }
 

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
@@ -310,7 +311,7 @@ final class TransferCommandsTest {
           asked.add(exchange.getRequestMethod());
           byte[] answer =
               """
-              {"settings":{"retention_time":"none"},"shards":["0"],"blocks":[],\
+              {"settings":{"retention_time":"none"},"blocks":[],\
               "data":{"known":false,"files":{}}}\
               """
                   .getBytes(UTF_8);
@@ -322,6 +323,15 @@ final class TransferCommandsTest {
         PlacementEndpoint.PATH,
         exchange -> {
           exchange.sendResponseHeaders(404, -1);
+          exchange.close();
+        });
+    older.createContext(
+        ClusterOptions.STATUS,
+        exchange -> {
+          exchange.sendResponseHeaders(200, 0);
+          exchange
+              .getResponseBody()
+              .write(FirstReleaseStatus.of("n1", "a", "leader").getBytes(UTF_8));
           exchange.close();
         });
     older.start();

@@ -117,11 +117,19 @@ final class TypedTextTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", " ", "5", "5M", "1 month", "-5m", "5m2h", "5m5m", "5 m x", "h"})
+  @ValueSource(strings = {"", " ", "5", "-5m", "5m2h", "5m5m", "5 m x", "h"})
   void anInvalidDurationIsRejected(String written) {
     assertThatThrownBy(() -> PrometheusDuration.parse(written))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("is not a duration, expected a value such as");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5M, 155d", "1 month, 31d"})
+  void monthsAreRejectedWithTheirLengthInDays(String written, String days) {
+    assertThatThrownBy(() -> PrometheusDuration.parse(written))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageEndingWith("write " + days);
   }
 
   /** Wherever a size is given: an option, a setting, a configuration. */

@@ -19,7 +19,7 @@ final class VerifyCommandTest {
   private static final String FAULT = "";
   private static final String CLUSTER =
       """
-      {"role":"leader","shards":[{"role":"leader"}],"clusterId":"c","index":1,"settled":true,"change":"",
+      {"clusterId":"c","index":1,"settled":true,"change":"",
        "members":[{"name":"n1","incarnation":"a","raft":"127.0.0.1:1","http":"ADDRESS","role":"voter",
          "leader":true,"commitIndex":1,"appliedIndex":1,"lag":0,"silentMs":0}]}
       """;
@@ -40,6 +40,7 @@ final class VerifyCommandTest {
       case "scrub" -> reports.next();
       case "check" -> "state = 1 " + frozen + " 0123456789abcdef";
       case "placement" -> FAULT;
+      case "status" -> FirstReleaseStatus.of("n1", "a", "leader");
       default -> CLUSTER.replace("ADDRESS", "127.0.0.1:" + exchange.getLocalAddress().getPort());
     };
   }

@@ -32,7 +32,7 @@ final class RouteAccessTest {
     "POST,    /api/v1/read,                          READ_OWN",
     "GET,     /metrics,                              READ",
     "GET,     /federate,                             READ_OWN",
-    "GET,     /nowhere,                              READ",
+    "GET,     /nowhere,                              USER",
     "POST,    /api/v1/write,                         SEND",
     "POST,    /api/v1/otlp/v1/metrics,               SEND",
     "POST,    /api/v1/import/prometheus,             SEND",

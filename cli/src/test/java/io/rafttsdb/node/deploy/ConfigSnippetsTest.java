@@ -85,7 +85,8 @@ final class ConfigSnippetsTest {
               .parse(file("snippet.xml", "<root>" + text + "</root>").toFile());
       case "toml" -> checkToml(text);
       case "env" -> checkShape(text, "([A-Z_]+=\\S+\\n)+");
-      // Only their own programs can parse these three.
+      // Only their own programs can parse these.
+      case "nginx" -> checkShape(text, "(.*[;{}]\\n)+");
       case "fluent-bit" -> checkShape(text, "(\\[[A-Z]+]\\n( +\\w+ +\\S.*\\n+)+)+");
       case "alloy" ->
           checkShape(text, "([\\w.]+ \"\\w+\" \\{\\n( +\\w+ \\{ \\w+ = \"[^\"]*\" }\\n)+}\\n+)+");

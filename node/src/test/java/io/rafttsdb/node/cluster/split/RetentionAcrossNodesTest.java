@@ -48,7 +48,7 @@ final class RetentionAcrossNodesTest {
                     0, ScaleOutEndpoint.PATH + "?shards=2&dry_run=true&force=true", new byte[0]);
             assertThat(refused.statusCode()).isEqualTo(409);
             assertThat(refused.body())
-                .contains("from 100% to 107% of retention_size", "--accept-loss");
+                .contains("from 100% to 133% of retention_size", "--accept-loss");
           });
       nodes.startScaleOut("shards=2&replicas=3&accept_loss=true");
       nodes.awaitScaleOut();
