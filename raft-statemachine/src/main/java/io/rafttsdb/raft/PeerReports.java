@@ -24,12 +24,12 @@ public interface PeerReports {
     return ClusterVersions.NONE;
   }
 
-  /** The peer's {@link ShardReplica#builtBlocks}. */
+  /** The peer's {@link ReplicaChecks#builtBlocks}. */
   Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException, InterruptedException;
 
-  /** The peer's {@link ShardReplica#digestReport}. */
+  /** The peer's {@link ReplicaChecks#digestReport}. */
   DigestReport digestReport(Member peer, Stamp own) throws IOException, InterruptedException;
 
-  /** The peer's {@link ShardReplica#checkReport}. */
+  /** The peer's {@link ReplicaChecks#checkReport}. */
   ConsistencyReport checkReport(Member peer) throws IOException, InterruptedException;
 }
