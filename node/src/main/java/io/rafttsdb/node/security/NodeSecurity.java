@@ -16,7 +16,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +33,7 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
   static final Logger log = LoggerFactory.getLogger(NodeSecurity.class);
 
   private static final Duration CHECK_PERIOD = Duration.ofSeconds(2);
+  private static final int CHECKS_PER_JUDGEMENT = 30;
 
   private final NodeKeys keys;
   private final Supplier<List<String>> hosts;
@@ -46,6 +46,7 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
   // Owned by that thread.
   private Runnable reconnect = () -> {};
   private @Nullable List<String> judgedFor;
+  private long checks;
 
   /** Reads the files. {@code hosts} are those at which the other members reach this node. */
   public NodeSecurity(SecurityFiles files, Supplier<List<String>> hosts, BooleanSupplier isAlone)
@@ -73,7 +74,7 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
       judgedFor = null;
     }
     // Time alone can end a flaw, or bring one.
-    boolean isInDoubt = !flaw.isEmpty() || keys.files.get().expiry().isBefore(Instant.now());
+    boolean isInDoubt = !flaw.isEmpty() || ++checks % CHECKS_PER_JUDGEMENT == 0;
     if (!isAlone.getAsBoolean() && (!hosts.get().equals(judgedFor) || isInDoubt)) {
       judgeCertificate();
     }
