@@ -153,7 +153,8 @@ public final class StatusCommand implements Callable<Integer> {
       out.flush();
       List<String> unhealthy = placement.unhealthyCopies();
       unhealthy.forEach(err::println);
-      if (security.values().stream().allMatch(each -> each.problems().isEmpty())) {
+      if (security.values().stream()
+          .noneMatch(each -> each.isReloading() || each.fault().isPresent())) {
         placement.whoMayStop().ifPresent(err::println);
       }
       return unhealthy.isEmpty();
@@ -207,10 +208,7 @@ public final class StatusCommand implements Callable<Integer> {
     }
     return files.isReloading()
         ? Optional.of("it has yet to check its changed security files")
-        : Stream.concat(files.problems().stream(), Stream.of(files.flaw()))
-            .filter(problem -> !problem.isEmpty())
-            .findFirst()
-            .map(problem -> "it would not come back, since " + problem);
+        : files.fault().map(problem -> "it would not come back, since " + problem);
   }
 
   private List<String> row(Line line, StatusReport own) throws InterruptedException {
@@ -264,7 +262,7 @@ public final class StatusCommand implements Callable<Integer> {
       return status.reason().isEmpty() ? "not ready" : status.reason();
     }
     SecurityReport files = status.security();
-    if (files != null && !(files.problems().isEmpty() && files.flaw().isEmpty())) {
+    if (files != null && files.fault().isPresent()) {
       return "ready; its security files are faulty";
     }
     String warning = requireNonNullElse(status.stored().warning(), "");

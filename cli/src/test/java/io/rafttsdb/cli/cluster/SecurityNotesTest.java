@@ -59,6 +59,19 @@ final class SecurityNotesTest {
         .endsWith("are unknown.");
   }
 
+  @Test
+  void aRefusedCertificateIsAFaultLikeAFailedReload() {
+    assertThat(signedBy("new").fault()).isEmpty();
+    assertThat(
+            new SecurityReport("", List.of(), "", "expired", 0, false, List.of(), List.of())
+                .fault())
+        .contains("expired");
+    assertThat(
+            new SecurityReport("", List.of(), "", "", 0, false, List.of("unreadable"), List.of())
+                .fault())
+        .contains("unreadable");
+  }
+
   private static SecurityReport signedBy(String issuer) {
     return new SecurityReport(
         "users", List.of("old", "new"), issuer, "", 0, false, List.of(), List.of());

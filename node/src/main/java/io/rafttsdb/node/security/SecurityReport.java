@@ -2,6 +2,7 @@ package io.rafttsdb.node.security;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,11 @@ public record SecurityReport(
    * node began.
    */
   public record Rotation(String user, long oldRequests, @Nullable Long oldUsedAgoMs) {}
+
+  /** Why the node would not come back from a restart; empty if it would. */
+  public Optional<String> fault() {
+    return problems.stream().findFirst().or(() -> Optional.of(flaw).filter(why -> !why.isEmpty()));
+  }
 
   /** 48 bits, which a metric holds exactly. */
   static String checksum(Stream<String> entries) {
