@@ -2,29 +2,31 @@ package io.rafttsdb.bench;
 
 import io.rafttsdb.bench.ThreadCpu.Kind;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 
 /**
  * {@code benchmarks/run rest}: the cost of {@code ./raft-tsdb demo} while nobody uses it. Its nodes
  * still store their own metrics and evaluate the shipped alerts. The version in {@code
- * BASELINE_HOME}, if any, runs at the same time.
+ * BASELINE_HOME}, if any, runs twice at the same time, which shows the noise, and evaluates the
+ * same alerts.
  */
 final class RestBenchmark {
 
-  /** The minutes that are measured, counted from 1: the JIT compiler has less to do with time. */
-  private static final List<Integer> MINUTES = List.of(3, 6);
+  /** The first minutes go to compiling what a start has run. */
+  private static final Duration WARM_UP = Duration.ofMinutes(3);
+
+  /** The compiler works in bursts, so single minutes differ by a fifth. */
+  private static final Duration MEASURED = Duration.ofMinutes(4);
 
   private static final int NODES = 3;
 
   /** Of the first node; the others, and then those of the baseline, follow. */
   private static final int PORT = 24_000;
-
-  private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private static final List<Kind> KINDS =
       List.of(
@@ -58,23 +60,20 @@ final class RestBenchmark {
   }
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    long startNanos = System.nanoTime();
+
     List<Demo> demos = new ArrayList<>();
     try {
       demos.add(start("this version", Contender.RaftTsdb.LAUNCHER, PORT));
       String baseline = System.getenv("BASELINE_HOME");
       if (baseline != null) {
         demos.add(start("baseline", Path.of(baseline, "raft-tsdb"), PORT + NODES));
+        demos.add(start("baseline again", Path.of(baseline, "raft-tsdb"), PORT + 2 * NODES));
       }
-      Process first = demos.getFirst().process;
-      for (int minute : MINUTES) {
-        System.out.println("waiting for minute " + minute + " ...");
-        long waitNanos = startNanos + (minute - 1) * MINUTE.toNanos() - System.nanoTime();
-        if (first.waitFor(waitNanos, TimeUnit.NANOSECONDS)) {
-          throw new IllegalStateException("the demo exited with code " + first.exitValue());
-        }
-        measure(demos, minute);
-      }
+      System.out.println("warming up for " + WARM_UP.toMinutes() + " minutes ...");
+      Thread.sleep(WARM_UP.dividedBy(2));
+      loadAlerts(demos.size());
+      Thread.sleep(WARM_UP.dividedBy(2));
+      measure(demos);
     } finally {
       demos.forEach(demo -> demo.process.destroy());
       for (Demo demo : demos) {
@@ -93,6 +92,28 @@ final class RestBenchmark {
             .start());
   }
 
+  /**
+   * Releases ship different numbers of alerts. These replace each demo's own, at the demo's pace.
+   */
+  private static void loadAlerts(int demos) throws IOException, InterruptedException {
+    Path launcher = Contender.RaftTsdb.LAUNCHER;
+    String shipped = Files.readString(launcher.resolveSibling("deploy/prometheus/alerts.yaml"));
+    Path file =
+        Files.writeString(
+            launcher.resolveSibling("benchmarks/target/alerts.yaml"),
+            shipped.replace("interval: 15s", "interval: 5s\n    query_offset: 0s"));
+    for (int demo = 0; demo < demos; demo++) {
+      String url = "http://127.0.0.1:" + (PORT + demo * NODES);
+      if (new ProcessBuilder(launcher.toString(), "rules", "load", file.toString(), "--url", url)
+              .inheritIO()
+              .start()
+              .waitFor()
+          != 0) {
+        throw new IllegalStateException("the demo at " + url + " did not take the alerts");
+      }
+    }
+  }
+
   private static List<Usage> usages(List<Demo> demos) throws IOException {
     List<Usage> usages = new ArrayList<>();
     for (Demo demo : demos) {
@@ -101,31 +122,29 @@ final class RestBenchmark {
     return usages;
   }
 
-  private static void measure(List<Demo> demos, int minute)
-      throws IOException, InterruptedException {
+  private static void measure(List<Demo> demos) throws IOException, InterruptedException {
     List<Usage> before = usages(demos);
-    Thread.sleep(MINUTE);
+    System.out.println("measuring for " + MEASURED.toMinutes() + " minutes ...");
+    Thread.sleep(MEASURED);
     List<Usage> after = usages(demos);
     for (int i = 0; i < demos.size(); i++) {
-      report(minute, before.get(i), after.get(i));
+      report(before.get(i), after.get(i));
     }
-    if (demos.size() > 1) {
+    for (int i = 1; i < demos.size(); i++) {
       System.out.printf(
           Locale.ROOT,
-          "minute %d: the nodes take %.2f of the baseline's CPU time%n",
-          minute,
+          "the nodes take %.2f of the CPU time of the %s%n",
           (after.getFirst().nodesSeconds - before.getFirst().nodesSeconds)
-              / (after.getLast().nodesSeconds - before.getLast().nodesSeconds));
+              / (after.get(i).nodesSeconds - before.get(i).nodesSeconds),
+          demos.get(i).name);
     }
   }
 
-  private static void report(int minute, Usage before, Usage after)
-      throws IOException, InterruptedException {
-    double secondsPerPercent = MINUTE.toSeconds() / 100.0;
+  private static void report(Usage before, Usage after) throws IOException, InterruptedException {
+    double secondsPerPercent = MEASURED.toSeconds() / 100.0;
     System.out.printf(
         Locale.ROOT,
-        "minute %d, %s: three nodes %.2f %% of a core, %,.0f MiB resident; the demo %.2f %%%n",
-        minute,
+        "%s: three nodes %.2f %% of a core, %,.0f MiB resident; the demo %.2f %%%n",
         after.demo.name,
         (after.nodesSeconds - before.nodesSeconds) / secondsPerPercent,
         after.threads.tree().rssMib(),
