@@ -33,7 +33,7 @@ public final class BackupDirectory {
 
   private static final String TEMPORARY = ".tmp";
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9-]{1,100}");
-  private static final Pattern BACKUP = Pattern.compile("\\d{8}T\\d{6}Z-[0-9a-f]{16}");
+  public static final Pattern BACKUP = Pattern.compile("\\d{8}T\\d{6}Z-[0-9a-f]{16}");
   private static final int TIME_LENGTH = "20261125T081500Z".length();
   private static final Comparator<Path> BY_TIME =
       Comparator.comparing((Path backup) -> nameOf(backup).substring(0, TIME_LENGTH))
@@ -87,6 +87,15 @@ public final class BackupDirectory {
       throws IOException {
     Path work = temporary(name);
     new BackupTurn(work, work, this, disk, beforeRead).add(block, source, Optional.empty());
+  }
+
+  /** The same in Prometheus's encoding; empty if all its samples are deleted. */
+  public Optional<BackupBlock> fetchConverted(
+      String name, BackupBlock block, BackupTurn.BackupSource source, LongConsumer beforeRead)
+      throws IOException {
+    Path work = temporary(name);
+    return new BackupTurn(work, work, this, disk, beforeRead)
+        .addConverted(block, source, Optional.empty());
   }
 
   private Path temporary(String name) {

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.block.TombstoneFile;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
@@ -100,9 +101,7 @@ public final class BackupTurn {
       BackupBlock block, BackupSource source, Optional<EarlierCopy> earlier) throws IOException {
     String name = block.ulid().toString();
     Path target = work.resolve(name);
-    Source origin =
-        BlockConverter.sourceOf(
-            block.facts().checksum(), source.open(block.ulid(), Block.TOMBSTONES));
+    Source origin = block.asSource(source);
     BlockConverter converter =
         new BlockConverter(
             disk, BlockEncoding.PROMETHEUS, Settings.BLOCK_RANGE_DEFAULT_MS, beforeRead);
@@ -338,16 +337,33 @@ public final class BackupTurn {
     Map<String, Long> files(Ulid block) throws IOException;
 
     InputStream open(Ulid block, String file) throws IOException;
+
+    /** Throws if the block's tombstones are damaged. */
+    default void checkTombstones(Ulid block) throws IOException {
+      try (InputStream in = open(block, Block.TOMBSTONES)) {
+        TombstoneFile.check(in);
+      }
+    }
   }
 
   /** A backup on this machine. */
   public record LocalSource(Path backup) implements BackupSource {
     @Override
+    public void checkTombstones(Ulid block) throws IOException {
+      long _ =
+          TombstoneFile.check(backup.resolve(block.toString()).resolve(Block.TOMBSTONES), _ -> {});
+    }
+
+    @Override
     public Map<String, Long> files(Ulid block) throws IOException {
       Path root = backup.resolve(block.toString());
       Map<String, Long> sizes = new TreeMap<>();
-      for (Path file : BlockFiles.walk(root, Files::isRegularFile)) {
-        sizes.put(root.relativize(file).toString(), Files.size(file));
+      for (Path directory : List.of(root, root.resolve(Block.CHUNKS))) { // either may be a link
+        for (Path file : BlockFiles.list(directory)) {
+          if (Files.isRegularFile(file)) {
+            sizes.put(root.relativize(file).toString(), Files.size(file));
+          }
+        }
       }
       return sizes;
     }

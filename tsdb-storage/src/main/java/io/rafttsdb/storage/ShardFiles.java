@@ -3,18 +3,22 @@ package io.rafttsdb.storage;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.InspectedBlock;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.BlockPreparation;
 import io.rafttsdb.storage.shard.ForeignBlock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 
 /**
@@ -53,6 +57,26 @@ public final class ShardFiles {
     try (ForeignBlock foreign = ForeignBlock.open(block, BlockLabels.NONE, 1)) {
       return new BlockImport.Range(foreign.meta().minMs(), foreign.endMs());
     }
+  }
+
+  /** Reads every sample of another system's block. Throws only if it can't be opened. */
+  public static InspectedBlock inspect(Path block) throws IOException {
+    return BlockPreparation.inspect(block);
+  }
+
+  /** The series of a block that these labels would make equal to another. */
+  public static SeriesTally mergedBy(BlockLabels labels, Path block, Path scratch)
+      throws IOException {
+    return BlockPreparation.mergedBy(labels, block, scratch);
+  }
+
+  /**
+   * Writes one sound block of the first replica's blocks, with its gaps filled from the others;
+   * empty if no sample is left.
+   */
+  public static Optional<Path> rewrite(List<List<InspectedBlock>> replicas, Path into)
+      throws IOException, InterruptedException {
+    return BlockPreparation.rewrite(replicas, into);
   }
 
   /** Identifies the samples of a block that is to be imported with these labels. */

@@ -315,6 +315,13 @@ public final class Block implements BlockReader, Closeable {
     return new BlockTable();
   }
 
+  /** The same, but the chunks of a series may overlap, and be in any order. */
+  public BlockTable tableAsWritten() {
+    BlockTable table = new BlockTable();
+    table.query.cursor.allowOverlaps();
+    return table;
+  }
+
   /** Wraps an iterator so that a fault in mapped memory becomes an I/O error of this block. */
   private <T> Iterator<T> guarded(Iterator<T> elements) {
     return new Iterator<>() {

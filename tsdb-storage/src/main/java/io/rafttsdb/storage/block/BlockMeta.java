@@ -29,7 +29,7 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
   public static final int VERSION = 1;
 
   /** Larger files are rejected, so that a damaged one can't exhaust the memory. */
-  private static final int FILE_BYTES_MAX = 16 << 20;
+  static final int FILE_BYTES_MAX = 16 << 20;
 
   private static final JsonFactory JSON = new JsonFactory();
 
@@ -223,7 +223,11 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
       throw new CorruptFile(
           file, 0, "a file of at most " + FILE_BYTES_MAX + " bytes", sizeBytes + " bytes");
     }
-    try (JsonParser json = JSON.createParser(Files.readAllBytes(file))) {
+    return parse(file, Files.readAllBytes(file));
+  }
+
+  static BlockMeta parse(Path file, byte[] content) throws IOException {
+    try (JsonParser json = JSON.createParser(content)) {
       json.nextToken();
       Map<String, Object> block = object(json);
       if (json.nextToken() != null) {

@@ -1,16 +1,11 @@
 package io.rafttsdb.storage.block;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.storage.file.ChannelFile;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.ReadableFile;
-import io.rafttsdb.storage.model.Sha256;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -27,7 +22,7 @@ final class BlockPass implements Closeable {
 
   private final List<Path> paths = new ArrayList<>();
   private final LongConsumer beforeRead;
-  private final MessageDigest digest = Sha256.newDigest();
+  private final BlockChecksum checksum;
 
   /** Has the bytes [start, end) of the current file. */
   private final byte[] window = new byte[WINDOW_BYTES];
@@ -41,9 +36,7 @@ final class BlockPass implements Closeable {
     this.beforeRead = beforeRead;
     paths.add(directory.resolve(Block.INDEX));
     paths.addAll(Block.segmentFiles(directory));
-    byte[] json = meta.withTombstones(0).toJson();
-    begin(Block.META, json.length);
-    digest.update(json);
+    checksum = new BlockChecksum(meta);
   }
 
   /** The index, then the segments. */
@@ -61,7 +54,7 @@ final class BlockPass implements Closeable {
     while (advance()) {
       // Each step hashes what it reads.
     }
-    return digest.digest();
+    return checksum.finish();
   }
 
   /** Reads the next window or opens the next file; false at the end of the last. */
@@ -69,7 +62,7 @@ final class BlockPass implements Closeable {
     if (file != null && end < file.sizeBytes()) {
       int length = (int) Math.min(WINDOW_BYTES, file.sizeBytes() - end);
       file.read(end, window, 0, length);
-      digest.update(window, 0, length);
+      checksum.add(window, length);
       start = end;
       end += length;
       return true;
@@ -82,13 +75,9 @@ final class BlockPass implements Closeable {
     file = ChannelFile.open(path, beforeRead);
     start = 0;
     end = 0;
-    begin(current == 0 ? Block.INDEX : Block.CHUNKS + "/" + path.getFileName(), file.sizeBytes());
+    checksum.begin(
+        current == 0 ? Block.INDEX : Block.CHUNKS + "/" + path.getFileName(), file.sizeBytes());
     return true;
-  }
-
-  private void begin(String name, long sizeBytes) {
-    digest.update(name.getBytes(UTF_8));
-    digest.update(ByteBuffer.allocate(1 + Long.BYTES).put((byte) 0).putLong(sizeBytes).array());
   }
 
   @Override

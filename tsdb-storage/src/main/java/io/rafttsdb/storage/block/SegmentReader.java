@@ -6,6 +6,7 @@ import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.DenseChunk;
 import io.rafttsdb.storage.chunk.Encoding;
+import io.rafttsdb.storage.chunk.Xor2Reader;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.FileScanner;
@@ -127,10 +128,11 @@ final class SegmentReader {
   private static Found plain(Stored stored, ChunkMeta meta) {
     byte[] data = new byte[stored.body.remaining()];
     stored.body.get(data);
-    return new Found(
-        new Chunk(Encoding.of(stored.code), meta.minMs(), meta.maxMs(), data),
-        stored.start,
-        stored.end);
+    Chunk chunk =
+        stored.code == Xor2Reader.CODE
+            ? new Chunk(Encoding.XOR, meta.minMs(), meta.maxMs(), Xor2Reader.toXor(data))
+            : new Chunk(Encoding.of(stored.code), meta.minMs(), meta.maxMs(), data);
+    return new Found(chunk, stored.start, stored.end);
   }
 
   private Found dense(Stored floats, ChunkMeta meta) throws IOException {

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.block;
 
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.ChannelFile;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileBytes;
@@ -13,12 +14,15 @@ import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.file.ScratchFile;
 import io.rafttsdb.storage.file.Spool;
 import io.rafttsdb.storage.model.ComputedList;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -264,9 +268,33 @@ public final class TombstoneFile {
     }
   }
 
+  /** Checks only the header and the checksum, of a file that is not on this machine. */
+  public static void check(InputStream file) throws IOException {
+    boolean hasHeader =
+        Arrays.equals(file.readNBytes(HEADER_BYTES), Arrays.copyOf(empty(), HEADER_BYTES));
+    InputStream rest = new BufferedInputStream(file);
+    CRC32C body = new CRC32C();
+    int lastFour = 0;
+    long count = 0;
+    for (int next = rest.read(); next >= 0; next = rest.read()) {
+      if (count++ >= Integer.BYTES) {
+        body.update(lastFour >>> 24);
+      }
+      lastFour = lastFour << Byte.SIZE | next;
+    }
+    if (!hasHeader || count < Integer.BYTES || lastFour != (int) body.getValue()) {
+      throw new CorruptFile(
+          Path.of(Block.TOMBSTONES), 0, "a header and a matching checksum", "other bytes");
+    }
+  }
+
   /** Creates a file without entries, and forces it. */
   public static void writeEmpty(Disk disk, Path path) throws IOException {
-    disk.write(path, ByteBuffer.allocate(EMPTY_BYTES).putInt(MAGIC).put((byte) VERSION).array());
+    disk.write(path, empty());
+  }
+
+  public static byte[] empty() {
+    return ByteBuffer.allocate(EMPTY_BYTES).putInt(MAGIC).put((byte) VERSION).array();
   }
 
   /** Takes entries in any order, and writes them sorted, with those joined that touch. */

@@ -41,6 +41,22 @@ class BitReader {
     return rest <= 0 ? value : value | (bytes[at + Long.BYTES] & 0xff) >>> (8 - rest);
   }
 
+  final long takeUvarint() {
+    long value = 0;
+    for (int shift = 0; shift < 64; shift += 7) {
+      long b = take(8);
+      value |= (b & 0x7f) << shift;
+      if (b < 0x80) {
+        return value;
+      }
+    }
+    throw corrupt("a varint longer than 10 bytes");
+  }
+
+  CorruptChunk corrupt(String found) {
+    return new CorruptChunk("expected a sample at bit " + bit + ", found " + found);
+  }
+
   long takeVarbitInt() {
     int bits = takeVarbitBits();
     if (bits == 0) {

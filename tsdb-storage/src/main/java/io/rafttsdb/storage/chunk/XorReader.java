@@ -46,11 +46,11 @@ public final class XorReader extends BitReader implements SequentialCursor {
       return false;
     }
     if (read == 0) {
-      long zigzag = varint();
+      long zigzag = takeUvarint();
       timestampMs = (zigzag >>> 1) ^ -(zigzag & 1);
       valueBits = take(64);
     } else {
-      deltaMs = read == 1 ? varint() : deltaMs + deltaOfDelta();
+      deltaMs = read == 1 ? takeUvarint() : deltaMs + deltaOfDelta();
       timestampMs += deltaMs;
       nextValue();
     }
@@ -229,24 +229,13 @@ public final class XorReader extends BitReader implements SequentialCursor {
     valueBits ^= take(64 - leading - trailing) << trailing;
   }
 
-  private long varint() {
-    long value = 0;
-    for (int shift = 0; shift < 64; shift += 7) {
-      long b = take(8);
-      value |= (b & 0x7f) << shift;
-      if (b < 0x80) {
-        return value;
-      }
-    }
-    throw corrupt("a varint longer than 10 bytes");
-  }
-
   @Override
   CorruptChunk beyondEnd(int bits) {
     return corrupt("the chunk's end");
   }
 
-  private CorruptChunk corrupt(String found) {
+  @Override
+  CorruptChunk corrupt(String found) {
     return new CorruptChunk(
         "expected sample " + (read + 1) + " of " + count + " at bit " + bit + ", found " + found);
   }

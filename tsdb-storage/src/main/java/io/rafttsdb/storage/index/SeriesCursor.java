@@ -29,6 +29,7 @@ public final class SeriesCursor {
   private @Nullable SymbolCache cache;
 
   private byte[] bytes = new byte[1 << 8];
+  private boolean allowsOverlaps;
   private long id;
   private int labelCount;
   private int[] ordinals = new int[0];
@@ -39,6 +40,14 @@ public final class SeriesCursor {
     this.file = file;
     this.toc = toc;
     this.symbols = symbols;
+  }
+
+  /**
+   * From now on, a series' chunks may be in any order, as old versions of Thanos and Cortex wrote
+   * them.
+   */
+  public void allowOverlaps() {
+    allowsOverlaps = true;
   }
 
   public void read(long seriesId) throws IOException {
@@ -101,7 +110,7 @@ public final class SeriesCursor {
       long minMs = i == 0 ? in.zigzag() : endMs + in.uvarint();
       long maxMs = minMs + in.uvarint();
       ref = i == 0 ? in.uvarint() : ref + in.zigzag();
-      if (maxMs < minMs || (i > 0 && minMs <= endMs)) {
+      if (maxMs < minMs || (i > 0 && minMs <= endMs && !allowsOverlaps)) {
         throw in.corrupt("chunks in time order", "[" + minMs + ", " + maxMs + "] after " + endMs);
       }
       chunks[3 * i] = minMs;
