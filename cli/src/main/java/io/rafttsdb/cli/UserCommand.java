@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.util.Objects.requireNonNullElse;
 
+import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.User;
 import io.rafttsdb.node.security.User.Role;
@@ -55,7 +56,7 @@ final class UserCommand implements Callable<Integer> {
       split = ",",
       description =
           "read: query data and the cluster's status; send: write samples;"
-              + " write: write samples and change rules; admin: everything.")
+              + " write: write samples and change rules; backup: read, and take backups; admin: everything.")
   private Set<Role> roles = EnumSet.noneOf(Role.class);
 
   @Option(
@@ -99,7 +100,7 @@ final class UserCommand implements Callable<Integer> {
     }
     List<Path> files = files();
     Optional<User> present = present(files);
-    String secret = User.newSecret(ServerCommand.secureRandom());
+    String secret = User.newSecret(Randomness.secure());
     if (roles.isEmpty()) {
       User user =
           rotated(

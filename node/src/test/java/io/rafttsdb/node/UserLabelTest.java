@@ -183,6 +183,8 @@ final class UserLabelTest {
   private static String admin;
 
   /** May do everything, but to the series of x alone. */
+  private static String ofBackups;
+
   private static String ofX;
 
   @BeforeAll
@@ -193,6 +195,7 @@ final class UserLabelTest {
         "shards = 2\nadmin-api = true\n"
             + TestAuthority.configuration(authority.certify("n0")).replace("n0.", "NODE.");
     admin = authority.add("admin", Role.ADMIN);
+    ofBackups = authority.add("nightly", Role.BACKUP);
     ofX = authority.add("team-x", UserLabel.parse("tenant=x"), Role.ADMIN);
     http = HttpClient.newBuilder().sslContext(authority.client()).build();
     nodes = new NodesInProcess(directory, 2, more, authority.client(), admin);
@@ -497,5 +500,27 @@ final class UserLabelTest {
             "1");
 
     assertThat(asNode).startsWith("200 ").contains("ours").doesNotContain("theirs", "nobodys");
+  }
+
+  @Test
+  void theRoleBackupDeletesOnlyItsOwnTemporaryBackups() throws Exception {
+    for (String node : List.of("n0", "n1")) {
+      String path = "/api/v1/admin/tsdb/snapshot?node=" + node;
+      for (String maker : List.of(admin, ofBackups)) {
+        for (boolean isTemporary : List.of(true, false)) {
+          String name =
+              ask(0, maker, "POST", path + "&temporary=" + isTemporary, new byte[0])
+                  .replaceFirst("(?s).*\"name\":\"([^\"]+).*", "$1");
+          assertThat(ask(0, ofBackups, "GET", path + "&name=" + name, new byte[0]))
+              .startsWith("200");
+          assertThat(ask(0, ofBackups, "DELETE", path + "&owner=&name=" + name, new byte[0]))
+              .startsWith(isTemporary && maker.equals(ofBackups) ? "200" : "403");
+        }
+      }
+    }
+    assertThat(ask(0, ofBackups, "GET", "/api/v1/cluster/members", new byte[0])).startsWith("200");
+    assertThat(
+            ask(0, ofBackups, "POST", "/api/v1/admin/tsdb/delete_series?match[]=up", new byte[0]))
+        .startsWith("403");
   }
 }

@@ -12,6 +12,7 @@ import io.rafttsdb.node.backup.Backups.Extent;
 import io.rafttsdb.node.backup.Uploads.Upload;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.AccessCheck;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -49,6 +50,8 @@ public final class BackupEndpoints {
   private static final String IMPORT = "/api/v1/admin/tsdb/import";
   private static final String RESTORE = "/api/v1/admin/tsdb/restore";
   private static final String UPLOAD = Uploads.PATH;
+  private static final String OWNER = "owner";
+  private static final String OWNED = "owned";
   private static final String EXTRA_LABEL = "extra_label";
 
   /**
@@ -126,24 +129,45 @@ public final class BackupEndpoints {
           .add(
               method,
               SNAPSHOT,
-              Access.ADMIN,
-              onItsNode(backupApi, limited(permits, this::snapshot)))
+              Access.BACKUP,
+              withOwner(onItsNode(backupApi, limited(permits, this::snapshot))))
           .add(method, IMPORT, Access.ADMIN, onItsNode(admin, limited(permits, this::importBlocks)))
           .add(method, RESTORE, Access.ADMIN, onItsNode(admin, handler(this::restore)));
     }
     router
-        .add("GET", SNAPSHOT, Access.ADMIN, onItsNode(backupApi, handler(this::list)))
-        .add("DELETE", SNAPSHOT, Access.ADMIN, onItsNode(backupApi, handler(this::delete)))
+        .add("GET", SNAPSHOT, Access.BACKUP, onItsNode(backupApi, handler(this::list)))
+        .add(
+            "DELETE",
+            SNAPSHOT,
+            Access.BACKUP,
+            withOwner(onItsNode(backupApi, handler(this::delete))))
         .add(
             "GET",
             SNAPSHOT + "/file",
-            Access.ADMIN,
+            Access.BACKUP,
             onItsNode(backupApi, limited(filePermits, this::piece)))
         .add("GET", RemoteShares.PATH, Access.NODES, limited(sharePermits, this::pieceOfShare))
         .add("DELETE", RemoteShares.PATH, Access.NODES, handler(this::deleteShare))
         .add("GET", RESTORE, Access.ADMIN, onItsNode(admin, limited(permits, this::catalog)))
         .add("GET", UPLOAD, Access.ADMIN, onItsNode(admin, handler(this::uploaded)))
         .add("POST", UPLOAD, Access.ADMIN, onItsNode(admin, handler(this::upload)));
+  }
+
+  /**
+   * Names a user who is no admin in the request, for the node that it is passed to. The backup's
+   * name moves to another parameter, so that a release without owners deletes nothing.
+   */
+  private static Router.Handler withOwner(Router.Handler next) {
+    return request -> {
+      AccessCheck.Pass pass = request.client().pass();
+      return next.handle(
+          pass.rights().contains(Access.ADMIN)
+              ? request
+              : request
+                  .with(OWNER, List.of(pass.user()))
+                  .with(OWNED, List.of(new ReadParameters(request).text("name")))
+                  .with("name", List.of("")));
+    };
   }
 
   /** A node that would refuse the request itself does not pass it on either. */
@@ -210,7 +234,9 @@ public final class BackupEndpoints {
       var _ = fit(shardsForBackup());
       Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
       BackupDescription backup =
-          flag(request, "temporary") ? backups.takeTemporary(extent) : backups.take(extent);
+          flag(request, "temporary")
+              ? backups.takeTemporary(extent, new ReadParameters(request).text(OWNER))
+              : backups.take(extent);
       return success(new AdminAnswer.Named(backup.name(), backup.hasDenseBlocks() ? true : null));
     } catch (IOException e) {
       throw new ApiError(
@@ -491,7 +517,12 @@ public final class BackupEndpoints {
 
   private HttpReply delete(HttpRequest request) throws ApiError, IOException {
     var _ = shardsForBackup();
-    String name = new ReadParameters(request).text("name");
+    String owner = new ReadParameters(request).text(OWNER);
+    String name = new ReadParameters(request).text(owner.isEmpty() ? "name" : OWNED);
+    if (!owner.isEmpty() && !backups.pulled().belongsTo(name, owner)) {
+      return HttpReply.text(
+          403, "user " + owner + " may delete only the temporary backups that it has made");
+    }
     backups.delete(name);
     return success(new AdminAnswer.Named(name, null));
   }

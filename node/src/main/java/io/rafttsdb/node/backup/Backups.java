@@ -158,12 +158,17 @@ public final class Backups {
   }
 
   /** Makes a backup that expires if it is no longer read, and that a restart removes. */
-  BackupDescription takeTemporary(Extent extent)
+  BackupDescription takeTemporary(Extent extent, String owner)
       throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
     BackupDescription backup = take(staged, extent);
-    pulled.add(backup.name());
+    pulled.add(backup.name(), owner);
     return backup;
+  }
+
+  /** For temporary files while a backup is staged. A restart removes them. */
+  Path scratch() {
+    return root.resolve(STAGED);
   }
 
   PulledBackups pulled() {
@@ -439,7 +444,7 @@ public final class Backups {
           new BackupDescription(
               name, shards.clusterId().toString(), shards.self().name(), written, null);
       var _ = staged.publish(name, share.toBytes());
-      pulled.add(name);
+      pulled.add(name, "");
       return new ShardJob.Share(share, files(name));
     } finally {
       staged.abandon(name);

@@ -28,8 +28,10 @@ final class PulledBackups implements MetricSource {
 
   private final BackupDirectory directory;
   private final InstantSource clock;
-  private final Map<String, Instant> lastRead = new ConcurrentHashMap<>();
+  private final Map<String, Use> lastRead = new ConcurrentHashMap<>();
   private final AtomicLong expired = new AtomicLong();
+
+  private record Use(Instant time, String owner) {}
 
   /** The directory must be one that is emptied at startup. */
   PulledBackups(BackupDirectory directory, InstantSource clock) {
@@ -41,13 +43,20 @@ final class PulledBackups implements MetricSource {
     return lastRead.size();
   }
 
-  void add(String name) {
-    lastRead.put(name, clock.instant());
+  /** The owner is the user who may delete it besides the admins; empty for none. */
+  void add(String name, String owner) {
+    lastRead.put(name, new Use(clock.instant(), owner));
+  }
+
+  boolean belongsTo(String name, String user) {
+    Use use = lastRead.get(name);
+    return use != null && use.owner.equals(user);
   }
 
   /** Finds a backup in order to read it, which postpones its expiry. */
   Optional<Path> use(String name) {
-    boolean isKnown = lastRead.replace(name, clock.instant()) != null;
+    boolean isKnown =
+        lastRead.computeIfPresent(name, (_, use) -> new Use(clock.instant(), use.owner)) != null;
     return isKnown ? directory.find(name) : Optional.empty();
   }
 
@@ -60,7 +69,7 @@ final class PulledBackups implements MetricSource {
   void expire() {
     Instant limit = clock.instant().minus(IDLE_MAX);
     lastRead.forEach((name, read) -> {
-      if (read.isBefore(limit) && lastRead.remove(name, read)) {
+      if (read.time.isBefore(limit) && lastRead.remove(name, read)) {
         try {
           directory.delete(name);
           expired.incrementAndGet();

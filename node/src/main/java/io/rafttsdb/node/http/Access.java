@@ -24,6 +24,9 @@ public enum Access {
   /** Users without a label who may change rules. */
   WRITE,
 
+  /** Users without a label who may take and download backups. */
+  BACKUP,
+
   /** Admins, also those with a label, which the handler must enforce. */
   ADMIN_OWN,
 

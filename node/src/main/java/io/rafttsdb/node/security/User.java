@@ -112,6 +112,7 @@ public record User(
   boolean may(Role role) {
     return roles.contains(role)
         || roles.contains(Role.ADMIN)
+        || (role == Role.READ && roles.contains(Role.BACKUP))
         || (role == Role.SEND && roles.contains(Role.WRITE));
   }
 
@@ -123,7 +124,9 @@ public record User(
     /** Everything that a node may do. */
     ADMIN,
     /** Write samples, but not change rules. */
-    SEND;
+    SEND,
+    /** Take and download backups, and therefore also read. Release 0.2.0 refuses it. */
+    BACKUP;
 
     public String word() {
       return name().toLowerCase(Locale.ROOT);
@@ -136,7 +139,7 @@ public record User(
         }
       }
       throw new IllegalArgumentException(
-          "role \"" + word + "\", expected read, send, write or admin");
+          "role \"" + word + "\", expected read, send, write, backup or admin");
     }
   }
 }

@@ -161,7 +161,12 @@ public final class Users {
       return null;
     }
     if (!user.may(needed)) {
-      String role = needed == Role.SEND ? "write or send" : needed.word();
+      String role =
+          switch (needed) {
+            case SEND -> "write or send";
+            case BACKUP -> "admin or backup";
+            case READ, WRITE, ADMIN -> needed.word();
+          };
       return new Refusal(403, "user " + user.name() + " lacks the role " + role);
     }
     if (user.label() != null && !enforcesLabel(access)) {
@@ -185,6 +190,7 @@ public final class Users {
       case ANYONE, USER -> null;
       case SEND -> Role.SEND;
       case READ, READ_OWN -> Role.READ;
+      case BACKUP -> Role.BACKUP;
       case WRITE -> Role.WRITE;
       case ADMIN, ADMIN_OWN, NODES -> Role.ADMIN;
     };

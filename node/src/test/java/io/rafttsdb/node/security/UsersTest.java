@@ -77,7 +77,7 @@ final class UsersTest {
   @CsvSource({
     "grafana read, 'expected a name, roles, the SHA-256 of a secret and an optional label, got 2"
         + " words'",
-    "grafana look HASH, 'role \"look\", expected read, send, write or admin'",
+    "grafana look HASH, 'role \"look\", expected read, send, write, backup or admin'",
     "grafana read HAS, 'the secret of grafana is not a SHA-256 hash'",
     "x read HASH tenant, 'expected a label such as tenant=x'",
     "x read HASH __name__=x, 'expected a label such as tenant=x'",
