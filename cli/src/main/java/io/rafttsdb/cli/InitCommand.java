@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
@@ -205,9 +206,9 @@ final class InitCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     NodeAuthority authority = NodeAuthority.in(top.resolve("certificates"));
     String pem = Files.readString(authority.certificate());
-    String admin = User.newSecret(ServerCommand.secureRandom());
-    String sender = User.newSecret(ServerCommand.secureRandom());
-    String reader = User.newSecret(ServerCommand.secureRandom());
+    String admin = User.newSecret(Randomness.secure());
+    String sender = User.newSecret(Randomness.secure());
+    String reader = User.newSecret(Randomness.secure());
     String users =
         "# Name, roles and the hash of a secret. Keep this file the same on every node.\n"
             + userLine("admin", Role.ADMIN, admin)

@@ -118,6 +118,8 @@ final class InitTemplates {
           # Any node takes writes, but Prometheus retries only this URL. To fail over, it must lead
           # to all nodes: see haproxy.cfg, and docs/load-balancers.md.
           - url: "%s/api/v1/write"
+            send_native_histograms: true
+            send_exemplars: true
             basic_auth:
               username: prometheus
               password_file: raft-tsdb.secret

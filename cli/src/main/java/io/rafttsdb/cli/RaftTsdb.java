@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.backup.BackupCommand;
+import io.rafttsdb.cli.backup.BackupsCommand;
 import io.rafttsdb.cli.backup.ConvertCommand;
 import io.rafttsdb.cli.backup.DropBlockCommand;
 import io.rafttsdb.cli.backup.ImportCommand;
@@ -79,6 +80,7 @@ import picocli.CommandLine.Spec;
       CertificatesCommand.class,
       UserCommand.class,
       BackupCommand.class,
+      BackupsCommand.class,
       SnapshotCommand.class,
       RestoreCommand.class,
       ConvertCommand.class,

@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.recovery.Recovery;
@@ -85,7 +86,7 @@ final class RecoverCommand implements Callable<Integer> {
           List.copyOf(owners.keySet()),
           config,
           options.acceptLoss,
-          ServerCommand.secureRandom(),
+          Randomness.secure(),
           OfflineOptions.progress(err));
     } finally {
       for (Map.Entry<Path, DirectoryOwner> each : owners.entrySet()) {

@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.admission.Deadline;
@@ -20,7 +21,6 @@ import java.io.IOException;
 import java.net.ProxySelector;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.security.Security;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -34,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -349,7 +348,8 @@ final class ServerCommand implements Callable<Integer> {
           directory.toAbsolutePath());
     }
     try {
-      return Node.start(settings, InstantSource.system(), secureRandom(), ServerCommand::fatal);
+      return Node.start(
+          settings, InstantSource.system(), Randomness.secure(), ServerCommand::fatal);
     } catch (ConfigError | StartRefused | IOException | RuntimeException e) {
       owner.takeNew(directory);
       throw e;
@@ -385,11 +385,6 @@ final class ServerCommand implements Callable<Integer> {
       }
     });
     return flags;
-  }
-
-  /** The only source of randomness; all other code takes it as an argument. */
-  static RandomGenerator secureRandom() {
-    return new SecureRandom();
   }
 
   /** Halts the process from the failing thread, so that nothing more is acknowledged. */

@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.cli.demo.DemoLayout;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.Consistency;
@@ -167,7 +168,7 @@ final class TrainCommand implements Callable<Integer> {
     private void startAll() throws ConfigError, StartRefused, IOException {
       for (MemberAddress member : layout.members()) {
         NodeConfig config = ConfigReader.read(layout.configuration(member), Map.of());
-        nodes.add(Node.start(config, clock, ServerCommand.secureRandom(), ServerCommand::fatal));
+        nodes.add(Node.start(config, clock, Randomness.secure(), ServerCommand::fatal));
       }
     }
 

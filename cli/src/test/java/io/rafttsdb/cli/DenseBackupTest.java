@@ -11,6 +11,7 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.backup.BackupCopies;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
 import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.backup.DirectoryStore;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.storage.BackupBlock;
@@ -179,10 +180,17 @@ final class DenseBackupTest {
         };
     BackupCopies copies =
         new BackupCopies(
-            to, _ -> {}, Duration.ofHours(1), InstantSource.system(), System::nanoTime);
+            new DirectoryStore(to),
+            _ -> {},
+            Duration.ofHours(1),
+            InstantSource.system(),
+            System::nanoTime);
     try (Turn turn = copies.claim(BackupDescription.read(backup).clusterId()).orElseThrow()) {
-      return turn.copy(
-          Files.readAllBytes(backup.resolve("raft-tsdb.json")), source, BackupEncoding.PROMETHEUS);
+      return Path.of(
+          turn.copy(
+              Files.readAllBytes(backup.resolve("raft-tsdb.json")),
+              source,
+              BackupEncoding.PROMETHEUS));
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
@@ -246,7 +247,7 @@ final class InitCommandTest {
     return Node.start(
         ConfigReader.read(moved(name).resolve("node.conf"), Map.of()),
         InstantSource.system(),
-        ServerCommand.secureRandom(),
+        Randomness.secure(),
         (reason, cause) -> {
           throw new AssertionError(reason, cause);
         });

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
@@ -286,7 +287,7 @@ final class TransferCommandsTest {
             "pod{cluster=\"us\"} 3 " + T0_S,
             "# EOF");
 
-    ran(1, "import", "--label", "cluster=asia", "--label", "a=", eu.toString());
+    ran(1, "import", "--label", "cluster=asia", "--label", "a=", "--accept-loss", eu.toString());
     thanos(onlyBlock(us), "{}"); // it came without labels, and comes again with them
     assertThat(ran(1, "import", us.toString())).contains("1 imported").doesNotContain("cluster");
     assertThat(ran(1, "import", us.toString(), "--label", "from=us")).contains("1 imported");
@@ -356,18 +357,18 @@ final class TransferCommandsTest {
     Path damaged = copy(block, new Ulid(1, 3));
     Files.writeString(damaged.resolve("meta.json"), "{");
     assertThat(run(0, "import", "--dry-run", blocks.toString()).out())
-        .contains("4 blocks: 2 not sent, 2 refused");
+        .contains("4 blocks: 1 not needed, 2 not sent, 1 refused");
     Program.Run run = run(0, "import", blocks.toString());
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     assertThat(run.out())
-        .containsPattern(downsampled.getFileName() + ", .*: refused: it was downsampled by Thanos")
+        .containsPattern(downsampled.getFileName() + ", .*: not needed: it is downsampled")
         .contains(
             "block "
                 + damaged.getFileName()
                 + ": refused: its meta.json is not valid block metadata")
         .contains(
             "warning: blocks " + same.getFileName() + " and " + block.getFileName() + " overlap")
-        .contains("4 blocks: 1 imported, 1 present, 2 refused");
+        .contains("4 blocks: 1 imported, 1 not needed, 1 present, 1 refused");
   }
 
   /** A directory with the block that a text becomes; each of its times is some days ago. */
@@ -375,7 +376,7 @@ final class TransferCommandsTest {
     Path directory = Files.createDirectory(TransferCommandsTest.directory.resolve(name));
     SampleBlocks blocks = new SampleBlocks(Files.createDirectory(directory.resolve("samples")));
     ReadingReport report = new ReadingReport();
-    new ExpositionSamples(ExpositionFormat.OPEN_METRICS, null, Map.of(), 0)
+    new ExpositionSamples(ExpositionFormat.OPEN_METRICS, null, LabelChanges.setting(Map.of()), 0)
         .read(
             new ByteArrayInputStream((text.formatted(T0_S) + "# EOF\n").getBytes(UTF_8)),
             blocks,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.format.CsvSamples;
 import io.rafttsdb.cli.format.CsvSamples.Options;
+import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.cli.format.SampleOutput;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.text.TextInput.UnreadableText;
@@ -29,9 +30,9 @@ final class CsvTarget implements FuzzTarget {
     boolean isAccepted = false;
     for (CsvSamples reader :
         List.of(
-            new CsvSamples(Map.of(), Options.NONE),
-            new CsvSamples(NAMED, WIDE),
-            new CsvSamples(NAMED, STATED))) {
+            new CsvSamples(LabelChanges.setting(Map.of()), Options.NONE),
+            new CsvSamples(LabelChanges.setting(NAMED), WIDE),
+            new CsvSamples(LabelChanges.setting(NAMED), STATED))) {
       ReadingReport report = new ReadingReport();
       List<ReadSample> samples;
       try {
@@ -63,7 +64,10 @@ final class CsvTarget implements FuzzTarget {
         samples, new SampleOutput.Csv(text, List.of(Labels.METRIC_NAME, "text"), false));
     ReadingReport report = new ReadingReport();
     List<ReadSample> again =
-        ReadSample.read(new CsvSamples(Map.of(), SECONDS), text.toString().getBytes(UTF_8), report);
+        ReadSample.read(
+            new CsvSamples(LabelChanges.setting(Map.of()), SECONDS),
+            text.toString().getBytes(UTF_8),
+            report);
     assertThat(again).as("%s%s", text, report.wrong()).isEqualTo(samples);
   }
 

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.format.CsvSamples;
+import io.rafttsdb.cli.format.InfluxSamples;
+import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.cli.format.SampleOutput;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
@@ -49,11 +51,17 @@ final class ImportFileTarget implements FuzzTarget {
 
   private static SampleReader reader(TextFile.Format format) {
     return switch (format) {
-      case CSV -> new CsvSamples(Map.of(), CsvSamples.Options.NONE);
-      case JSONL -> new JsonLineSamples(Map.of());
-      case TEXT -> new ExpositionSamples(ExpositionFormat.TEXT, null, Map.of(), NOW_MS);
+      case CSV -> new CsvSamples(LabelChanges.setting(Map.of()), CsvSamples.Options.NONE);
+      case INFLUX ->
+          new InfluxSamples(
+              LabelChanges.setting(Map.of()), new InfluxSamples.Options("", "", "bucket"));
+      case JSONL -> new JsonLineSamples(LabelChanges.setting(Map.of()));
+      case TEXT ->
+          new ExpositionSamples(
+              ExpositionFormat.TEXT, null, LabelChanges.setting(Map.of()), NOW_MS);
       case OPENMETRICS ->
-          new ExpositionSamples(ExpositionFormat.OPEN_METRICS, null, Map.of(), NOW_MS);
+          new ExpositionSamples(
+              ExpositionFormat.OPEN_METRICS, null, LabelChanges.setting(Map.of()), NOW_MS);
     };
   }
 

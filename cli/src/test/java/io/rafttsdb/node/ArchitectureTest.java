@@ -129,7 +129,8 @@ final class ArchitectureTest {
           layer("node.ingest.influx", "node.ingest", "node.query"),
           layer("node.rules.notify", "node.rules.state", "node.security"),
           layer("node.rules", "node.rules.notify"),
-          layer("node.backup", "node.cluster.bootstrap", "node.rules.state"),
+          layer("node.bucket", "node.config", "node.peer", "node.security"),
+          layer("node.backup", "node.bucket", "node.cluster.bootstrap", "node.rules.state"),
           layer(
               "node",
               "node.backup",
@@ -371,6 +372,16 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("io.netty..")
           .because("handlers take an HttpRequest and give an HttpReply");
+
+  @ArchTest
+  static final ArchRule theAwsSdkIsSeenByTheBucketOnly =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.rafttsdb.node.bucket")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("software.amazon..")
+          .because("the test kit runs a node without it");
 
   @ArchTest static final ArchTests bans = ArchTests.in(Bans.class);
 

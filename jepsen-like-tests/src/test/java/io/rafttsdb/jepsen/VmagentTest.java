@@ -37,24 +37,26 @@ class VmagentTest {
   private final HttpClient client = HttpClient.newHttpClient();
 
   /** The program, in VICTORIAMETRICS_HOME or on the PATH; without one the test is skipped. */
-  private static Path programOrSkip() {
+  static Path programOrSkip(String name) {
     Stream<String> places =
         Stream.concat(
             Stream.ofNullable(System.getenv("VICTORIAMETRICS_HOME")),
             Stream.of(System.getenv("PATH").split(File.pathSeparator, -1)));
     return places
-        .map(place -> Path.of(place, "vmagent"))
+        .map(place -> Path.of(place, name))
         .filter(Files::isExecutable)
         .findFirst()
         .orElseGet(() ->
             abort(
-                "no vmagent in VICTORIAMETRICS_HOME or on the PATH (Debian:"
+                "no "
+                    + name
+                    + " in VICTORIAMETRICS_HOME or on the PATH (Debian:"
                     + " victoria-metrics, from version 1.100 on)"));
   }
 
   @Test
   void everyScrapeIsOnEveryNode() throws Exception {
-    Path program = programOrSkip();
+    Path program = programOrSkip("vmagent");
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess leader = cluster.awaitLeader();
     NodeProcess receiver =

@@ -255,7 +255,7 @@ public final class Node implements AutoCloseable {
             config.adminApi(),
             config.backups().isApiEnabled() || security != null);
     this.backupSchedule =
-        new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock);
+        new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock, random);
     this.members = new MembersEndpoints(bootstrap, store, peers, monitor, leaders);
     this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
     this.placementMetrics = new PlacementMetrics(table);

@@ -88,12 +88,12 @@ public final class Bans {
                       || (CHANCE.stream()
                               .anyMatch(
                                   type -> calls(access, type, JavaConstructor.CONSTRUCTOR_NAME))
-                          && !isIn(access, "io.rafttsdb.cli.ServerCommand")
+                          && !isIn(access, "io.rafttsdb.cli.command.Randomness")
                           && !isIn(access, "io.rafttsdb.testkit.OneNodeCluster"))
                       // An application makes its client by itself: no wiring is above it.
                       || (calls(access, ThreadLocalRandom.class, "current")
                           && !isIn(access, "io.rafttsdb.client.RaftTsdbClient")))
-          .because("chance is an argument: take a RandomGenerator, which ServerCommand makes");
+          .because("chance is an argument: take a RandomGenerator, which a command makes");
 
   /** Time that only measures is fine elsewhere; here it has nothing to measure. */
   @ArchTest

@@ -30,7 +30,7 @@ public final class ConsoleReport implements TestExecutionListener {
 
   /** They name what tests compare with. {@code .ci/setup} sets them, and a user's shell may not. */
   private static final List<String> VARIABLES =
-      List.of("PROMETHEUS_HOME", "VICTORIAMETRICS_HOME", "MIXINS_HOME");
+      List.of("PROMETHEUS_HOME", "VICTORIAMETRICS_HOME", "MIXINS_HOME", "SEAWEEDFS_HOME");
 
   private final Properties properties;
   private final Map<String, String> environment;

@@ -8,7 +8,9 @@ import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.AdminAnswer;
 import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.BackupDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,31 +22,30 @@ final class BackupCheck {
 
   private final ClusterOptions cluster;
   private final Chosen chosen;
+  private final BlockSupply supply;
   private final Path directory;
   private boolean isAnyUnverified;
   private boolean asksNode;
 
-  BackupCheck(ClusterOptions cluster, Chosen chosen) {
+  BackupCheck(ClusterOptions cluster, Chosen chosen, BlockSupply supply) {
+    this.supply = supply;
     this.cluster = cluster;
     this.chosen = chosen;
-    this.directory = chosen.directory();
+    this.directory = supply.directory();
   }
 
   /** Reads every block, prints those that are missing or damaged, and returns the others. */
   List<BackupBlock> intactBlocks() throws IOException, InterruptedException {
     List<BackupBlock> all = chosen.backup().description().blocks();
-    boolean isHere = BackupChoice.lookHere(directory) instanceof BackupCatalog.One;
-    asksNode = !isHere || isCompleteOnNode();
+    boolean isHere = Files.exists(directory.resolve(BackupDirectory.DESCRIPTION));
+    asksNode = !isHere || (supply instanceof BlockSupply.Local && isCompleteOnNode());
     List<BackupBlock> intact = new ArrayList<>();
     long bytes = all.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)) {
       for (BackupBlock block : all) {
+        supply.hold(List.of(supply.pathOf(block)), progress);
         progress.step("verifying " + block.ulid());
-        String range =
-            ", with samples from "
-                + Instant.ofEpochMilli(block.minMs())
-                + " to "
-                + Instant.ofEpochMilli(block.endMs());
+        String range = rangeOf(block);
         if (chosen.backup().missing().contains(block.ulid())) {
           progress.say("block " + block.ulid() + " is missing or truncated" + range);
         } else {
@@ -68,6 +69,13 @@ final class BackupCheck {
     return intact;
   }
 
+  static String rangeOf(BackupBlock block) {
+    return ", with samples from "
+        + Instant.ofEpochMilli(block.minMs())
+        + " to "
+        + Instant.ofEpochMilli(block.endMs());
+  }
+
   /** The {@link #intactBlocks} with their sizes in the cluster's encoding, where that matters. */
   List<Span> spans(List<BackupBlock> blocks, RetentionCheck retention)
       throws IOException, InterruptedException {
@@ -81,6 +89,7 @@ final class BackupCheck {
       progress.step("measuring converted sizes");
       for (int i = 0; i < blocks.size(); i++) {
         if (blocks.get(i).encoding() != retention.encoding()) {
+          supply.hold(List.of(supply.pathOf(blocks.get(i))), progress);
           spans.set(i, spans.get(i).withSize(convertedSize(blocks.get(i), retention)));
         }
         progress.add(1);

@@ -1,73 +1,85 @@
 package io.rafttsdb.cli.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.backup.BackupCatalog.Entry;
 import io.rafttsdb.node.backup.BackupCatalog.Many;
 import io.rafttsdb.node.backup.BackupCatalog.One;
+import io.rafttsdb.node.backup.MeteredSource;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
 import java.io.IOException;
-import java.nio.file.FileSystemException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 
-/** Finds the backup that {@code restore --from} means, on this machine or else on the node. */
-public record BackupChoice(ClusterOptions cluster, boolean takesLatest) {
+/**
+ * Finds the backup that a user means, from this machine or else on the node.
+ *
+ * @param cluster the one to restore into; null for a command that needs none
+ */
+record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean takesLatest) {
 
-  record Chosen(Path directory, One backup) {}
+  record Chosen(BackupPlace place, One backup) {
+    long sizeBytes() {
+      return backup.description().blocks().stream()
+          .mapToLong(block -> block.facts().sizeBytes())
+          .sum();
+    }
+
+    BackupSource source(Progress progress) throws IOException {
+      return new MeteredSource(
+          place.store().source(requireNonNull(place.name()), backup.description()), progress::add);
+    }
+  }
 
   /** Empty if there is no single backup to restore; the reason has then been printed. */
-  Optional<Chosen> choose(Path directory) throws IOException, InterruptedException {
-    return switch (look(directory)) {
-      case One backup -> Optional.of(new Chosen(directory, backup));
+  Optional<Chosen> choose(BackupPlace place) throws IOException, InterruptedException {
+    return switch (look(place)) {
+      case One backup -> Optional.of(new Chosen(place, backup));
       case Many(List<Entry> backups) when backups.isEmpty() ->
-          notDone(directory + " is not a backup and contains none, on this machine or on the node");
-      case Many(List<Entry> backups) when takesLatest -> latest(directory, backups);
+          notDone(
+              place
+                  + " is not a backup and contains none"
+                  + (cluster == null || place.directory().isEmpty()
+                      ? ""
+                      : ", on this machine or on the node"));
+      case Many(List<Entry> backups) when takesLatest -> latest(place, backups);
       case Many(List<Entry> backups) -> {
-        print(backups);
+        print(backups, spec);
         yield notDone(
-            directory
+            place
                 + " contains "
                 + Humanize.count(backups.size(), "backup")
-                + ". Name one with --from, or add --latest");
+                + nameOne()
+                + ", or add --latest");
       }
     };
   }
 
-  private BackupCatalog look(Path directory) throws IOException, InterruptedException {
-    BackupCatalog here = lookHere(directory);
-    if (!here.equals(new Many(List.of()))) {
+  private BackupCatalog look(BackupPlace place) throws IOException, InterruptedException {
+    BackupCatalog here = place.catalog();
+    if (cluster == null || place.directory().isEmpty() || !here.equals(new Many(List.of()))) {
       return here;
     }
     try {
       return cluster
           .transfer("GET", RestoreCommand.RESTORE)
-          .with("dir", directory)
+          .with("dir", place.directory().get())
           .data(BackupCatalog.class);
     } catch (IOException e) {
       throw new IOException(
           "failed to list "
-              + directory
+              + place
               + " (this machine has no backup there): "
               + CommandErrors.text(e),
           e);
-    }
-  }
-
-  /** Failures are reported as those of a file, not of the node. */
-  public static BackupCatalog lookHere(Path directory) throws FileSystemException {
-    try {
-      return BackupCatalog.of(directory);
-    } catch (FileSystemException e) {
-      throw e;
-    } catch (IOException e) {
-      FileSystemException failure =
-          new FileSystemException(directory.toString(), null, e.getMessage());
-      failure.initCause(e);
-      throw failure;
     }
   }
 
@@ -75,29 +87,31 @@ public record BackupChoice(ClusterOptions cluster, boolean takesLatest) {
    * A new cluster with the old configuration soon writes its own, empty backups to the same
    * directory. Those never count, and between several other clusters only the user can choose.
    */
-  private Optional<Chosen> latest(Path directory, List<Entry> all)
+  private Optional<Chosen> latest(BackupPlace place, List<Entry> all)
       throws IOException, InterruptedException {
-    String target = cluster.members().clusterId();
+    String target = cluster == null ? null : cluster.members().clusterId();
     List<Entry> others = all.stream().filter(each -> !each.clusterId().equals(target)).toList();
     long clusters =
         others.stream().map(Entry::clusterId).filter(id -> !id.isEmpty()).distinct().count();
-    Optional<Entry> newest = others.stream().filter(each -> each.problem().isEmpty()).findFirst();
+    // A verification must not pass over the backup that is damaged.
+    Optional<Entry> newest =
+        others.stream().filter(each -> cluster == null || each.problem().isEmpty()).findFirst();
     if (clusters > 1 || newest.isEmpty()) {
-      print(all);
+      print(all, spec);
       return notDone(
-          directory
+          place
               + (clusters > 1
                   ? " contains backups of " + clusters + " clusters"
                   : " contains no complete backup of another cluster")
-              + ". Name one with --from");
+              + nameOne());
     }
     for (Entry skipped : others.subList(0, others.indexOf(newest.get()))) {
-      cluster.say("skipping the newer backup " + skipped.name() + ": " + skipped.problem());
+      say("skipping the newer backup " + skipped.name() + ": " + skipped.problem());
     }
-    return choose(directory.resolve(newest.get().name()));
+    return choose(place.resolve(newest.get().name()));
   }
 
-  private void print(List<Entry> backups) {
+  static void print(List<Entry> backups, CommandSpec spec) {
     TextTable table = new TextTable(List.of("BACKUP", "CLUSTER", "BLOCKS", "SIZE", "STATE"));
     for (Entry each : backups) {
       table.add(
@@ -108,11 +122,19 @@ public record BackupChoice(ClusterOptions cluster, boolean takesLatest) {
               Humanize.bytes(each.sizeBytes()),
               each.problem().isEmpty() ? "complete" : each.problem()));
     }
-    table.print(cluster.out());
+    table.print(spec.commandLine().getOut());
   }
 
   private Optional<Chosen> notDone(String reason) {
-    cluster.say("not done: " + reason);
+    say("not done: " + reason);
     return Optional.empty();
+  }
+
+  private String nameOne() {
+    return cluster == null ? ". Append the name of one" : ". Name one with --from";
+  }
+
+  private void say(String line) {
+    Progress.hidden(spec).say(line);
   }
 }

@@ -5,16 +5,17 @@ import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.ShutdownHook;
+import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.AdminAnswer;
-import io.rafttsdb.node.backup.BackupCopies;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
-import io.rafttsdb.node.backup.PiecewiseStream;
+import io.rafttsdb.node.backup.BackupStore;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.config.BackupEncoding;
-import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.config.BucketAddress;
+import io.rafttsdb.node.peer.PiecewiseStream;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
@@ -28,7 +29,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +36,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code raft-tsdb backup}, with {@code snapshot} as a nested class. */
 @Command(
     name = "backup",
     description = {
-      "Copies a backup of the cluster to this machine. A node, if possible one that"
+      "Copies a backup of the cluster to this machine or to S3. A node, if possible one that"
           + " leads no shard, makes the backup and deletes it afterwards. Blocks that the"
-          + " newest backup in the directory already has are linked instead of copied, and"
-          + " everything is verified. Needs a user with the role admin or, in a cluster without"
+          + " directory or bucket already has are not copied again, and"
+          + " all that is copied is verified. Needs a user with the role backup or admin or, in a cluster without"
           + " users, nodes with backup.api = true (backups only) or"
           + " admin-api = true (--web.enable-admin-api)."
     },
@@ -59,8 +58,8 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--to",
       required = true,
       paramLabel = "DIR",
-      description = "Directory for the backups; it must exist.")
-  private Path to;
+      description = "Directory for the backups; it must exist. Or s3://BUCKET/PREFIX.")
+  private String to;
 
   @Option(
       names = "--keep",
@@ -82,6 +81,14 @@ public final class BackupCommand implements Callable<Integer> {
               + " the backup; stored keeps them dense, which is several times smaller.")
   private BackupEncoding encoding = BackupEncoding.PROMETHEUS;
 
+  @Option(
+      names = "--scratch",
+      paramLabel = "DIR",
+      description =
+          "Where a dense block is converted on its way to a bucket (default: the system's temporary directory).")
+  private Path scratch = TemporaryDirectory.defaultParent();
+
+  @Mixin private BucketOptions buckets;
   @Mixin private ClusterOptions cluster;
 
   private final InstantSource clock = InstantSource.system();
@@ -91,12 +98,14 @@ public final class BackupCommand implements Callable<Integer> {
     if (keep < 1) {
       throw cluster.usage("--keep: expected 1 or more backups, got " + keep);
     }
-    if (!Files.isDirectory(to)) {
+    if (buckets.address(to).isEmpty() && !Files.isDirectory(Path.of(to))) {
       throw cluster.usage(
           "--to: expected an existing directory, got " + to + ". Is its volume mounted?");
     }
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, 0)) {
-      new BackupPull(progress).run();
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, 0);
+        TemporaryDirectory work = BucketAddress.isUrl(to) ? new TemporaryDirectory(scratch) : null;
+        BackupStore store = buckets.store(to, work == null ? scratch : work.path())) {
+      new BackupPull(progress).run(store);
       return ExitCode.OK;
     }
   }
@@ -129,18 +138,10 @@ public final class BackupCommand implements Callable<Integer> {
     private static final String FILE = "/api/v1/admin/tsdb/snapshot/file";
     private static final Duration STATUS_LIMIT = Duration.ofSeconds(5);
 
-    /**
-     * A claim on the directory expires after this long without activity; nodes use the same value.
-     */
-    private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
-
-    private static final Duration PAUSE = Duration.ofSeconds(1);
-
     private static final Duration KEEP_ALIVE_PERIOD = Duration.ofMinutes(10);
 
     private final Progress progress;
-    private final BackupCopies copies =
-        new BackupCopies(to, _ -> keepAlive(), SILENCE_MAX, clock, System::nanoTime);
+
     private @Nullable Remote copying;
     private long keptAliveNanos = System.nanoTime();
 
@@ -149,23 +150,25 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /** Copies one backup, then prunes old ones. */
-    void run() throws IOException, InterruptedException {
+    void run(BackupStore store) throws IOException, InterruptedException {
       MembersReport members = cluster.members();
       Source node = choose(members);
-      try (Turn turn = claim(members.clusterId())) {
+      try (CommandTurn claimed =
+          new CommandTurn(store, members.clusterId(), _ -> keepAlive(), clock, progress)) {
+        Turn turn = claimed.get();
         progress.step("creating the backup on a node");
         String name = snapshot(node, false, true).name();
         // Ctrl-C must not leave a backup behind to fill the node's disk.
-        try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
+        try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(node, name));
             HttpClient client = cluster.client()) {
-          Path made = copy(turn, new Remote(client, node, name));
-          progress.say(made.toString());
+          progress.say(copy(turn, new Remote(client, node, name)));
           progress.note(Humanize.bytes(turn.copiedBytes()) + " of new data copied");
         } finally {
           delete(node, name);
         }
+        progress.step("deleting old backups");
+        claimed.copies().prune(members.clusterId(), keep, keepFor);
       }
-      copies.prune(members.clusterId(), keep, keepFor);
     }
 
     /** The node deletes a backup that nobody reads, and converting a large block can take hours. */
@@ -183,7 +186,7 @@ public final class BackupCommand implements Callable<Integer> {
       }
     }
 
-    private Path copy(Turn turn, Remote remote) throws IOException {
+    private String copy(Turn turn, Remote remote) throws IOException {
       copying = remote;
       try (InputStream description = remote.open(BackupDirectory.DESCRIPTION)) {
         return turn.copy(description.readAllBytes(), remote, encoding);
@@ -227,34 +230,7 @@ public final class BackupCommand implements Callable<Integer> {
       }
     }
 
-    /** Waits until another writer to the directory has finished or its claim has expired. */
-    private Turn claim(String clusterId) throws IOException, InterruptedException {
-      boolean isReported = false;
-      while (true) {
-        Optional<Turn> turn = copies.claim(clusterId);
-        if (turn.isPresent()) {
-          return turn.get();
-        }
-        if (!isReported) {
-          progress.note(
-              "another backup is being copied to "
-                  + to
-                  + ": waiting until it is done, or has been inactive for "
-                  + SILENCE_MAX.toMinutes()
-                  + " minutes");
-          isReported = true;
-        }
-        Pause.of(PAUSE);
-      }
-    }
-
-    private void giveUp(Turn turn, Source node, String name) {
-      try {
-        turn.close();
-      } catch (IOException e) {
-        progress.note(
-            "failed to clean up the incomplete backup in " + to + ": " + CommandErrors.text(e));
-      }
+    private void giveUp(Source node, String name) {
       try {
         delete(node, name);
       } catch (InterruptedException e) {

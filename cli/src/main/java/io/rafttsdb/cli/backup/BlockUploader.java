@@ -17,6 +17,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
@@ -88,7 +89,7 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
   }
 
   private static List<Path> files(Path block) throws IOException {
-    try (Stream<Path> all = Files.walk(block)) {
+    try (Stream<Path> all = Files.walk(block, 2, FileVisitOption.FOLLOW_LINKS)) {
       return all.filter(file -> FILE.matcher(nameIn(block, file)).matches()).sorted().toList();
     }
   }

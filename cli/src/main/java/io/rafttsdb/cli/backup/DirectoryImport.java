@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.cli.backup.BlockUploader.Outcome;
+import io.rafttsdb.cli.backup.ImportPlan.Step;
 import io.rafttsdb.cli.backup.RetentionCheck.Span;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
@@ -8,13 +9,10 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.BackupDescription;
-import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.ConversionTarget;
-import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -25,61 +23,50 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Imports the blocks of a directory, oldest first. A refused block does not stop the others. */
 record DirectoryImport(
-    ClusterOptions cluster, ImportLosses losses, Map<String, String> labels, boolean isDryRun) {
+    ClusterOptions cluster, ImportLosses losses, BlockSupply supply, Options options) {
 
-  private static final String META = "meta.json";
+  private static final String META = SourceBlock.META;
   private static final String REFUSED = "refused";
   private static final String SKIPPED = "skipped";
   private static final String HELD_BACK = "held back";
 
-  /** The compaction hint with which Prometheus marks a block of out-of-order samples. */
-  private static final String OUT_OF_ORDER = "from-out-of-order";
+  private static final String NOT_NEEDED = "not needed";
 
-  /** A local block. One with out-of-order samples is expected to overlap others. */
-  private record Found(
-      Path path,
-      Instant start,
-      Instant end,
-      boolean isOutOfOrder,
-      ThanosMeta thanos,
-      BlockLabels labels) {
+  record Options(LabelOptions labels, Path scratch, boolean isDryRun) {}
 
-    static Found of(Path path, Map<String, String> extraLabels) throws IOException {
-      JsonObject meta = JsonObject.parse(Files.readAllBytes(path.resolve(META)));
-      ThanosMeta thanos = ThanosMeta.read(path);
-      BlockImport.Range range = ImportLosses.rangeOf(path);
-      return new Found(
-          path,
-          Instant.ofEpochMilli(range.minMs()),
-          Instant.ofEpochMilli(range.endMs()),
-          isOutOfOrder(meta),
-          thanos,
-          BlockLabels.of(thanos.labels(), extraLabels));
+  /**
+   * The directory itself or, as in a bucket of Cortex or Mimir, those of its tenants. Empty if
+   * there are no blocks.
+   */
+  static List<Path> sources(Path directory) throws IOException {
+    List<Path> sources =
+        new ArrayList<>(blocks(directory).isEmpty() ? List.of() : List.of(directory));
+    try (Stream<Path> listed = Files.list(directory)) {
+      for (Path child :
+          listed
+              .filter(each -> Files.isDirectory(each) && Files.isReadable(each) && !isBlock(each))
+              .sorted()
+              .toList()) {
+        if (blocks(child).stream().anyMatch(DirectoryImport::isOfBucket)) {
+          sources.add(child);
+        }
+      }
     }
+    return sources;
+  }
 
-    private static boolean isOutOfOrder(JsonObject meta) throws IOException {
-      return meta.has("compaction")
-          && meta.object("compaction").has("hints")
-          && meta.object("compaction").texts("hints").contains(OUT_OF_ORDER);
-    }
-
-    String name() {
-      return String.valueOf(path.getFileName());
-    }
-
-    Span span() throws IOException {
-      return new Span(start.toEpochMilli(), end.toEpochMilli(), BlockUploader.sizeOf(path));
-    }
-
-    boolean overlaps(Found other) {
-      return start.isBefore(other.end) && other.start.isBefore(end);
+  /** Tells a tenant's directory from a snapshot or a backup. */
+  private static boolean isOfBucket(Path block) {
+    try {
+      return JsonObject.parse(Files.readAllBytes(block.resolve(META))).has("thanos");
+    } catch (IOException e) {
+      return true; // it is reported later
     }
   }
 
@@ -108,84 +95,153 @@ record DirectoryImport(
   }
 
   /** Imports what it can; returns false if anything was left out. */
-  boolean run(Path directory) throws IOException, InterruptedException {
-    ImportedBackup backup = backupOf(directory);
-    List<Path> blocks = new ArrayList<>(blocks(directory));
-    List<Path> strays = backup == null ? List.of() : strays(directory, backup.description());
-    blocks.removeAll(strays);
-    List<Path> incomplete = backup == null ? incomplete(directory) : List.of();
-    List<String> unreadable = new ArrayList<>();
-    List<Found> all = read(blocks, unreadable);
-    List<String> order = new ArrayList<>();
-    if (backup != null && !isBlock(directory)) {
-      for (BackupBlock block : backup.description().blocks()) {
-        order.add(block.ulid().toString());
-        if (!isBlock(directory.resolve(order.getLast()))) {
-          unreadable.add(missing(block));
-        }
-      }
-    }
-    List<Found> kept =
-        all.stream()
-            .filter(found -> found.end().isAfter(losses.keptFrom()))
-            .sorted(Comparator.comparingInt(found -> order.indexOf(found.name())))
-            .toList();
-    List<Span> spans = new ArrayList<>();
-    List<Path> paths = new ArrayList<>();
-    for (Found found : kept) {
-      if (!found.thanos().isDownsampled()) {
-        spans.add(found.span());
-        paths.add(found.path());
-      }
-    }
-    long bytes = spans.stream().mapToLong(Span::sizeBytes).sum();
+  boolean run() throws IOException, InterruptedException {
+    ImportedBackup backup = backupOf(supply.directory());
     BlockUploader.Totals totals = new BlockUploader.Totals();
-    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)) {
-      unreadable.forEach(problem -> {
-        progress.say(problem);
-        totals.add(REFUSED);
-      });
-      for (Path stray : strays) {
-        progress.say(skipped(stray));
-        totals.add(SKIPPED);
+    List<SourceBlock> all =
+        read(
+            backup == null ? foreignBlocks(totals) : blocksOf(backup.description(), totals),
+            totals);
+    List<SourceBlock> kept =
+        all.stream()
+            .filter(block -> block.isMarked() || block.end().isAfter(losses.keptFrom()))
+            .toList();
+    ImportPlan plan = new ImportPlan(kept, options.labels);
+    List<Step> steps = new ArrayList<>(plan.steps());
+    if (backup != null) {
+      List<Path> order = backup.description().blocks().stream().map(supply::pathOf).toList();
+      steps.sort(Comparator.comparingInt(step -> order.indexOf(step.first().path())));
+    } else if (!explain(plan)) {
+      return false;
+    }
+    List<Span> spans = new ArrayList<>();
+    for (Step step : steps) {
+      spans.add(spanOf(step));
+    }
+    try (Progress progress =
+        Progress.of(
+            cluster.command(),
+            Progress.Unit.BYTES,
+            spans.stream().mapToLong(Span::sizeBytes).sum())) {
+      int downsampled = reportLeftOut(plan, totals, progress);
+      List<Path> paths = steps.stream().map(step -> step.first().path()).toList();
+      if (!losses.admits(
+          isOnlyPlanned() ? spans : losses.asStored(supply, paths, spans, progress), progress)) {
+        return false;
       }
-      for (Path block : incomplete) {
+      StepImport importing =
+          new StepImport(supply, new BlockUploader(cluster, progress), losses, options);
+      long doneBytes = 0;
+      for (int i = 0; i < steps.size(); i++) {
+        totals.add(
+            take(importing, "block " + (i + 1) + " of " + steps.size(), steps.get(i), backup));
+        doneBytes += spans.get(i).sizeBytes();
+        progress.advanceTo(doneBytes);
+      }
+      progress.say(totals.toString());
+      reportOmissions(progress, supply.directory(), all, kept.size());
+      if (totals.count(HELD_BACK) > 0) {
         progress.say(
+            "An import never overwrites, so importing a held back block now would hide the values that the backup's cluster served. Import the whole backup or, if that fails, another one. To import such blocks anyway, pass "
+                + ImportLosses.ACCEPT_LOSS);
+      }
+      return losses.conclude(progress)
+          && totals.count(REFUSED) + totals.count(HELD_BACK) == downsampled
+          && (totals.count(SKIPPED) == 0 || losses.acceptsLoss());
+    }
+  }
+
+  /** A dry run downloads no block. */
+  private boolean isOnlyPlanned() {
+    return options.isDryRun && supply instanceof BucketMirror;
+  }
+
+  /** With the size of its largest replica. */
+  private Span spanOf(Step step) throws IOException {
+    long largest = 0;
+    for (List<SourceBlock> replica : step.replicas()) {
+      long bytes = 0;
+      for (SourceBlock block : replica) {
+        bytes += supply.sizeOf(block.path());
+      }
+      largest = Math.max(largest, bytes);
+    }
+    return new Span(step.start().toEpochMilli(), step.end().toEpochMilli(), largest);
+  }
+
+  private List<Path> foreignBlocks(BlockUploader.Totals totals) throws IOException {
+    List<Path> blocks = new ArrayList<>();
+    for (Path source : sources(supply.directory())) {
+      blocks.addAll(blocks(source));
+      for (Path block : incomplete(source)) {
+        cluster.say(
             "block "
                 + block.getFileName()
                 + ": skipped: it has no "
                 + META
-                + ". Copy it again,"
-                + " or pass "
+                + ". Copy it again, or pass "
                 + ImportLosses.ACCEPT_LOSS
                 + " to import without it");
         totals.add(SKIPPED);
       }
-      if (backup == null) {
-        warnOfOverlaps(progress, kept);
-      }
-      if (!losses.admits(losses.asStored(paths, spans, progress), progress)) {
-        return false;
-      }
-      BlockUploader sender = new BlockUploader(cluster, progress);
-      for (int i = 0; i < kept.size(); i++) {
-        String place = "block " + (i + 1) + " of " + kept.size();
-        totals.add(take(sender, progress, place, kept.get(i), backup));
-      }
-      progress.say(totals.toString());
-      reportOmissions(progress, directory, all, kept.size());
-      if (totals.count(HELD_BACK) > 0) {
-        progress.say(
-            "An import never overwrites, so importing a held back block now would hide"
-                + " the values that the backup's cluster served. Import the whole backup or,"
-                + " if that fails, another"
-                + " one. To import such blocks anyway, pass "
-                + ImportLosses.ACCEPT_LOSS);
-      }
-      return losses.conclude(progress)
-          && totals.count(REFUSED) + totals.count(HELD_BACK) == 0
-          && (totals.count(SKIPPED) == 0 || losses.acceptsLoss());
     }
+    return blocks;
+  }
+
+  private List<Path> blocksOf(BackupDescription backup, BlockUploader.Totals totals)
+      throws IOException {
+    for (BackupBlock block : backup.blocks()) {
+      if (!isBlock(supply.directory()) && !isBlock(supply.pathOf(block))) {
+        cluster.say(missing(block));
+        totals.add(REFUSED);
+      }
+    }
+    for (Path stray : strays(supply.directory(), backup)) {
+      cluster.say(skipped(stray));
+      totals.add(SKIPPED);
+    }
+    return blocks(supply.directory()).stream().filter(backup::names).toList();
+  }
+
+  /** Prints the plan, and returns whether to follow it. */
+  private boolean explain(ImportPlan plan) {
+    plan.summary().forEach(cluster::say);
+    List<String> merges = plan.merges();
+    merges.forEach(cluster::say);
+    if (!merges.isEmpty() && !losses.acceptsLoss()) {
+      cluster.say(
+          "not done: nothing was imported. To merge them, pass " + ImportLosses.ACCEPT_LOSS);
+      return false;
+    }
+    plan.warnings().forEach(warning -> cluster.say("warning: " + warning));
+    return true;
+  }
+
+  /** Returns how many it has counted as refused. */
+  private int reportLeftOut(ImportPlan plan, BlockUploader.Totals totals, Progress progress) {
+    int refused = 0;
+    for (ImportPlan.LeftOut each : plan.leftOut()) {
+      SourceBlock block = each.block();
+      String name = "block " + new Step(List.of(List.of(block))) + ": ";
+      String rest =
+          each.uncovered().isEmpty()
+              ? "Other blocks cover its time"
+              : "This time is left out: " + String.join(", ", each.uncovered());
+      if (block.isMarked() || each.uncovered().isEmpty()) {
+        progress.say(
+            name
+                + NOT_NEEDED
+                + (block.isMarked() ? ": it is marked for deletion. " : ": it is downsampled. ")
+                + rest);
+        totals.add(NOT_NEEDED);
+      } else {
+        losses.lose(
+            name + REFUSED + ": it " + block.thanos().whyNotTaken() + ". " + rest, progress);
+        totals.add(REFUSED);
+        refused++;
+      }
+    }
+    return refused;
   }
 
   private @Nullable ImportedBackup backupOf(Path directory) {
@@ -229,136 +285,84 @@ record DirectoryImport(
         + " is missing. Import these samples from another backup";
   }
 
-  /** Reads each block's metadata, oldest first, and adds failures to {@code unreadable}. */
-  private List<Found> read(List<Path> blocks, List<String> unreadable) {
-    List<Found> all = new ArrayList<>();
+  private List<SourceBlock> read(List<Path> blocks, BlockUploader.Totals totals) {
+    List<SourceBlock> all = new ArrayList<>();
     for (Path block : blocks) {
       try {
-        all.add(Found.of(block, labels));
+        all.add(SourceBlock.read(block, supply.directory(), options.labels));
       } catch (IOException e) {
         String why =
             e instanceof FileSystemException
                 ? CommandErrors.text(e)
                 : "is not valid block metadata";
-        unreadable.add("block " + block.getFileName() + ": refused: its " + META + " " + why);
+        totals.add(REFUSED);
+        cluster.say("block " + block.getFileName() + ": refused: its " + META + " " + why);
       }
     }
-    all.sort(Comparator.comparing(Found::start));
+
     return all;
   }
 
-  /** Imports a block, prints the outcome and returns it as a short label. */
+  /** Imports a step, prints the outcome and returns it as a short label. */
   private String take(
-      BlockUploader sender,
-      Progress progress,
-      String place,
-      Found found,
-      @Nullable ImportedBackup backup)
+      StepImport importing, String place, Step step, @Nullable ImportedBackup backup)
       throws IOException, InterruptedException {
-    String result;
-    String why = "";
+    String outcome;
     try {
-      Optional<Ulid> awaited = Optional.empty();
-      if (backup != null) {
-        progress.step("verifying " + found.name());
-        backup.verify(found.path());
-        awaited =
-            losses.acceptsLoss()
-                ? awaited
-                : backup.awaitedWinner(found.path(), sender, found.labels());
-      }
-      if (awaited.isPresent()) {
-        result = HELD_BACK;
-        why =
-            ": block "
-                + awaited.get()
-                + " takes precedence where they overlap, and is not known to be imported";
+      if (isOnlyPlanned()) {
+        outcome = StepImport.NOT_SENT.result();
       } else {
-        result = send(sender, found, backup);
+        outcome =
+            backup == null
+                ? importing.ofForeign(step, spanOf(step)).result()
+                : takeFrom(backup, importing, step);
       }
     } catch (ClusterOptions.Refused e) {
-      result = REFUSED;
-      why = ": " + e.getMessage();
+      outcome = REFUSED + ": " + e.getMessage();
+    } catch (NoSuchFileException e) {
+      throw new IOException(
+          "found block "
+              + step.first().name()
+              + ", but it has disappeared: a running Prometheus or compactor has probably replaced it. Run the command again, or import a snapshot",
+          e);
     }
-    progress.say(
-        place
-            + ": "
-            + found.name()
-            + (found.labels().isEmpty() ? "" : " of " + found.labels())
-            + ", "
-            + found.start()
-            + " to "
-            + found.end()
-            + ": "
-            + result
-            + why);
-    return result;
+    importing.sender().progress().say(place + ": " + step + ": " + outcome);
+    return outcome.split(":", 2)[0];
   }
 
-  private String send(BlockUploader sender, Found found, @Nullable ImportedBackup backup)
+  private String takeFrom(ImportedBackup backup, StepImport importing, Step step)
       throws IOException, InterruptedException {
-    Outcome outcome = send(sender, found);
-    if (backup != null) {
-      backup.markTaken(found.path());
-      if (outcome.conflicts() > 0) {
-        losses.excuse(Math.min(outcome.conflicts(), backup.outrankedSamples(found.path())));
-      }
+    SourceBlock block = step.first();
+    Progress progress = importing.sender().progress();
+    supply.hold(backup.withWinners(block.path()), progress);
+    progress.step("verifying " + block.name());
+    backup.verify(block.path());
+    Optional<Ulid> awaited =
+        losses.acceptsLoss()
+            ? Optional.empty()
+            : backup.awaitedWinner(block.path(), importing.sender(), block.labels());
+    if (awaited.isPresent()) {
+      return HELD_BACK
+          + ": block "
+          + awaited.get()
+          + " takes precedence where they overlap, and is not known to be imported";
+    }
+    Outcome outcome = importing.send(block.path(), block.labels(), spanOf(step));
+    backup.markTaken(block.path());
+    if (outcome.conflicts() > 0) {
+      losses.excuse(Math.min(outcome.conflicts(), backup.outrankedSamples(block.path())));
     }
     return outcome.result();
   }
 
-  private Outcome send(BlockUploader sender, Found found) throws IOException, InterruptedException {
-    if (found.thanos().isDownsampled()) {
-      throw new ClusterOptions.Refused("it " + found.thanos().whyNotTaken());
-    }
-    if (isDryRun) {
-      return new Outcome("not sent", 0);
-    }
-    try {
-      return losses.sendCounting(sender, found.path(), found.span(), found.labels());
-    } catch (NoSuchFileException e) {
-      throw new IOException(
-          "found block "
-              + found.path()
-              + ", but it has disappeared: a running Prometheus has probably compacted it."
-              + " Run the command again, or import a snapshot",
-          e);
-    }
-  }
-
-  /**
-   * Overlapping blocks without labels may come from different servers, whose series would merge.
-   */
-  private static void warnOfOverlaps(Progress progress, List<Found> byStart) {
-    @Nullable Found longest = null;
-    for (Found found : byStart) {
-      if (!found.labels().isEmpty() || found.isOutOfOrder() || found.thanos().isDownsampled()) {
-        continue;
-      }
-      if (longest != null && longest.overlaps(found)) {
-        progress.say(
-            "warning: blocks "
-                + longest.name()
-                + " and "
-                + found.name()
-                + " overlap in time and have no external labels. If they come from two"
-                + " servers, series with the same labels are merged: import each server's"
-                + " blocks separately, with --label"
-                + " NAME=VALUE");
-        return;
-      }
-      longest = longest == null || found.end().isAfter(longest.end()) ? found : longest;
-    }
-  }
-
-  private void reportOmissions(Progress progress, Path directory, List<Found> all, int kept) {
+  private void reportOmissions(Progress progress, Path directory, List<SourceBlock> all, int kept) {
     if (kept < all.size()) {
       losses.leftOut(Humanize.count(all.size() - kept, "block"), progress);
     }
     if (Files.isDirectory(directory.resolve("wal"))) {
       String newest =
           all.stream()
-              .map(Found::end)
+              .map(SourceBlock::end)
               .max(Comparator.naturalOrder())
               .map(Object::toString)
               .orElse("the first block");

@@ -1,17 +1,27 @@
 package io.rafttsdb.cli.backup;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.format.CsvSamples;
+import io.rafttsdb.cli.format.InfluxSamples;
+import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
 import io.rafttsdb.cli.format.SampleReader.JsonLineSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.cli.format.TextFile;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.backup.BackupCatalog;
+import io.rafttsdb.node.bucket.Bucket;
+import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput.UnreadableText;
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +36,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,7 +48,7 @@ import picocli.CommandLine.Parameters;
     name = "import",
     description = {
       "Imports samples of any age from this machine into a running cluster: Prometheus"
-          + " blocks (a data directory or, to include the newest samples, a snapshot), or a"
+          + " blocks (a data directory or, to include the newest samples, a snapshot), a bucket of Thanos, Cortex or Mimir, or a"
           + " text file with timestamps.",
       "Only what the cluster lacks is added, so run it again after an interruption, or"
           + " import a backup to undo a delete or replace a damaged block. All nodes need"
@@ -62,7 +73,8 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "PATH",
-      description = "A directory of blocks, a block, or a text file; - for standard input.")
+      description =
+          "A directory of blocks, a block, s3://BUCKET/PREFIX with blocks, a backup, or a text file; - for standard input.")
   private String path;
 
   @Option(
@@ -70,8 +82,8 @@ public final class ImportCommand implements Callable<Integer> {
       paramLabel = "FORMAT",
       description = {
         "Text format: openmetrics (times in seconds), text (Prometheus's, times in"
-            + " milliseconds), csv (labels, time, value) or jsonl (VictoriaMetrics's export)."
-            + " By default it is detected from the file name (.om, .prom, .csv) or the content."
+            + " milliseconds), csv (labels, time, value), influx (InfluxDB's line protocol) or jsonl (VictoriaMetrics's export)."
+            + " By default it is detected from the file name (.om, .prom, .csv, .lp) or the content."
       })
   private TextFile.@Nullable Format format;
 
@@ -81,6 +93,25 @@ public final class ImportCommand implements Callable<Integer> {
       description =
           "Set this label on every series, replacing any existing value; NAME= removes it.")
   private Map<String, String> labels = new LinkedHashMap<>();
+
+  @Option(
+      names = "--external-label",
+      paramLabel = "NAME=VALUE",
+      description =
+          "Add this label to the series that lack it, as remote write does with Prometheus's external_labels.")
+  private Map<String, String> externalLabels = new LinkedHashMap<>();
+
+  @Option(
+      names = "--tenant-label",
+      paramLabel = "NAME",
+      description = "For blocks of Cortex or Mimir: set this label to the tenant's name.")
+  private @Nullable String tenantLabel;
+
+  @Option(
+      names = "--influx-bucket",
+      paramLabel = "NAME",
+      description = "For line protocol: the InfluxDB 2 bucket that live writes name.")
+  private String influxBucket = "";
 
   @Option(
       names = "--encoding",
@@ -138,17 +169,17 @@ public final class ImportCommand implements Callable<Integer> {
   @Option(
       names = "--dry-run",
       description =
-          "List the blocks and verify those of a backup, or show how a text is parsed, without"
+          "Print the plan and check the blocks on this machine, or show how a text is parsed, without"
               + " sending anything.")
   private boolean isDryRun;
 
   @Option(
       names = ImportLosses.ACCEPT_LOSS,
       description = {
-        "Import even if the retention by size would then drop blocks, or a backup's block"
+        "Import even if labels would merge series, the retention by size would then drop blocks, or a backup's block"
             + " would be imported without one that takes precedence over it. Exit with 0"
             + " even if samples are too old,"
-            + " the cluster or the text has other values for them, or blocks are skipped."
+            + " the cluster or the text has other values for them, or blocks or series are skipped."
       })
   private boolean acceptLoss;
 
@@ -156,22 +187,73 @@ public final class ImportCommand implements Callable<Integer> {
       names = "--scratch",
       paramLabel = "DIR",
       description =
-          "Scratch directory for building blocks from text, 20 bytes per sample (default:"
+          "Scratch directory for building blocks from text, 20 bytes per sample, and for blocks that are downloaded or rewritten (default:"
               + " the system's temporary directory).")
   private Path scratch = TemporaryDirectory.defaultParent();
 
+  @Mixin private BucketOptions buckets;
   @Mixin private ClusterOptions cluster;
 
   private final InstantSource clock = InstantSource.system();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    checkOptions();
     try {
-      return importAll(Path.of(path)) ? ExitCode.OK : ExitCode.NOT_DONE;
+      Optional<BucketAddress> bucket = buckets.address(path);
+      return (bucket.isPresent() ? importBucket(bucket.get()) : importAll(Path.of(path)))
+          ? ExitCode.OK
+          : ExitCode.NOT_DONE;
     } catch (UnreadableText e) {
       cluster.out().println("not done: " + path + ": " + e.getMessage());
       return ExitCode.NOT_DONE;
     }
+  }
+
+  private void checkOptions() {
+    externalLabels.forEach((name, value) -> {
+      if (name.startsWith("__") || value.isEmpty()) {
+        throw cluster.usage(
+            "--external-label: expected a value, and a name that does not begin with __, got "
+                + name
+                + "="
+                + value
+                + ". Leave the replica label out");
+      }
+    });
+    if (!Files.isDirectory(scratch)) {
+      throw cluster.usage("--scratch: expected an existing directory, got " + scratch);
+    }
+  }
+
+  private boolean importBucket(BucketAddress address) throws IOException, InterruptedException {
+    try (BackupPlace place = buckets.open(path);
+        Bucket bucket = new Bucket(address)) {
+      BlockSupply supply;
+      try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+        supply =
+            place.name() != null
+                    && place.store().names().contains(place.name())
+                    && place.catalog() instanceof BackupCatalog.One backup
+                ? BlockSupply.ofBackup(place, backup.description(), scratch)
+                : BucketMirror.ofBlocks(bucket, address, scratch, progress);
+      }
+      try (supply) {
+        return importBlocks(supply);
+      }
+    }
+  }
+
+  private boolean importBlocks(BlockSupply supply) throws IOException, InterruptedException {
+    if (DirectoryImport.sources(supply.directory()).isEmpty()) {
+      throw cluster.usage(
+          path
+              + " has no blocks: expected a Prometheus data directory, a snapshot of one, or a block. If it holds backups, name one of them");
+    }
+    LabelOptions changes = new LabelOptions(externalLabels, labels, tenantLabel);
+    return new DirectoryImport(
+            cluster, losses(), supply, new DirectoryImport.Options(changes, scratch, isDryRun))
+        .run();
   }
 
   private boolean importAll(Path file) throws IOException, InterruptedException {
@@ -179,13 +261,7 @@ public final class ImportCommand implements Callable<Integer> {
       return importText(System.in, 0);
     }
     if (Files.isDirectory(file)) {
-      if (DirectoryImport.blocks(file).isEmpty()) {
-        throw cluster.usage(
-            file
-                + " has no blocks: expected a Prometheus data directory, a snapshot of one,"
-                + " or a block");
-      }
-      return new DirectoryImport(cluster, losses(), labels, isDryRun).run(file);
+      return importBlocks(new BlockSupply.Local(file));
     }
     if (!Files.exists(file)) {
       throw cluster.usage(file + " does not exist");
@@ -197,14 +273,29 @@ public final class ImportCommand implements Callable<Integer> {
 
   private boolean importText(InputStream file, long sizeBytes)
       throws IOException, InterruptedException {
+    if (tenantLabel != null) {
+      throw cluster.usage("--tenant-label is for blocks; give a text its tenant with --label");
+    }
+    LabelChanges changes = new LabelChanges(BlockLabels.of(externalLabels, labels));
+    // A dry run needs no cluster.
+    String bucketLabel =
+        isDryRun
+            ? ProtocolSettings.DEFAULT.bucketLabel()
+            : cluster.settings().getOrDefault(ProtocolSettings.BUCKET_LABEL, "");
+    SampleReader text = (in, sink, report) -> read(in, sink, report, changes, bucketLabel);
     Instant newest = clock.instant().plus(AHEAD_MAX);
     return isDryRun
         ? new TextImport.Preview(cluster.command(), newest, scratch, acceptLoss)
-            .run(file, sizeBytes, this::read)
-        : new TextImport(cluster, losses(), newest, scratch).run(file, sizeBytes, this::read);
+            .run(file, sizeBytes, text, changes)
+        : new TextImport(cluster, losses(), newest, scratch).run(file, sizeBytes, text, changes);
   }
 
-  private void read(InputStream file, SampleReader.Sink sink, ReadingReport report)
+  private void read(
+      InputStream file,
+      SampleReader.Sink sink,
+      ReadingReport report,
+      LabelChanges changes,
+      String bucketLabel)
       throws IOException {
     BufferedInputStream in =
         new BufferedInputStream(TextFile.open(file, encoding), TextFile.SHOWN_BYTES);
@@ -213,12 +304,23 @@ public final class ImportCommand implements Callable<Integer> {
     in.reset();
     SampleReader reader =
         switch (format == null ? TextFile.formatOf(path, start) : format) {
-          case CSV -> new CsvSamples(labels, csvOptions());
-          case JSONL -> new JsonLineSamples(labels);
-          case TEXT -> exposition(ExpositionFormat.TEXT);
-          case OPENMETRICS -> exposition(ExpositionFormat.OPEN_METRICS);
+          case CSV -> new CsvSamples(changes, csvOptions());
+          case JSONL -> new JsonLineSamples(changes);
+          case INFLUX -> influx(changes, bucketLabel);
+          case TEXT -> exposition(ExpositionFormat.TEXT, changes);
+          case OPENMETRICS -> exposition(ExpositionFormat.OPEN_METRICS, changes);
         };
     reader.read(in, sink, report);
+  }
+
+  private InfluxSamples influx(LabelChanges changes, String bucketLabel) {
+    try {
+      return new InfluxSamples(
+          changes,
+          new InfluxSamples.Options(influxBucket, requireNonNullElse(timeFormat, ""), bucketLabel));
+    } catch (IllegalArgumentException e) {
+      throw cluster.usage("--time-format: " + e.getMessage());
+    }
   }
 
   private CsvSamples.Options csvOptions() {
@@ -228,12 +330,12 @@ public final class ImportCommand implements Callable<Integer> {
     return new CsvSamples.Options(columns, seriesLabel, unit, decimalMark, timeFormat, timeZone);
   }
 
-  private ExpositionSamples exposition(ExpositionFormat of) {
+  private ExpositionSamples exposition(ExpositionFormat of, LabelChanges changes) {
     EpochUnit stated = timeFormat == null ? null : EpochUnit.of(timeFormat).orElse(null);
     if (timeFormat != null && stated == null) {
       throw cluster.usage("--time-format: expected s, ms, us, ns or days, got " + timeFormat);
     }
-    return new ExpositionSamples(of, stated, labels, clock.millis());
+    return new ExpositionSamples(of, stated, changes, clock.millis());
   }
 
   private ImportLosses losses() throws IOException, InterruptedException {

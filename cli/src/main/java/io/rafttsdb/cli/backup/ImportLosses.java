@@ -16,6 +16,7 @@ import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -41,6 +42,7 @@ public final class ImportLosses {
   private boolean isAnyTooOld;
   private boolean isAnyRepeated;
   private boolean isUnverified;
+  private boolean isAnyLost;
   private long conflicts;
   private long outranked;
 
@@ -104,6 +106,41 @@ public final class ImportLosses {
             + " left out: the text has an earlier value for the same series and time");
   }
 
+  /** Reports samples of the source that can't be imported. */
+  void lose(String what, Progress progress) {
+    isAnyLost = true;
+    progress.say(what);
+  }
+
+  /**
+   * Reports series that the label options would merge, and returns whether to go on: that can't be
+   * undone.
+   */
+  boolean allowsMerging(SeriesTally merged, Progress progress) {
+    return allowsMerging(merged, acceptsLoss, progress);
+  }
+
+  static boolean allowsMerging(SeriesTally merged, boolean acceptsLoss, Progress progress) {
+    if (merged.isEmpty()) {
+      return true;
+    }
+    progress.say(
+        "the labels make "
+            + merged.count()
+            + " series equal to another, so that their samples are mixed, and lost at equal times: "
+            + merged);
+    if (!acceptsLoss) {
+      progress.say(
+          "--external-label leaves a series' own label alone. To merge them, pass " + ACCEPT_LOSS);
+    }
+    return acceptsLoss;
+  }
+
+  /** Notes a range whose samples must be readable afterwards. */
+  void cover(Span span) {
+    imported.add(span);
+  }
+
   /** Reports that the description of a backup can't be read. */
   void unverified(String why) {
     isUnverified = true;
@@ -111,16 +148,20 @@ public final class ImportLosses {
   }
 
   /** The spans of these blocks with their sizes in the cluster's encoding, where that matters. */
-  List<Span> asStored(List<Path> blocks, List<Span> spans, Progress progress) {
+  List<Span> asStored(BlockSupply supply, List<Path> blocks, List<Span> spans, Progress progress)
+      throws IOException {
     if (!retention.needsConvertedSizes(spans)) {
       return spans;
     }
     List<Span> stored = new ArrayList<>(spans);
     for (int i = 0; i < blocks.size(); i++) {
       Path block = blocks.get(i);
+      supply.hold(List.of(block), progress);
       progress.step("measuring " + block.getFileName());
       try {
-        stored.set(i, spans.get(i).withSize(retention.convertedSize(block)));
+        // A span may stand for several blocks, of which this is the first.
+        double times = (double) spans.get(i).sizeBytes() / Math.max(1, supply.sizeOf(block));
+        stored.set(i, spans.get(i).withSize(Math.round(times * retention.convertedSize(block))));
       } catch (IOException e) {
         // The node still checks its size, and a damaged block must not stop the others.
         progress.note(
@@ -226,8 +267,15 @@ public final class ImportLosses {
               + " "
               + ACCEPT_LOSS);
     }
+    if (isAnyLost && !acceptsLoss) {
+      progress.say(
+          "Some samples of the source are left out, as said above. "
+              + ACCEPT_LOSS
+              + " makes that no failure");
+    }
     boolean hasOtherValues = conflicts > 0 || isAnyRepeated;
-    boolean isComplete = (!hasOtherValues || isBackfill) && !isAnyTooOld && !isUnverified;
+    boolean isComplete =
+        (!hasOtherValues || isBackfill) && !isAnyTooOld && !isUnverified && !isAnyLost;
     return lost.isEmpty() && (acceptsLoss || isComplete);
   }
 

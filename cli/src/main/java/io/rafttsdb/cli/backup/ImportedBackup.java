@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The backup whose blocks are being imported, and those of them that the cluster has taken. */
 final class ImportedBackup {
@@ -49,6 +50,15 @@ final class ImportedBackup {
 
   private BackupBlock described(Path block) {
     return description.block(Ulid.parse(String.valueOf(block.getFileName()))).orElseThrow();
+  }
+
+  /** All that importing a block may read. */
+  List<Path> withWinners(Path block) {
+    return Stream.concat(
+            Stream.of(block),
+            winnersOver(described(block)).stream()
+                .map(winner -> directory.resolve(winner.ulid().toString())))
+        .toList();
   }
 
   void verify(Path block) throws ClusterOptions.Refused {

@@ -9,6 +9,7 @@ import io.rafttsdb.cli.backup.RetentionCheck.Span;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.AdminAnswer;
@@ -30,9 +31,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -75,8 +76,8 @@ public final class RestoreCommand implements Callable<Integer> {
       required = true,
       paramLabel = "DIR",
       description =
-          "A backup, or a directory of backups, on this machine or on the node given by --url.")
-  private Path from;
+          "A backup, or a directory of backups, on this machine or on the node given by --url. Or s3://BUCKET/PREFIX, with or without /NAME.")
+  private String from;
 
   @Option(
       names = "--latest",
@@ -100,6 +101,14 @@ public final class RestoreCommand implements Callable<Integer> {
               + " come back with other values.")
   private boolean acceptsLoss;
 
+  @Option(
+      names = "--scratch",
+      paramLabel = "DIR",
+      description =
+          "Where the blocks of a bucket are downloaded to; it needs room for the largest (default: the system's temporary directory).")
+  private Path scratch = TemporaryDirectory.defaultParent();
+
+  @Mixin private BucketOptions buckets;
   @Mixin private ClusterOptions cluster;
 
   private final InstantSource clock = InstantSource.system();
@@ -109,29 +118,39 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Optional<Chosen> chosen =
-        new BackupChoice(cluster, takesLatest).choose(from.toAbsolutePath().normalize());
-    return chosen.isPresent() && restore(chosen.get()) ? ExitCode.OK : ExitCode.NOT_DONE;
+    try (BackupPlace place = buckets.open(from)) {
+      Chosen chosen =
+          new BackupChoice(cluster.command(), cluster, takesLatest).choose(place).orElse(null);
+      if (chosen == null) {
+        return ExitCode.NOT_DONE;
+      }
+      cluster.say("restoring " + chosen.place());
+      try (BlockSupply supply =
+          BlockSupply.ofBackup(chosen.place(), chosen.backup().description(), scratch)) {
+        return restore(chosen, supply) ? ExitCode.OK : ExitCode.NOT_DONE;
+      }
+    }
   }
 
-  private boolean restore(Chosen chosen) throws IOException, InterruptedException {
+  private boolean restore(Chosen chosen, BlockSupply supply)
+      throws IOException, InterruptedException {
     BackupDescription backup = chosen.backup().description();
     StateRestore state =
         new StateRestore(cluster, Objects.requireNonNullElse(backup.state(), BackupState.NONE));
     RetentionCheck retention =
         RetentionCheck.of(cluster, clock.instant()).withSettings(state.plannedSettings());
-    cluster.say("restoring " + chosen.directory());
-    BackupCheck check = new BackupCheck(cluster, chosen);
+
+    BackupCheck check = new BackupCheck(cluster, chosen, supply);
     List<BackupBlock> blocks = check.intactBlocks();
     List<Span> spans = check.spans(blocks, retention.withStoredFrom(backup.upToMs()));
     if (!mayGoOn(backup, blocks, spans, retention)) {
       return false;
     }
     // This refuses a cluster that is not new, so it comes before any other change.
-    boolean isOnNode = prepare(chosen.directory(), backup);
+    boolean isOnNode = prepare(supply.directory(), backup);
     state.restoreSettings();
     SizeLimitWatch sizes = new SizeLimitWatch(cluster, retention.settings());
-    BlockUploader.Totals totals = importBlocks(chosen, blocks, isOnNode, sizes);
+    BlockUploader.Totals totals = importBlocks(chosen, supply, blocks, isOnNode, sizes);
     state.restoreMetadata();
     if (!skipsRules) {
       state.restoreRules();
@@ -255,12 +274,18 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private BlockUploader.Totals importBlocks(
-      Chosen chosen, List<BackupBlock> blocks, boolean isOnNode, SizeLimitWatch sizes)
+      Chosen chosen,
+      BlockSupply supply,
+      List<BackupBlock> blocks,
+      boolean isOnNode,
+      SizeLimitWatch sizes)
       throws IOException, InterruptedException {
-    Path directory = chosen.directory();
+    Path directory = supply.directory();
     BlockUploader.Totals totals = new BlockUploader.Totals();
     // The node also denies having a backup that is there, but incomplete.
-    boolean isSent = !isOnNode && blocks.stream().allMatch(block -> block.isIn(directory));
+    boolean isSent =
+        supply instanceof BucketMirror
+            || (!isOnNode && blocks.stream().allMatch(block -> block.isIn(directory)));
     long bytes = blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
     try (Progress progress =
         isSent
@@ -273,13 +298,13 @@ public final class RestoreCommand implements Callable<Integer> {
         Outcome outcome =
             totals.count(NO_ROOM) > 0
                 ? new Outcome(NO_ROOM, 0)
-                : importBlock(block, isSent, sender);
+                : importBlock(supply, block, isSent, sender);
         String result = outcome.result();
         progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + name + " " + result);
         long unexplained = outcome.conflicts();
         if (unexplained > 0
             && blocks.containsAll(chosen.backup().description().winnersOver(blocks.get(i)))) {
-          unexplained -= outrankedSamples(chosen, blocks.get(i), isSent);
+          unexplained -= outrankedSamples(chosen, supply, blocks.get(i), isSent, progress);
         }
         if (unexplained > 0) {
           unexplainedConflicts += unexplained;
@@ -299,14 +324,20 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   /** Counted on the machine that the blocks are read on. */
-  private long outrankedSamples(Chosen chosen, BackupBlock block, boolean isSent)
+  private long outrankedSamples(
+      Chosen chosen, BlockSupply supply, BackupBlock block, boolean isSent, Progress progress)
       throws IOException, InterruptedException {
     if (isSent) {
-      return chosen.backup().description().outrankedSamples(block, chosen.directory());
+      supply.hold(
+          Stream.concat(Stream.of(block), chosen.backup().description().winnersOver(block).stream())
+              .map(supply::pathOf)
+              .toList(),
+          progress);
+      return chosen.backup().description().outrankedSamples(block, supply.directory());
     }
     return cluster
         .transfer("GET", RESTORE)
-        .with("dir", chosen.directory())
+        .with("dir", supply.directory())
         .with("block", block.ulid())
         .with("outranked", true)
         .within(BlockUploader.IMPORT_LIMIT)
@@ -314,12 +345,13 @@ public final class RestoreCommand implements Callable<Integer> {
         .outranked();
   }
 
-  private Outcome importBlock(Path block, boolean isSent, BlockUploader sender)
+  private Outcome importBlock(BlockSupply supply, Path block, boolean isSent, BlockUploader sender)
       throws IOException, InterruptedException {
     try {
       if (!isSent) {
         return take(block, sender.progress());
       }
+      supply.hold(List.of(block), sender.progress());
       return acceptsLoss
           ? sender.sendAnyway(block, BlockLabels.NONE)
           : sender.sendIfItFits(block, BlockLabels.NONE);

@@ -4,15 +4,16 @@ import io.rafttsdb.cli.backup.RetentionCheck.Span;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.format.ExactText;
+import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
+import io.rafttsdb.node.text.CountedInput;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.api.BlockLabels;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -37,12 +38,24 @@ public record TextImport(
   private static final int FAMILIES_TAKEN = 204;
 
   /** Returns whether the whole text was imported. A size of 0 means unknown. */
-  public boolean run(InputStream in, long sizeBytes, SampleReader text)
+  boolean run(InputStream in, long sizeBytes, SampleReader text, LabelChanges changes)
       throws IOException, InterruptedException {
     try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
       SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
       ReadingReport report = new ReadingReport();
       long wrongTimes = read(in, sizeBytes, text, blocks, report);
+      if (!losses.allowsMerging(changes.merged(), Progress.hidden(cluster.command()))) {
+        cluster.say("not done: nothing was imported");
+        return false;
+      }
+      return run(blocks, report.families()) && report.wrongCount() + wrongTimes == 0;
+    }
+  }
+
+  /** The same for samples that have been collected. */
+  public boolean run(SampleBlocks blocks, List<Family> families)
+      throws IOException, InterruptedException {
+    try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
       long old = blocks.dropBefore(losses.keptFrom().toEpochMilli());
       List<BuiltBlock> built = build(blocks, scratch.directory("blocks"));
       List<Span> spans = new ArrayList<>();
@@ -52,15 +65,17 @@ public record TextImport(
       long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
       try (Progress sending = Progress.of(cluster.command(), Progress.Unit.SAMPLES, samples)) {
         List<Path> paths = built.stream().map(BuiltBlock::path).toList();
-        if (!losses.admits(losses.asStored(paths, spans, sending), sending)) {
+        if (!losses.admits(
+            losses.asStored(new BlockSupply.Local(scratch.path()), paths, spans, sending),
+            sending)) {
           return false;
         }
         send(built, sending);
         if (old > 0) {
           losses.leftOut(Humanize.samples(old), sending);
         }
-        sendFamilies(report.families());
-        return losses.conclude(sending) && report.wrongCount() + wrongTimes == 0;
+        sendFamilies(families);
+        return losses.conclude(sending);
       }
     }
   }
@@ -74,22 +89,19 @@ public record TextImport(
       SampleReader.Sink past =
           (series, timestampMs, bits) -> {
             report.see(timestampMs, newest.toEpochMilli());
+            report.seeValue(bits);
             if (timestampMs <= newest.toEpochMilli()) {
               blocks.take(series, timestampMs, bits);
             }
           };
-      text.read(new CountedInput(in, reading), past, report);
+      text.read(new CountedInput(in, reading::add), past, report);
       long wrong = report.futureCount();
       if (report.doubt().isPresent()) {
         wrong += blocks.dropWithin(report.oldestMs(), report.newestMs());
       }
       printReport(reading, report);
       if (wrong > 0) {
-        reading.say(
-            Humanize.samples(wrong)
-                + " left out: "
-                + wrongTime(report)
-                + ". Set the unit with --time-format");
+        reading.say(Humanize.samples(wrong) + " left out: " + wrongTime(report) + report.remedy());
       }
       return wrong;
     }
@@ -159,13 +171,15 @@ public record TextImport(
     private static final int SHOWN_MAX = 10;
 
     /** Reads the whole text, and returns whether an import would accept all of it. */
-    boolean run(InputStream in, long sizeBytes, SampleReader text)
+    boolean run(InputStream in, long sizeBytes, SampleReader text, LabelChanges changes)
         throws IOException, InterruptedException {
       try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
         SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
         boolean isValid = show(in, sizeBytes, text, blocks);
         long repeated = reportRepeated(blocks);
-        return isValid && (repeated == 0 || acceptsLoss);
+        return ImportLosses.allowsMerging(changes.merged(), acceptsLoss, Progress.hidden(spec))
+            && isValid
+            && (repeated == 0 || acceptsLoss);
       }
     }
 
@@ -195,6 +209,7 @@ public record TextImport(
         SampleReader.Sink sink =
             (series, timestampMs, bits) -> {
               report.see(timestampMs, newest.toEpochMilli());
+              report.seeValue(bits);
               if (timestampMs <= newest.toEpochMilli()) {
                 blocks.take(series, timestampMs, bits);
               }
@@ -205,10 +220,10 @@ public record TextImport(
                 reading.say(ReadingReport.printable(line));
               }
             };
-        text.read(new CountedInput(in, reading), sink, report);
+        text.read(new CountedInput(in, reading::add), sink, report);
         report.notes().forEach(reading::say);
         report.wrong().forEach(reading::say);
-        report.doubt().ifPresent(reading::say);
+        report.doubt().ifPresent(doubt -> reading.say(doubt + report.remedy()));
         reading.say(
             Humanize.samples(count.sum())
                 + ", nothing was sent"
@@ -218,30 +233,6 @@ public record TextImport(
                     : ""));
       }
       return report.wrongCount() + report.futureCount() == 0 && report.doubt().isEmpty();
-    }
-  }
-
-  private static final class CountedInput extends FilterInputStream {
-
-    private final Progress progress;
-
-    CountedInput(InputStream in, Progress progress) {
-      super(in);
-      this.progress = progress;
-    }
-
-    @Override
-    public int read() throws IOException {
-      int read = super.read();
-      progress.add(read < 0 ? 0 : 1);
-      return read;
-    }
-
-    @Override
-    public int read(byte[] bytes, int offset, int length) throws IOException {
-      int read = super.read(bytes, offset, length);
-      progress.add(Math.max(0, read));
-      return read;
     }
   }
 

@@ -181,7 +181,14 @@ public final class CommandErrors
             .filter(ClusterOptions.class::isInstance)
             .map(ClusterOptions.class::cast)
             .findFirst()
-            .orElseThrow(() -> failure);
+            .orElse(null);
+    if (cluster == null && !(command.getCommand() instanceof Offline)) {
+      throw failure;
+    } else if (cluster == null) {
+      command.getOut().println(Terminal.escaped("not done: " + FailureText.of(failure)));
+      command.getOut().flush();
+      return ExitCode.NOT_DONE;
+    }
     command.getOut().println(cluster.failure(failure));
     command.getOut().flush();
     String hint =
@@ -213,6 +220,9 @@ public final class CommandErrors
         ? advising.mistake(failure.getMessage() + "")
         : "";
   }
+
+  /** A command that asks no cluster, and expects that files may be unreadable. */
+  public interface Offline {}
 
   /** A command that can say more about a node's refusal. */
   public interface Advising {

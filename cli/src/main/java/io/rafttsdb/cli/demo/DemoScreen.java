@@ -142,7 +142,13 @@ public final class DemoScreen {
         "@|bold Look|@: " + first + " in a browser has queries, alerts, the nodes and the blocks");
     say("");
     styled("@|bold Write|@: a section for prometheus.yml; any node accepts writes");
-    say("", "  remote_write:", "    - url: " + first + "/api/v1/write", "");
+    say(
+        "",
+        "  remote_write:",
+        "    - url: " + first + "/api/v1/write",
+        "      send_native_histograms: true",
+        "      send_exemplars: true",
+        "");
     styled(
         "@|bold Query|@: any node answers"
             + (selfMonitoring ? "; the nodes' and the host's own metrics are already stored" : ""));

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads CSV: a title record, then the samples. {@code export} writes one column per label (empty if
  * a series lacks it), {@code time} in Unix seconds and {@code value}; other layouts are accepted if
- * they are unambiguous. Extra labels replace those of the same name.
+ * they are unambiguous.
  */
-public record CsvSamples(Map<String, String> extra, Options options) implements SampleReader {
+public record CsvSamples(LabelChanges changes, Options options) implements SampleReader {
 
   /** Names of the last two columns. */
   public static final List<String> TAIL = List.of("time", "value");
@@ -31,16 +31,12 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
   /** InfluxDB's annotation rows, above the titles of each table. */
   private static final List<String> ANNOTATIONS = List.of("#group", "#datatype", "#default");
 
-  public CsvSamples {
-    extra = Map.copyOf(extra);
-  }
-
   @Override
   public void read(InputStream in, Sink sink, ReadingReport report) throws IOException {
     byte[] start = in.readNBytes(TextFile.SHOWN_BYTES);
     try {
       CsvDialect dialect = CsvDialect.of(start, options);
-      if (!extra.containsKey(Labels.METRIC_NAME) && !dialect.columns().haveMetricName()) {
+      if (!changes.setsMetricName() && !dialect.columns().haveMetricName()) {
         throw unnamed();
       }
       dialect.describe(report, options);
@@ -139,8 +135,8 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
       labels.set(
           Labels.METRIC_NAME, String.join("_", columns.names().stream().map(cells::get).toList()));
     }
-    extra.forEach(labels::set);
-    Labels series = labels.build();
+
+    Labels series = changes.on(labels.build());
     if (series.metricName().isEmpty()) {
       throw unnamed();
     }

@@ -10,6 +10,7 @@ import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Samples;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -56,11 +57,13 @@ public interface SampleReader {
     private final Map<String, Family> families = new LinkedHashMap<>();
     private long wrongCount;
     private @Nullable EpochUnit assumedUnit;
+    private @Nullable EpochUnit meantUnit;
     private boolean hasNeighbours;
     private @Nullable String doubt;
     private long oldestMs = Long.MAX_VALUE;
     private long newestMs = Long.MIN_VALUE;
     private long futureCount;
+    private long nanCount;
     private long firstFutureMs;
 
     /** Records an interpretation that the user may want to know about. */
@@ -109,8 +112,19 @@ public interface SampleReader {
       return firstFutureMs;
     }
 
+    public void seeValue(long bits) {
+      nanCount += bits != Samples.STALE && Double.isNaN(Double.longBitsToDouble(bits)) ? 1 : 0;
+    }
+
     public List<String> notes() {
-      return List.copyOf(notes);
+      List<String> all = new ArrayList<>(notes);
+      if (nanCount > 0) {
+        all.add(
+            "warning: samples that are NaN, and make sums NaN: "
+                + nanCount
+                + ". Text dumps write stale markers so; blocks and VictoriaMetrics's JSON lines keep them");
+      }
+      return all;
     }
 
     public long wrongCount() {
@@ -138,6 +152,7 @@ public interface SampleReader {
       }
       Optional<String> found = timestampMs < 0 ? Optional.empty() : unit.doubt(timestampMs, nowMs);
       if (found.isPresent()) {
+        meantUnit = unit.meant(timestampMs, nowMs).orElse(null);
         doubt = doubt == null ? found.get() : doubt;
         oldestMs = Math.min(oldestMs, timestampMs);
         newestMs = Math.max(newestMs, timestampMs);
@@ -149,6 +164,12 @@ public interface SampleReader {
     /** The problem with the first suspect timestamp; empty if all are plausible. */
     public Optional<String> doubt() {
       return hasNeighbours ? Optional.empty() : Optional.ofNullable(doubt);
+    }
+
+    /** The sentence that follows a complaint about times. */
+    public String remedy() {
+      return ". Set the unit with --time-format"
+          + (meantUnit == null ? "" : " " + meantUnit.word());
     }
 
     public long oldestMs() {
@@ -179,12 +200,8 @@ public interface SampleReader {
    * Reads the Prometheus text format or OpenMetrics; samples without a time get {@code defaultMs}.
    */
   public record ExpositionSamples(
-      ExpositionFormat format, @Nullable EpochUnit unit, Map<String, String> extra, long defaultMs)
+      ExpositionFormat format, @Nullable EpochUnit unit, LabelChanges changes, long defaultMs)
       implements SampleReader {
-
-    public ExpositionSamples {
-      extra = Map.copyOf(extra);
-    }
 
     @Override
     public void read(InputStream in, Sink sink, ReadingReport report) throws IOException {
@@ -204,10 +221,11 @@ public interface SampleReader {
             }
             Labels.Builder labels = Labels.EMPTY.toBuilder();
             parser.labels().forEach(label -> labels.set(label.name(), label.value()));
-            extra.forEach(labels::set);
+
             Long said = parser.timestampMs();
             timeless += said == null ? 1 : 0;
-            sink.take(labels.build(), said == null ? defaultMs : said, parser.valueBits());
+            sink.take(
+                changes.on(labels.build()), said == null ? defaultMs : said, parser.valueBits());
           }
           case FAMILY -> report.family(parser.family());
           case WRONG -> report.wrong(parser.problem());
@@ -235,14 +253,10 @@ public interface SampleReader {
   }
 
   /** Reads VictoriaMetrics's export: one object per line, times in ms. Holds one line in memory. */
-  public record JsonLineSamples(Map<String, String> extra) implements SampleReader {
+  public record JsonLineSamples(LabelChanges changes) implements SampleReader {
 
     private static final int SAMPLES_MAX = 1 << 22;
     private static final JsonFactory JSON = new JsonFactory();
-
-    public JsonLineSamples {
-      extra = Map.copyOf(extra);
-    }
 
     private static final class Numbers {
       private long[] bits = new long[64];
@@ -298,7 +312,10 @@ public interface SampleReader {
           case "values" -> {
             expect(json, JsonToken.START_ARRAY);
             while (json.nextToken() != JsonToken.END_ARRAY) {
-              values.add(Double.doubleToRawLongBits(value(json)));
+              values.add(
+                  json.currentToken() == JsonToken.VALUE_NULL
+                      ? Samples.STALE
+                      : Double.doubleToRawLongBits(value(json)));
             }
           }
           case "timestamps" -> {
@@ -311,8 +328,8 @@ public interface SampleReader {
           default -> json.skipChildren();
         }
       }
-      extra.forEach(labels::set);
-      Labels series = labels.build();
+
+      Labels series = changes.on(labels.build());
       if (series.metricName().isEmpty() || values.count != times.count) {
         throw new IllegalArgumentException(
             "expected the name of a metric and a time for each value, found "
@@ -336,11 +353,14 @@ public interface SampleReader {
       }
     }
 
-    /** NaN and the infinities are written as null or as strings. */
+    /**
+     * NaN and the infinities are written as strings. A null is a stale marker, since
+     * VictoriaMetrics stores no other NaN.
+     */
     private static double value(JsonParser json) throws IOException {
       return switch (json.currentToken()) {
         case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.getDoubleValue();
-        case VALUE_NULL -> Double.NaN;
+
         case VALUE_STRING ->
             switch (json.getText()) {
               case "Infinity" -> Double.POSITIVE_INFINITY;

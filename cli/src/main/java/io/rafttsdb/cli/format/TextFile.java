@@ -22,7 +22,9 @@ public final class TextFile {
     TEXT,
     CSV,
     /** Lines of JSON, as VictoriaMetrics exports them. */
-    JSONL
+    JSONL,
+    /** InfluxDB's line protocol. */
+    INFLUX
   }
 
   /** The number of leading bytes used to detect the format. */
@@ -38,6 +40,11 @@ public final class TextFile {
   /** A sample with a timestamp in seconds: nine or ten digits, optionally with decimals. */
   private static final Pattern HAS_SECONDS =
       Pattern.compile("^[^#\\s].*\\s[-+.\\w]+\\s+-?\\d{9,10}(\\.\\d*)?\\s*$", Pattern.MULTILINE);
+
+  /** The head of an export, or a first line with a measurement, tags and a field. */
+  private static final Pattern OF_INFLUXDB =
+      Pattern.compile(
+          "\\s*+(# (INFLUXDB EXPORT|DDL\\R|DML\\R)|[^\\s#{\",;=]++(,[^\\n{=,]++=[^\\n]*?)?(?<!\\\\) [^\\s=,{]++=[^\\n]+ -?\\d++\\r?(\\n|$))");
 
   private static final int BUFFER_BYTES = 1 << 16;
   private static final int GZIP = 0x1f8b;
@@ -86,6 +93,9 @@ public final class TextFile {
     String text = new String(start, UTF_8);
     if (text.stripLeading().startsWith("{\"metric\"")) {
       return Format.JSONL;
+    }
+    if (name.endsWith(".lp") || OF_INFLUXDB.matcher(text).lookingAt()) {
+      return Format.INFLUX;
     }
     if (isCsv(start)) {
       return Format.CSV;

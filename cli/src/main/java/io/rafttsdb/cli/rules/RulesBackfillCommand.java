@@ -7,24 +7,17 @@ import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterRules;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.TemporaryDirectory;
-import io.rafttsdb.cli.format.SampleReader;
-import io.rafttsdb.client.Consistency;
-import io.rafttsdb.client.QueryResult.Matrix;
-import io.rafttsdb.client.RaftTsdbClient;
-import io.rafttsdb.client.ReadOptions;
-import io.rafttsdb.client.Sample;
-import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.cli.format.SampleBlocks;
+import io.rafttsdb.cli.rules.PastEvaluations.Slots;
+import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.rules.state.SlotPlan;
 import io.rafttsdb.node.settings.RuleSettings;
-import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InterruptedIOException;
+import java.net.http.HttpClient;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -39,7 +32,7 @@ import picocli.CommandLine.Parameters;
     name = "backfill",
     description = {
       "Backfills new recording rules: evaluates a group's rules at each past evaluation"
-          + " time since --start, and imports the results. Native histograms are left out.",
+          + " time since --start, and imports the results, with stale markers where series end.",
       "Safe to repeat. All nodes need admin-api = true (--web.enable-admin-api)."
     },
     footer = "  raft-tsdb rules backfill node cpu --start 30d",
@@ -48,12 +41,6 @@ import picocli.CommandLine.Parameters;
       "5:not everything was imported; the output says why"
     })
 final class RulesBackfillCommand implements Callable<Integer> {
-
-  /** Steps per range query. */
-  private static final int STEPS_MAX = 1_000;
-
-  private static final ReadOptions OPTIONS =
-      new ReadOptions(Consistency.LINEARIZABLE, Duration.ofMinutes(2));
 
   @Parameters(
       index = "0",
@@ -87,9 +74,6 @@ final class RulesBackfillCommand implements Callable<Integer> {
 
   private final InstantSource clock = InstantSource.system();
 
-  /** Times at which a group is evaluated, and how far its selectors look back from each. */
-  private record Slots(long firstMs, long lastMs, long intervalMs, Duration lookback) {}
-
   @Override
   public Integer call() throws IOException, InterruptedException {
     List<RuleGroup> groups = RuleNamespaces.parse(cluster.get(ClusterRules.PATH)).get(namespace);
@@ -103,17 +87,14 @@ final class RulesBackfillCommand implements Callable<Integer> {
     }
     boolean isAll = true;
     Slots slots = slots(group);
-    try (RaftTsdbClient client = cluster.connect(OPTIONS.deadline())) {
-      for (Rule rule : group.rules()) { // in order: a rule may read earlier results
+    try (HttpClient client = cluster.client()) {
+      for (int place = 0;
+          place < group.rules().size();
+          place++) { // in order: a rule may read earlier results
+        Rule rule = group.rules().get(place);
         if (!rule.isAlert()) {
-          cluster.out().println(rule.name());
-          cluster.out().flush();
-          SampleReader evaluation =
-              (in, sink, report) -> evaluate(client, group, rule, slots, sink);
-          ImportLosses losses = ImportLosses.ofBackfill(cluster, clock.instant());
-          isAll &=
-              new TextImport(cluster, losses, clock.instant(), scratch)
-                  .run(InputStream.nullInputStream(), 0, evaluation);
+          cluster.say(rule.name());
+          isAll &= backfill(new RuleBackfill(cluster, client, group, place, slots));
         }
       }
     }
@@ -129,35 +110,21 @@ final class RulesBackfillCommand implements Callable<Integer> {
     return new Slots(
         times.newestMs() - steps * times.intervalMs(),
         lastMs,
+        times.newestMs(),
         times.intervalMs(),
         settings.lookback());
   }
 
-  private static void evaluate(
-      RaftTsdbClient client, RuleGroup group, Rule rule, Slots slots, SampleReader.Sink sink)
-      throws IOException {
-    Duration step = Duration.ofMillis(slots.intervalMs);
-    long stepsMs = STEPS_MAX * slots.intervalMs;
-    for (long fromMs = slots.firstMs; fromMs <= slots.lastMs; fromMs += stepsMs) {
-      Instant from = Instant.ofEpochMilli(fromMs);
-      Instant to =
-          Instant.ofEpochMilli(Math.min(slots.lastMs, fromMs + stepsMs - slots.intervalMs));
-      try {
-        if (client.queryRange(rule.expr(), from, to, step, slots.lookback, OPTIONS).value()
-            instanceof Matrix matrix) {
-          for (TimeSeries series : matrix.series()) {
-            Labels.Builder ofSeries = Labels.EMPTY.toBuilder();
-            series.labels().forEach(ofSeries::set);
-            Labels labels = group.recorded(rule, ofSeries.build());
-            for (Sample sample : series.samples()) {
-              sink.take(labels, sample.timestampMs(), sample.valueBits());
-            }
-          }
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException();
+  private boolean backfill(RuleBackfill rule) throws IOException, InterruptedException {
+    try (TemporaryDirectory directory = new TemporaryDirectory(scratch)) {
+      SampleBlocks samples = new SampleBlocks(directory.path());
+      boolean isAllEvaluated;
+      try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+        isAllEvaluated = rule.collect(samples, progress);
       }
+      ImportLosses losses = ImportLosses.ofBackfill(cluster, clock.instant());
+      return new TextImport(cluster, losses, clock.instant(), scratch).run(samples, List.of())
+          && isAllEvaluated;
     }
   }
 }

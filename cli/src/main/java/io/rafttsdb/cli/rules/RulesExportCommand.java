@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.rules;
 
-import io.rafttsdb.cli.backup.BackupChoice;
+import io.rafttsdb.cli.backup.BackupPlace;
+import io.rafttsdb.cli.backup.BucketOptions;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterRules;
 import io.rafttsdb.cli.command.ExitCode;
@@ -42,8 +43,10 @@ final class RulesExportCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "BACKUP",
-      description = "Read this backup on this machine instead of the cluster.")
-  private @Nullable Path backup;
+      description = "Read this backup, on this machine or in a bucket, instead of the cluster.")
+  private @Nullable String backup;
+
+  @Mixin private BucketOptions buckets;
 
   @Mixin private ClusterOptions cluster;
 
@@ -82,8 +85,12 @@ final class RulesExportCommand implements Callable<Integer> {
     return files;
   }
 
-  private SortedMap<String, String> ofBackup(Path from) throws IOException {
-    if (!(BackupChoice.lookHere(from) instanceof BackupCatalog.One one)) {
+  private SortedMap<String, String> ofBackup(String from) throws IOException {
+    BackupCatalog catalog;
+    try (BackupPlace place = buckets.open(from)) {
+      catalog = place.catalog();
+    }
+    if (!(catalog instanceof BackupCatalog.One one)) {
       throw cluster.usage("--from: " + from + " is not a backup: it has no raft-tsdb.json");
     }
     BackupState state = one.description().state();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.cli.format.TextFile;
@@ -88,7 +89,8 @@ public final class WriteCommand implements Callable<Integer> {
     PrintWriter out = cluster.out();
     Instant at = time == null ? clock.instant() : time;
     ExpositionSamples text =
-        new ExpositionSamples(ExpositionFormat.TEXT, null, Map.of(), at.toEpochMilli());
+        new ExpositionSamples(
+            ExpositionFormat.TEXT, null, LabelChanges.setting(Map.of()), at.toEpochMilli());
     ReadingReport report = new ReadingReport();
     Queue<String> problems = new ArrayBlockingQueue<>(PROBLEMS_MAX);
     boolean isRead = true;

@@ -34,7 +34,7 @@ final class CsvSamplesTest {
       throws IOException {
     report = new ReadingReport();
     samples.clear();
-    new CsvSamples(extra, options)
+    new CsvSamples(LabelChanges.setting(extra), options)
         .read(
             new ByteArrayInputStream(text.getBytes(UTF_8)),
             (series, timestampMs, bits) ->
@@ -296,7 +296,7 @@ final class CsvSamplesTest {
   void anotherEncodingIsRefusedWithItsLine() {
     byte[] text = "room,time,value\nhall,1,1\nB\u00fcro,1,1\n".getBytes(ISO_8859_1);
     assertThatThrownBy(() ->
-            new CsvSamples(NAMED, CsvSamples.Options.NONE)
+            new CsvSamples(LabelChanges.setting(NAMED), CsvSamples.Options.NONE)
                 .read(new ByteArrayInputStream(text), (_, _, _) -> {}, report))
         .hasMessageStartingWith("line 3: expected UTF-8")
         .hasMessageContaining("--encoding windows-1252");

@@ -21,7 +21,8 @@ final class ExpositionSamplesTest {
   private final ReadingReport report = new ReadingReport();
 
   private void read(String text, @Nullable EpochUnit unit) throws IOException {
-    new ExpositionSamples(ExpositionFormat.TEXT, unit, Map.of("job", "new"), 7)
+    new ExpositionSamples(
+            ExpositionFormat.TEXT, unit, LabelChanges.setting(Map.of("job", "new")), 7)
         .read(
             new ByteArrayInputStream(text.getBytes(UTF_8)),
             (series, timestampMs, bits) -> samples.add(series + " " + timestampMs),
@@ -53,7 +54,7 @@ final class ExpositionSamplesTest {
   void exportedTimesAreReadExactly() throws IOException {
     String text = "up 1 1.001\nup 1 1080000000.001\nup 1 1080000000.003\nup 1 1.0019\n# EOF\n";
     List<Long> times = new ArrayList<>();
-    new ExpositionSamples(ExpositionFormat.OPEN_METRICS, null, Map.of(), 7)
+    new ExpositionSamples(ExpositionFormat.OPEN_METRICS, null, LabelChanges.setting(Map.of()), 7)
         .read(new ByteArrayInputStream(text.getBytes(UTF_8)), (_, ms, _) -> times.add(ms), report);
     assertThat(times).containsExactly(1001L, 1_080_000_000_001L, 1_080_000_000_003L, 1001L);
   }

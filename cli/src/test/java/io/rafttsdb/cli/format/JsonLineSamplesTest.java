@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.format.SampleReader.JsonLineSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
+import io.rafttsdb.storage.model.Samples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,11 +19,16 @@ final class JsonLineSamplesTest {
   private final ReadingReport report = new ReadingReport();
 
   private void read(String text) throws IOException {
-    new JsonLineSamples(Map.of("dc", "x"))
+    new JsonLineSamples(LabelChanges.setting(Map.of("dc", "x")))
         .read(
             new ByteArrayInputStream(text.getBytes(UTF_8)),
             (series, timestampMs, bits) ->
-                samples.add(series + " " + timestampMs + " " + Double.longBitsToDouble(bits)),
+                samples.add(
+                    series
+                        + " "
+                        + timestampMs
+                        + " "
+                        + (bits == Samples.STALE ? "stale" : Double.longBitsToDouble(bits))),
             report);
   }
 
@@ -38,7 +44,7 @@ final class JsonLineSamplesTest {
         .containsExactly(
             "{__name__=\"up\", dc=\"x\", job=\"b\"} 1000 1.0",
             "{__name__=\"up\", dc=\"x\", job=\"b\"} 2000 0.5",
-            "{__name__=\"up\", dc=\"x\"} 3000 NaN",
+            "{__name__=\"up\", dc=\"x\"} 3000 stale",
             "{__name__=\"up\", dc=\"x\"} 4000 -Infinity");
   }
 

@@ -2,9 +2,9 @@ package io.rafttsdb.node.backup;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a directory offers for a restore: it is a backup, or it contains any number of them. */
+/**
+ * What a directory or a bucket offers for a restore: it is a backup, or it contains any number of
+ * them.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
 @JsonSubTypes({
   @JsonSubTypes.Type(BackupCatalog.One.class),
@@ -41,27 +44,27 @@ public sealed interface BackupCatalog {
   /** Looks at the descriptions and at the sizes of files; reads no block. */
   static BackupCatalog of(Path directory) throws IOException {
     if (Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))) {
-      return one(directory);
+      return one(new DirectoryStore(directory), "");
     }
+    return Files.isDirectory(directory) ? many(new DirectoryStore(directory)) : new Many(List.of());
+  }
+
+  static Many many(BackupStore store) throws IOException {
     List<Entry> backups = new ArrayList<>();
-    if (Files.isDirectory(directory)) {
-      ShardFiles.backups(directory).copies().forEach(backup -> backups.add(entry(backup)));
+    for (String name : store.names()) {
+      backups.add(entry(store, name));
     }
     return new Many(backups);
   }
 
-  private static One one(Path backup) throws IOException {
-    BackupDescription description = BackupDescription.read(backup);
-    List<BackupBlock> blocks = description.blocks();
-    return new One(
-        description,
-        blocks.stream().filter(block -> !block.isIn(backup)).map(BackupBlock::ulid).toList());
+  static One one(BackupStore store, String name) throws IOException {
+    BackupDescription description = store.description(name);
+    return new One(description, store.missing(name, description));
   }
 
-  private static Entry entry(Path backup) {
-    String name = String.valueOf(backup.getFileName());
+  static Entry entry(BackupStore store, String name) throws BucketFailure {
     try {
-      One one = one(backup);
+      One one = one(store, name);
       List<BackupBlock> blocks = one.description.blocks();
       return new Entry(
           name,
@@ -69,6 +72,8 @@ public sealed interface BackupCatalog {
           blocks.size(),
           blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum(),
           one.missing.isEmpty() ? "" : one.missing.size() + " of its blocks missing");
+    } catch (BucketFailure e) {
+      throw e;
     } catch (IOException e) {
       return new Entry(name, "", 0, 0, "unreadable " + BackupDirectory.DESCRIPTION);
     }

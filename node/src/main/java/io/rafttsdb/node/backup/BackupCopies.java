@@ -1,23 +1,17 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
-import io.rafttsdb.storage.BackupTurn.EarlierCopy;
-import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.Ulid;
-import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +29,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Backups in a directory outside the nodes, which several nodes may share. Not thread-safe. */
+/**
+ * Decides who copies a backup to a store, what is copied, and which backups go. Not thread-safe.
+ */
 public final class BackupCopies {
 
   private static final Logger log = LoggerFactory.getLogger(BackupCopies.class);
@@ -49,34 +45,26 @@ public final class BackupCopies {
   /** Heartbeats per {@code silenceMax}, after which a writer counts as dead. */
   private static final int BEATS = 10;
 
-  private final Path directory;
-  private final BackupDirectory shared;
+  private final BackupStore store;
   private final LongConsumer beforeRead;
   private final Duration silenceMax;
   private final InstantSource clock;
   private final LongSupplier nanoTime;
-  private final Map<Path, Beat> beats = new HashMap<>();
+  private final Map<String, Beat> beats = new HashMap<>();
 
   /** Another writer's last heartbeat, and when this node first saw it. */
-  private record Beat(FileTime time, long seenNanos) {}
+  private record Beat(String mark, long seenNanos) {}
 
-  /** Limits the conversions that run at once. */
-  @FunctionalInterface
-  interface Conversions {
-    Closeable begin() throws IOException;
-  }
-
-  private record Copy(Path path, Instant time, BackupDescription description) {}
+  private record Copy(String name, Instant time, BackupDescription description) {}
 
   /** All writers must use the same {@code silenceMax}, or heartbeats may come too late. */
   public BackupCopies(
-      Path directory,
+      BackupStore store,
       LongConsumer beforeRead,
       Duration silenceMax,
       InstantSource clock,
       LongSupplier nanoTime) {
-    this.directory = directory;
-    this.shared = ShardFiles.backups(directory);
+    this.store = store;
     this.beforeRead = beforeRead;
     this.silenceMax = silenceMax;
     this.clock = clock;
@@ -93,31 +81,31 @@ public final class BackupCopies {
   }
 
   private Optional<Copy> newestCopy(String cluster) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      throw new IOException(
-          "expected "
-              + directory
-              + " to be a directory. Create it, or check that its volume is mounted");
-    }
     Instant latest = clock.instant().plus(AHEAD_MAX);
-    for (Path path : shared.copies()) {
-      Copy copy = read(path, cluster);
-      if (copy != null && !copy.time.isAfter(latest) && copy.description.isIn(path)) {
+    for (String name : store.names()) {
+      Copy copy = read(name, cluster);
+      if (copy != null && !copy.time.isAfter(latest) && isComplete(copy)) {
         return Optional.of(copy);
       }
     }
     return Optional.empty();
   }
 
+  private boolean isComplete(Copy copy) throws IOException {
+    return store.missing(copy.name, copy.description).isEmpty();
+  }
+
   /** Null if the backup belongs to another cluster or its description is unreadable. */
-  private static @Nullable Copy read(Path path, String cluster) {
+  private @Nullable Copy read(String name, String cluster) throws BucketFailure {
     try {
-      BackupDescription description = BackupDescription.read(path).withoutState();
+      BackupDescription description = store.description(name).withoutState();
       return description.clusterId().equals(cluster)
-          ? new Copy(path, Backups.timeOf(String.valueOf(path.getFileName())), description)
+          ? new Copy(name, Backups.timeOf(name), description)
           : null;
+    } catch (BucketFailure e) {
+      throw e;
     } catch (IOException | DateTimeException e) {
-      log.debug("skipping {}: {}", path, FailureText.of(e));
+      log.debug("skipping {}: {}", store.placeOf(name), FailureText.of(e));
       return null;
     }
   }
@@ -126,29 +114,24 @@ public final class BackupCopies {
    * Claims the exclusive right to copy a backup of the cluster; empty if another writer holds it.
    */
   public Optional<Turn> claim(String cluster) throws IOException {
-    Optional<BackupTurn> claimed = shared.claim(cluster, silent(shared.turns(cluster)), beforeRead);
-    return claimed.map(turn -> new Turn(cluster, turn));
+    return store
+        .claim(cluster, silent(store.heartbeats(cluster)), beforeRead)
+        .map(turn -> new Turn(cluster, turn));
   }
 
   /** The claims whose heartbeat has not changed for too long, by this machine's clock alone. */
-  private Set<Path> silent(List<Path> turns) throws IOException {
-    beats.keySet().retainAll(turns);
-    Set<Path> silent = new HashSet<>();
-    for (Path turn : turns) {
-      FileTime time;
-      try {
-        time = Files.getLastModifiedTime(turn);
-      } catch (NoSuchFileException e) {
-        continue; // released in the meantime
-      }
-      long now = nanoTime.getAsLong();
+  private Set<String> silent(Map<String, String> turns) {
+    beats.keySet().retainAll(turns.keySet());
+    Set<String> silent = new HashSet<>();
+    long now = nanoTime.getAsLong();
+    turns.forEach((turn, mark) -> {
       Beat last = beats.get(turn);
-      if (last == null || !last.time.equals(time)) {
-        beats.put(turn, new Beat(time, now));
+      if (last == null || !last.mark.equals(mark)) {
+        beats.put(turn, new Beat(mark, now));
       } else if (now - last.seenNanos > silenceMax.toNanos()) {
         silent.add(turn);
       }
-    }
+    });
     return silent;
   }
 
@@ -158,26 +141,24 @@ public final class BackupCopies {
    * keepFor} means no age limit.
    */
   public void prune(String cluster, int keep, @Nullable Duration keepFor) throws IOException {
-    Optional<Path> newest = newestCopy(cluster).map(Copy::path);
-    List<Copy> copies = new ArrayList<>();
-    for (Path path : shared.copies()) {
-      Copy copy = read(path, cluster);
-      if (copy != null) {
-        copies.add(copy);
-      }
+    Optional<String> newest = newestCopy(cluster).map(Copy::name);
+    if (newest.isEmpty()) {
+      return;
     }
     Instant oldest = keepFor == null ? Instant.MIN : clock.instant().minus(keepFor);
+    List<String> old = new ArrayList<>();
     int complete = 0;
-    for (Copy copy : copies) {
-      boolean isOld = complete >= keep || copy.time.isBefore(oldest);
-      if (!isOld && copy.description.isIn(copy.path)) {
+    for (String name : store.names()) {
+      Copy copy = read(name, cluster);
+      if (copy != null && (complete >= keep || copy.time.isBefore(oldest))) {
+        old.add(name);
+      } else if (copy != null && isComplete(copy)) {
         complete++;
       }
-      if (isOld && newest.isPresent() && !newest.get().equals(copy.path)) {
-        shared.deleteCopy(copy.path);
-        log.info("deleted the old backup {}", copy.path);
-      }
     }
+    old.remove(newest.get());
+    store.delete(cluster, old);
+    old.forEach(name -> log.info("deleted the old backup {}", store.placeOf(name)));
   }
 
   /**
@@ -187,11 +168,11 @@ public final class BackupCopies {
   public final class Turn implements AutoCloseable {
 
     private final String cluster;
-    private final BackupTurn turn;
+    private final BackupStore.Copying turn;
     private final Rounds beating = new Rounds("backup-turn", this::beat);
     private boolean isDone;
 
-    private Turn(String cluster, BackupTurn turn) {
+    private Turn(String cluster, BackupStore.Copying turn) {
       this.cluster = cluster;
       this.turn = turn;
       beating.startAfter(
@@ -203,52 +184,54 @@ public final class BackupCopies {
       try {
         turn.beat(clock.instant());
       } catch (IOException e) {
-        log.debug("updating the backup heartbeat in {} failed: {}", directory, FailureText.of(e));
+        log.debug("updating the backup heartbeat in {} failed: {}", store, FailureText.of(e));
       }
       return silenceMax.dividedBy(BEATS);
     }
 
-    /** Copies a backup, reusing the blocks that the newest one in the directory already has. */
-    public Path copy(byte[] description, BackupSource source, BackupEncoding encoding)
+    /** Copies a backup, reusing the blocks that the store already has, and returns its place. */
+    public String copy(byte[] description, BackupSource source, BackupEncoding encoding)
         throws IOException {
       return copy(description, source, encoding, () -> () -> {});
     }
 
-    Path copy(
-        byte[] description, BackupSource source, BackupEncoding encoding, Conversions conversions)
+    String copy(
+        byte[] description,
+        BackupSource source,
+        BackupEncoding encoding,
+        BackupStore.Conversions conversions)
         throws IOException {
       BackupDescription backup = BackupDescription.parse(description);
       if (!backup.clusterId().equals(cluster)) {
         throw new IOException(
             "expected a backup of cluster " + cluster + ", got one of " + backup.clusterId());
       }
-      Map<Ulid, EarlierCopy> earlier = new HashMap<>();
+      Map<Ulid, BackupStore.Earlier> earlier = new HashMap<>();
       newestCopy(cluster)
           .ifPresent(copy -> {
             for (BackupBlock block : copy.description.blocks()) {
-              earlier.put(block.ulid(), new EarlierCopy(copy.path, block));
+              earlier.put(block.ulid(), new BackupStore.Earlier(copy.name, block));
             }
           });
       boolean converts = encoding == BackupEncoding.PROMETHEUS && backup.hasDenseBlocks();
       List<BackupBlock> blocks = new ArrayList<>();
       for (BackupBlock block : backup.blocks()) {
         BlockEncoding wanted = converts ? BlockEncoding.PROMETHEUS : block.encoding();
-        Optional<EarlierCopy> reusable =
+        Optional<BackupStore.Earlier> reusable =
             Optional.ofNullable(earlier.get(block.ulid()))
                 .filter(copy -> copy.block().encoding() == wanted);
         if (wanted == block.encoding()) {
-          turn.add(block, source, reusable.map(EarlierCopy::backup));
+          turn.add(backup.name(), block, source, reusable);
           blocks.add(block);
         } else {
-          try (Closeable _ = conversions.begin()) {
-            turn.addConverted(block, source, reusable).ifPresent(blocks::add);
-          }
+          turn.addConverted(backup.name(), block, source, reusable, conversions)
+              .ifPresent(blocks::add);
         }
       }
-      byte[] described = converts ? backup.withBlocks(blocks).toBytes() : description;
-      Path made = turn.publish(backup.name(), described, blocks);
+      BackupDescription made = converts ? backup.withBlocks(blocks) : backup;
+      turn.publish(made, converts ? made.toBytes() : description);
       isDone = true;
-      return made;
+      return store.placeOf(backup.name());
     }
 
     /** Bytes copied or written by conversions so far, not counting reused blocks. */

@@ -199,7 +199,21 @@ public record BackupDescription(
   }
 
   public byte[] toBytes() {
-    String text = new String(toJson().toBytes(), UTF_8);
+    return withChecksum(toJson());
+  }
+
+  /** A converted block's entry as a file of its own. */
+  static byte[] receiptOf(BackupBlock block) {
+    return withChecksum(json(block));
+  }
+
+  static BackupBlock parseReceipt(byte[] bytes) throws IOException {
+    checkChecksum(bytes);
+    return JsonObject.parse(bytes, Long.MAX_VALUE, BackupDescription::readBlock);
+  }
+
+  private static byte[] withChecksum(JsonObject json) {
+    String text = new String(json.toBytes(), UTF_8);
     String body = text.substring(0, text.lastIndexOf('}')).stripTrailing();
     return (body + CRC_LINE + crc(body) + "\"\n}\n").getBytes(UTF_8);
   }
@@ -263,6 +277,11 @@ public record BackupDescription(
 
   /** The same with a limit on the JSON tokens, of which a block has about twenty. */
   static BackupDescription parse(byte[] bytes, long tokensMax) throws IOException {
+    checkChecksum(bytes);
+    return JsonObject.parse(bytes, tokensMax, BackupDescription::from);
+  }
+
+  private static void checkChecksum(byte[] bytes) throws IOException {
     int tailAt = Math.max(0, bytes.length - TAIL_BYTES);
     String tail = new String(bytes, tailAt, bytes.length - tailAt, ISO_8859_1);
     int crcAt = tail.lastIndexOf(CRC_LINE);
@@ -277,7 +296,6 @@ public record BackupDescription(
               + ", but the computed checksum is "
               + crc);
     }
-    return JsonObject.parse(bytes, tokensMax, BackupDescription::from);
   }
 
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)

@@ -3,6 +3,7 @@ package io.rafttsdb.node.backup;
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
+import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
@@ -23,6 +24,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,9 +64,13 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   private final ShardTable table;
   private final DiskGauge disk;
   private final InstantSource clock;
+  private final @Nullable BackupStore store;
   private final @Nullable BackupCopies copies;
   private final AtomicLong newestMs = new AtomicLong();
-  private final AtomicLong copiedBytes = new AtomicLong();
+
+  /** Includes the copy in progress. */
+  private volatile LongSupplier copiedBytes = () -> 0;
+
   private final AtomicLong made = new AtomicLong();
   private final AtomicLong failures = new AtomicLong();
 
@@ -86,23 +93,32 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       Bootstrap bootstrap,
       ShardTable table,
       DiskGauge disk,
-      InstantSource clock) {
+      InstantSource clock,
+      RandomGenerator random) {
     this.policy = policy;
     this.backups = backups;
     this.bootstrap = bootstrap;
     this.table = table;
     this.disk = disk;
     this.clock = clock;
-    Path directory = policy.directory();
+    this.store = storeOf(policy, backups.scratch(), random);
     this.copies =
-        directory == null
+        store == null
             ? null
             : new BackupCopies(
-                directory,
+                store,
                 this::beforeRead,
                 clamp(SILENCE_MIN, policy.interval(), SILENCE_MAX),
                 clock,
                 System::nanoTime);
+  }
+
+  private static @Nullable BackupStore storeOf(
+      BackupPolicy policy, Path scratch, RandomGenerator random) {
+    if (policy.bucket() != null) {
+      return new BucketStore(new Bucket(policy.bucket()), scratch, random);
+    }
+    return policy.directory() == null ? null : new DirectoryStore(policy.directory());
   }
 
   /**
@@ -153,14 +169,23 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
         }
       }
     }
-    return checkPeriod();
+    return policy.bucket() == null ? checkPeriod() : pauseForBucket();
+  }
+
+  /** Requests cost money, so a bucket is asked less often until a backup is due. */
+  private Duration pauseForBucket() {
+    Duration untilDue = policy.interval().minusMillis(clock.millis() - newestMs.get());
+    return clamp(
+        checkPeriod(),
+        untilDue,
+        checkPeriod().plus(policy.interval().dividedBy(CHECKS_PER_INTERVAL)));
   }
 
   private void failed(Exception failure) {
     failures.incrementAndGet();
     String text = FailureText.of(failure);
     if (!text.equals(lastFailure)) { // a missing volume fails on every check
-      log.warn("scheduled backup to {} failed and will be retried: {}", policy.directory(), text);
+      log.warn("scheduled backup to {} failed and will be retried: {}", store, text);
       lastFailure = text;
     }
   }
@@ -213,14 +238,16 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
         return; // another node made one between the check and the claim
       }
       Path staged = backups.stage();
+      long before = copiedBytes.getAsLong();
+      copiedBytes = () -> before + turn.copiedBytes();
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
-        Path copy =
+        String copy =
             turn.copy(
                 description, backups.sourceOf(staged), policy.encoding(), backups::beginConversion);
         log.info("created backup {}; copied {} new bytes", copy, turn.copiedBytes());
       } finally {
-        copiedBytes.addAndGet(turn.copiedBytes());
+
         backups.unstage(staged);
       }
     }
@@ -249,7 +276,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     sink.counter(
         "raft_tsdb_backup_copied_bytes_total",
         "Bytes of new files copied to backup.directory.",
-        copiedBytes.get());
+        copiedBytes.getAsLong());
     sink.counter(
         "raft_tsdb_backup_failures_total",
         "Times that a backup failed, or that backup.directory could not be read.",
@@ -261,5 +288,8 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   public void close() {
     expiring.closeWithin(CLOSE_LIMIT);
     copying.closeWithin(CLOSE_LIMIT);
+    if (store != null) {
+      store.close();
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.node.peer.PiecewiseStream;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;

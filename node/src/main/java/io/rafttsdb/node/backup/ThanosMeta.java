@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -19,9 +20,11 @@ import java.util.TreeMap;
  * @param labels external labels of the Prometheus that wrote the block: no series has them, and
  *     blocks of several servers share one bucket. Excludes names that begin with two underscores,
  *     which these systems use for tenants and shards
+ * @param internal those other labels
  * @param resolution of a downsampled block; zero for raw samples
  */
-public record ThanosMeta(SortedMap<String, String> labels, Duration resolution) {
+public record ThanosMeta(
+    SortedMap<String, String> labels, Map<String, String> internal, Duration resolution) {
 
   private static final JsonFactory JSON = new JsonFactory();
   private static final String INTERNAL = "__";
@@ -46,6 +49,7 @@ public record ThanosMeta(SortedMap<String, String> labels, Duration resolution) 
   /** Reads it from a block's directory; empty if meta.json has no such section. */
   public static ThanosMeta read(Path block) throws IOException {
     SortedMap<String, String> labels = new TreeMap<>();
+    Map<String, String> internal = new TreeMap<>();
     long resolutionMs = 0;
     try (InputStream in = Files.newInputStream(block.resolve("meta.json"));
         JsonParser json = JSON.createParser(in)) {
@@ -54,13 +58,14 @@ public record ThanosMeta(SortedMap<String, String> labels, Duration resolution) 
         if (!token.isScalarValue()) {
           continue;
         }
-        if (path.startsWith("/thanos/labels/") && !json.currentName().startsWith(INTERNAL)) {
-          labels.put(json.currentName(), json.getText());
+        if (path.startsWith("/thanos/labels/")) {
+          (json.currentName().startsWith(INTERNAL) ? internal : labels)
+              .put(json.currentName(), json.getText());
         } else if (path.equals("/thanos/downsample/resolution")) {
           resolutionMs = json.getValueAsLong();
         }
       }
     }
-    return new ThanosMeta(labels, Duration.ofMillis(resolutionMs));
+    return new ThanosMeta(labels, internal, Duration.ofMillis(resolutionMs));
   }
 }

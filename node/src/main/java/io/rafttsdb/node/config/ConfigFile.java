@@ -37,16 +37,45 @@ final class ConfigFile {
         throw new ConfigError(
             file + " looks like a Prometheus configuration.\n" + PrometheusConfig.ADVICE);
       }
-      return ConfigFactory.parseString(
-          text,
-          ConfigParseOptions.defaults()
-              .setOriginDescription(file.toString())
-              .setIncluder(new ConfigIncludes(file.toAbsolutePath().resolveSibling(""), warnings)));
+      try {
+        return ConfigFactory.parseString(
+            text,
+            ConfigParseOptions.defaults()
+                .setOriginDescription(file.toString())
+                .setIncluder(
+                    new ConfigIncludes(file.toAbsolutePath().resolveSibling(""), warnings)));
+      } catch (ConfigException.Parse e) {
+        refuseEmptyValue(file, text, e);
+        throw e;
+      }
     } catch (CharacterCodingException e) {
       throw new ConfigError(
           "configuration file " + file + " is not in UTF-8: convert it to UTF-8", e);
     } catch (ConfigException | IOException e) {
       throw new ConfigError("configuration file can't be read: " + e.getMessage(), e);
+    }
+  }
+
+  /** HOCON looks for the value in the following lines, and blames one of those. */
+  private static void refuseEmptyValue(Path file, String text, ConfigException failure)
+      throws ConfigError {
+    List<String> lines = text.lines().toList();
+    int blamed = failure.origin() == null ? 0 : failure.origin().lineNumber();
+    for (int number = Math.min(blamed - 1, lines.size()); number > 0; number--) {
+      String line = lines.get(number - 1).replaceFirst("(#|//).*", "").strip();
+      if (line.matches("[\\w.-]+\\s*[=:]")) {
+        throw new ConfigError(
+            file
+                + ": "
+                + number
+                + ": expected a value after \""
+                + line
+                + "\": give it one, or remove the line",
+            failure);
+      }
+      if (!line.isEmpty()) {
+        return;
+      }
     }
   }
 

@@ -200,8 +200,17 @@ public final class ConfigReader {
   }
 
   private BackupPolicy backups() throws ConfigError {
+    BucketAddress.Server server =
+        new BucketAddress.Server(
+            optional("backup.s3.endpoint", BucketAddress::parseEndpoint),
+            optional("backup.s3.region", text -> text),
+            bool("backup.s3.path-style"),
+            optional("backup.s3.authorities", ConfigReader::readable));
+    boolean isBucket =
+        config.hasPath("backup.directory") && value("backup.directory", BucketAddress::isUrl);
     return new BackupPolicy(
-        optional("backup.directory", ConfigReader::path),
+        isBucket ? null : optional("backup.directory", ConfigReader::path),
+        isBucket ? value("backup.directory", url -> BucketAddress.parse(url, server)) : null,
         value("backup.interval", PrometheusDuration::parse),
         value("backup.keep", Integer::parseInt),
         optional("backup.keep-for", PrometheusDuration::parse),

@@ -255,9 +255,10 @@ public record NodeConfig(
     }
   }
 
-  /** Scheduled backups; disabled if there is no directory. */
+  /** Scheduled backups; disabled if there is neither a directory nor a bucket. */
   public record BackupPolicy(
       @Nullable Path directory,
+      @Nullable BucketAddress bucket,
       Duration interval,
       int keep,
       @Nullable Duration keepFor,
@@ -270,7 +271,7 @@ public record NodeConfig(
     /** A schedule alone, without {@code backup.api}. */
     public BackupPolicy(
         @Nullable Path directory, Duration interval, int keep, @Nullable Duration keepFor) {
-      this(directory, interval, keep, keepFor, BackupEncoding.PROMETHEUS, false);
+      this(directory, null, interval, keep, keepFor, BackupEncoding.PROMETHEUS, false);
     }
 
     public BackupPolicy {

@@ -13,6 +13,8 @@ public final class PrometheusConfig {
 
       remote_write:
         - url: http://HOST:PORT/api/v1/write
+          send_native_histograms: true
+          send_exemplars: true
       """;
 
   /** Top-level keys that only Prometheus has. */

@@ -187,7 +187,15 @@ record QueryEndpoint(
       samples.set(answer.result().stats().samples());
       ResultJson.@Nullable Stats shown =
           stats.isEmpty() ? null : new ResultJson.Stats(stats.equals("all"), waitedNanos);
-      ResultJson json = new ResultJson(query, answer, limit, shown);
+      ResultJson json =
+          new ResultJson(
+              query,
+              answer,
+              limit,
+              shown,
+              parameters.text("histograms").equals("stored")
+                  ? ResultJson.HistogramForm.STORED
+                  : ResultJson.HistogramForm.BUCKETS);
       List<String> warnings = new ArrayList<>(json.warnings());
       read.storage()
           .unevenness(() ->

@@ -11,9 +11,11 @@ import io.rafttsdb.promql.value.Histogram.Bucket;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Points;
+import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,15 @@ import org.jspecify.annotations.Nullable;
  * @param limit the most series to send
  * @param stats null if none were asked for
  */
-record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable Stats stats) {
+record ResultJson(
+    Query query, RangeCache.Answer answer, int limit, @Nullable Stats stats, HistogramForm form) {
+
+  enum HistogramForm {
+    /** The bounds and counts of the buckets that are not empty. */
+    BUCKETS,
+    /** Exactly what a rule would record (docs/format/histogram.md), in Base64. */
+    STORED
+  }
 
   /** Annotations of one kind beyond this number are only counted. */
   private static final int ANNOTATIONS_MAX = 10;
@@ -78,8 +88,8 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
       case Value.Vector vector -> vector(json, vector);
       case Value.Matrix matrix -> {
         byte[] printed = answer.printed();
-        if (printed == null || isTruncated()) {
-          matrix(json, sent(matrix.series()));
+        if (printed == null || isTruncated() || form == HistogramForm.STORED) {
+          matrix(json, sent(matrix.series()), form);
         } else {
           json.write(printed);
         }
@@ -113,7 +123,7 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
             json.sample(vector.timeMs(), element.value());
           } else {
             json.raw(",\"histogram\":");
-            histogramSample(json, vector.timeMs(), histogram);
+            histogramSample(json, vector.timeMs(), histogram, form);
           }
           json.raw("}");
         });
@@ -121,10 +131,11 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
 
   /** Serializes a whole matrix exactly as {@link #write} would, without the closing brace. */
   static byte[] print(Value.Matrix matrix, RequestBudget budget) {
-    return JsonOutput.bytes(json -> matrix(json, matrix.series()), budget);
+    return JsonOutput.bytes(json -> matrix(json, matrix.series(), HistogramForm.BUCKETS), budget);
   }
 
-  private static void matrix(JsonOutput json, List<Points> series) throws IOException {
+  private static void matrix(JsonOutput json, List<Points> series, HistogramForm form)
+      throws IOException {
     json.raw("{\"resultType\":\"matrix\",\"result\":");
     json.array(
         series,
@@ -132,7 +143,7 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
           json.raw("{\"metric\":");
           json.labels(points.labels());
           if (points.hasHistograms()) {
-            floatsAndHistograms(json, points);
+            floatsAndHistograms(json, points, form);
           } else {
             json.raw(",\"values\":[");
             for (int point = 0; point < points.count(); point++) {
@@ -147,7 +158,8 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
         });
   }
 
-  private static void floatsAndHistograms(JsonOutput json, Points points) throws IOException {
+  private static void floatsAndHistograms(JsonOutput json, Points points, HistogramForm form)
+      throws IOException {
     boolean any = false;
     for (int point = 0; point < points.count(); point++) {
       if (points.histogram(point) == null) {
@@ -162,7 +174,7 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
       Histogram histogram = points.histogram(point);
       if (histogram != null) {
         json.raw(any ? "," : "");
-        histogramSample(json, points.timeMs(point), histogram);
+        histogramSample(json, points.timeMs(point), histogram, form);
         any = true;
       }
     }
@@ -176,10 +188,17 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
   private static final int BOTH = 3;
 
   /** Writes a histogram sample without its empty buckets. */
-  private static void histogramSample(JsonOutput json, long timeMs, Histogram histogram)
-      throws IOException {
+  private static void histogramSample(
+      JsonOutput json, long timeMs, Histogram histogram, HistogramForm form) throws IOException {
     json.raw("[");
     json.time(timeMs);
+    if (form == HistogramForm.STORED) {
+      json.comma();
+      json.string(
+          Base64.getEncoder().encodeToString(HistogramEncoding.encode(histogram.toStored())));
+      json.raw("]");
+      return;
+    }
     json.raw(",{\"count\":");
     json.string(FloatText.of(histogram.count()));
     json.raw(",\"sum\":");

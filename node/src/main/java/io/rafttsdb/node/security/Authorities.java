@@ -31,7 +31,8 @@ public final class Authorities {
     }
   }
 
-  static X509ExtendedTrustManager trust(Path file) throws IOException, GeneralSecurityException {
+  public static X509ExtendedTrustManager trust(Path file)
+      throws IOException, GeneralSecurityException {
     KeyStore authorities = emptyStore();
     for (X509Certificate authority : Pem.certificates(file)) {
       // Not keyed by subject, which an old and a new CA may share.

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.settings;
 
+import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
@@ -82,7 +83,12 @@ public final class ConfigText {
     values.put("alertmanager.secret-file", config.alertmanagers().secretFile());
     values.put("alertmanager.authorities", config.alertmanagers().authorities());
     values.put("backup.api", config.backups().isApiEnabled());
-    values.put("backup.directory", config.backups().directory());
+    BucketAddress bucket = config.backups().bucket();
+    values.put("backup.directory", bucket == null ? config.backups().directory() : bucket);
+    values.put("backup.s3.endpoint", bucket == null ? null : bucket.server().endpoint());
+    values.put("backup.s3.region", bucket == null ? null : bucket.server().region());
+    values.put("backup.s3.path-style", bucket != null && bucket.server().usesPathStyle());
+    values.put("backup.s3.authorities", bucket == null ? null : bucket.server().authorities());
     values.put("backup.interval", config.backups().interval());
     values.put("backup.keep", config.backups().keep());
     values.put("backup.keep-for", config.backups().keepFor());

@@ -45,6 +45,10 @@ public enum EpochUnit {
     return Stream.of(values()).filter(unit -> unit.word.equals(word)).findFirst();
   }
 
+  public String word() {
+    return word;
+  }
+
   @Override
   public String toString() {
     return plural;

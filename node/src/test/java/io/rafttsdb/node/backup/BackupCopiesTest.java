@@ -70,7 +70,8 @@ final class BackupCopiesTest {
   }
 
   private BackupCopies another() {
-    return new BackupCopies(archive, bytes -> {}, SILENCE_MAX, () -> NOW, nanos::get);
+    return new BackupCopies(
+        new DirectoryStore(archive), bytes -> {}, SILENCE_MAX, () -> NOW, nanos::get);
   }
 
   private static List<Path> list(Path directory) throws IOException {
@@ -98,7 +99,7 @@ final class BackupCopiesTest {
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
       assertThat(
               turn.copy(described(day), BackupCopies.sourceOf(backup), BackupEncoding.PROMETHEUS))
-          .isEqualTo(archive.resolve(name(day)));
+          .isEqualTo(archive.resolve(name(day)).toString());
       return turn.copiedBytes();
     }
   }

@@ -143,4 +143,10 @@ final class ConfigAsTypedTest {
     Files.writeString(more, "include required(\"absent.conf\")");
     assertThatThrownBy(() -> read("include \"more.conf\"")).hasMessageContaining("absent.conf");
   }
+
+  @Test
+  void anEmptyValueIsBlamedOnItsOwnLine() {
+    assertThatThrownBy(() -> read("\nzone =\n# a comment\nadmin-api = true\n"))
+        .hasMessageContaining("expected a value after \"zone =\"");
+  }
 }

@@ -322,7 +322,8 @@ class RangeCacheTest {
   }
 
   private static String text(Query query, RangeCache.Answer answer) {
-    ResultJson json = new ResultJson(query, answer, Integer.MAX_VALUE, null);
+    ResultJson json =
+        new ResultJson(query, answer, Integer.MAX_VALUE, null, ResultJson.HistogramForm.BUCKETS);
     return new String(JsonOutput.bytes(json::write), UTF_8) + json.warnings() + json.infos();
   }
 

@@ -89,7 +89,8 @@ class ResultJsonTest {
                 new QueryResult(
                     value, List.of(), List.of(), new QueryStats(new long[0], 0, 0, 0, 0, 0))),
             Integer.MAX_VALUE,
-            null)
+            null,
+            ResultJson.HistogramForm.BUCKETS)
         .write(json);
     json.flush();
     return bytes.toString(UTF_8);

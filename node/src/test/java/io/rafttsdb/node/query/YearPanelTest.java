@@ -142,7 +142,8 @@ final class YearPanelTest {
                 return engine.range(query.expr(), startMs, endMs, STEP_MS, series);
               }
             });
-    ResultJson json = new ResultJson(query, answer, Integer.MAX_VALUE, null);
+    ResultJson json =
+        new ResultJson(query, answer, Integer.MAX_VALUE, null, ResultJson.HistogramForm.BUCKETS);
     return new String(JsonOutput.bytes(json::write), StandardCharsets.UTF_8)
         + json.warnings()
         + json.infos();

@@ -54,6 +54,9 @@ final class LineParser {
   /** Whether that has ended a word of the current line. */
   private boolean hasPairedBackslashes;
 
+  private boolean endsInString;
+  private int stringFields;
+
   /** The text must not be modified during parsing. */
   LineParser(byte[] text, Precision precision, RequestBudget budget) {
     this.meter = new BudgetMeter(budget);
@@ -86,6 +89,16 @@ final class LineParser {
     return null;
   }
 
+  /** Whether the text has ended inside a quoted string, which more lines might close. */
+  boolean endsInString() {
+    return endsInString;
+  }
+
+  /** The fields that were skipped because they are no numbers. */
+  int stringFields() {
+    return stringFields;
+  }
+
   /** Reads a point again by its {@link Point#offset}. Line numbers mean nothing from then on. */
   Point pointAt(int offset) {
     at = offset;
@@ -101,7 +114,7 @@ final class LineParser {
    * Senders that escape backslashes write {@code \\,} for a backslash at the end of a tag; the
    * others write it for a backslash and a comma inside one. The first reading wins if it is valid.
    */
-  private Point pointInEitherDialect() throws BadItem {
+  Point pointInEitherDialect() throws BadItem {
     int start = at;
     int firstLine = line;
     pairsBackslashes = true;
@@ -156,6 +169,8 @@ final class LineParser {
       meter.releaseTo(mark);
       if (value != null) {
         fields.add(new Field(name, value));
+      } else {
+        stringFields++;
       }
     } while (isNext(','));
     return new Point(firstLine, start, measurement, tags, fields, time());
@@ -255,6 +270,7 @@ final class LineParser {
       lines += text[i] == '\n' ? 1 : 0;
       i += text[i] == '\\' ? 1 : 0; // skip the escaped byte
     }
+    endsInString = true;
     throw new BadItem("expected a quote at the end of the field " + excerpt(name));
   }
 

@@ -111,7 +111,7 @@ final class PointWriter {
     }
   }
 
-  private static byte[] metric(byte[] measurement, byte[] field) {
+  static byte[] metric(byte[] measurement, byte[] field) {
     byte[] name = Arrays.copyOf(measurement, measurement.length + 1 + field.length);
     name[measurement.length] = NAME_SEPARATOR;
     System.arraycopy(field, 0, name, measurement.length + 1, field.length);

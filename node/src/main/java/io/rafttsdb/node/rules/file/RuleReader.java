@@ -151,7 +151,10 @@ public final class RuleReader {
     try {
       return YamlTree.compose(yaml, budget); // count() limits what aliases expand to
     } catch (MarkedYAMLException e) {
-      throw unreadable(e.getProblemMark(), "YAML", e.getProblem() + NoBreakSpace.hint(yaml));
+      throw unreadable(
+          e.getProblemMark(),
+          "YAML",
+          String.valueOf(e.getProblem()).replaceFirst("^found ", "") + NoBreakSpace.hint(yaml));
     } catch (YAMLException e) {
       throw unreadable(null, "YAML", e.getMessage() + "");
     }

@@ -1,4 +1,4 @@
-package io.rafttsdb.node.backup;
+package io.rafttsdb.node.peer;
 
 import java.io.IOException;
 import java.io.InputStream;

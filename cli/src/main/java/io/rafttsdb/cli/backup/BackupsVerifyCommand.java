@@ -1,0 +1,81 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.backup.BucketStore;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+@Command(
+    name = "verify",
+    description =
+        "Reads every byte of a backup, and compares it with its checksums. Stores nothing.",
+    footer = "  raft-tsdb backups verify s3://bucket/tsdb --latest",
+    exitCodeList = {"0:the backup is intact", "5:it is not, or it can't be read"})
+final class BackupsVerifyCommand implements Callable<Integer>, CommandErrors.Offline {
+
+  @Mixin private NamedBackup backup;
+  @Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    return backup.run(spec, this::verify);
+  }
+
+  private boolean verify(BackupChoice.Chosen chosen) throws IOException {
+    BackupDescription description = chosen.backup().description();
+    List<BackupBlock> blocks = description.blocks();
+    int damaged = 0;
+    try (Progress progress = Progress.of(spec, Progress.Unit.BYTES, chosen.sizeBytes())) {
+      BackupSource source = chosen.source(progress);
+      for (BackupBlock block : blocks) {
+        progress.step(block.ulid().toString());
+        Optional<String> damage =
+            chosen.backup().missing().contains(block.ulid())
+                ? Optional.of("a file is missing or truncated")
+                : block.damageIn(source);
+        if (damage.isPresent()) {
+          damaged++;
+          progress.say(
+              "block "
+                  + block.ulid()
+                  + " is damaged"
+                  + BackupCheck.rangeOf(block)
+                  + ": "
+                  + damage.get());
+          if (chosen.place().store() instanceof BucketStore store
+              && damage.get().equals(BackupBlock.WRONG_CHECKSUM)) {
+            progress.say(
+                "  Later backups share it. If the cluster still has these samples, delete "
+                    + store.objectsOf(description, block)
+                    + " and make a backup");
+          }
+        }
+      }
+      progress.say(
+          damaged == 0
+              ? chosen.place()
+                  + " is intact: "
+                  + Humanize.count(blocks.size(), "block")
+                  + ", "
+                  + Humanize.bytes(chosen.sizeBytes())
+              : "not done: "
+                  + chosen.place()
+                  + " has "
+                  + Humanize.count(damaged, "damaged block")
+                  + " of "
+                  + blocks.size());
+    }
+    return damaged == 0;
+  }
+}

@@ -1,0 +1,49 @@
+package io.rafttsdb.cli.format;
+
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.SeriesTally;
+import io.rafttsdb.storage.model.Labels;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Applies the user's label options to the series of a text, and notices those that become equal.
+ * Not thread-safe.
+ */
+public final class LabelChanges {
+
+  private final BlockLabels labels;
+  private final Map<Labels, Labels> changed = new HashMap<>();
+  private final Set<Labels> results = new HashSet<>();
+  private final SeriesTally merged = new SeriesTally();
+
+  public LabelChanges(BlockLabels labels) {
+    this.labels = labels;
+  }
+
+  public static LabelChanges setting(Map<String, String> extra) {
+    return new LabelChanges(BlockLabels.of(Map.of(), extra));
+  }
+
+  boolean setsMetricName() {
+    return labels.extra().containsKey(Labels.METRIC_NAME);
+  }
+
+  Labels on(Labels series) {
+    return labels.isEmpty() ? series : changed.computeIfAbsent(series, this::onNew);
+  }
+
+  private Labels onNew(Labels series) {
+    Labels result = labels.on(series);
+    if (!results.add(result)) {
+      merged.add(series);
+    }
+    return result;
+  }
+
+  public SeriesTally merged() {
+    return merged;
+  }
+}

@@ -1,0 +1,237 @@
+package io.rafttsdb.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.cli.format.SampleBlocks;
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Slow;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** History from other systems, and from rules. Each test has metrics of its own. */
+@Integration
+final class ForeignImportTest {
+
+  private static final long START_MS = ImportCluster.time(0).toEpochMilli();
+
+  private static ImportCluster cluster;
+  @TempDir Path bucket;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    cluster = new ImportCluster(directory, 1, "");
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  /**
+   * Writes a block whose values are their times. {@code series} are metrics, each perhaps with
+   * {@code :CLUSTER}.
+   */
+  static Path block(Path into, String thanos, String series, int... seconds) throws Exception {
+    SampleBlocks blocks = new SampleBlocks(Files.createDirectories(into));
+    for (String each : series.split(" ", -1)) {
+      String[] parts = (each + ":").split(":", -1);
+      Labels labels =
+          Labels.EMPTY.toBuilder()
+              .set(Labels.METRIC_NAME, parts[0])
+              .set("cluster", parts[1])
+              .build();
+      for (int second : seconds) {
+        blocks.take(labels, START_MS + 1000L * second, Double.doubleToLongBits(second));
+      }
+    }
+    List<Path> written = new ArrayList<>();
+    blocks.make(block -> written.add(block.writeTo(into).orElseThrow()));
+    Path meta = written.getFirst().resolve("meta.json");
+    Files.writeString(
+        meta,
+        "{\"thanos\": {" + thanos.replace('\'', '"') + "}," + Files.readString(meta).substring(1));
+    return written.getFirst();
+  }
+
+  @Test
+  void anExternalLabelSparesASeriesOwnAndAnOverwriteThatMergesIsRefused() throws Exception {
+    block(bucket, "", "docs docs:logs docs:search", 0);
+    String text =
+        cluster.file(
+            Stream.of("lines", "lines{cluster=\"logs\"}", "lines{cluster=\"search\"}")
+                .map(each -> each + " 0 " + START_MS)
+                .toList());
+    for (String source : List.of(bucket.toString(), text)) {
+      assertThat(cluster.failed("import", source, "--label=cluster=shop"))
+          .contains("make 2 series equal", "--accept-loss");
+      assertThat(cluster.ran("import", source, "--external-label=cluster=shop"))
+          .contains("1 imported");
+      assertThat(cluster.ran("import", source, "--external-label=cluster=shop"))
+          .contains("1 present");
+    }
+    assertThat(cluster.values("{__name__=~'docs|lines', cluster=~'logs|search|shop'}")).hasSize(6);
+  }
+
+  @Test
+  void serversAreAPairOnlyIfTheLabelThatDiffersIsRemoved() throws Exception {
+    block(bucket, "'labels': {'site': 'eu', 'replica': 'a'}", "paired", 0, 30, 60);
+    block(bucket, "'labels': {'site': 'eu', 'replica': 'a'}", "paired", 150, 180);
+    block(
+        bucket, "'labels': {'site': 'eu', 'replica': 'b'}", "paired", 1, 31, 61, 91, 121, 151, 181);
+    block(bucket, "'labels': {'site': 'us', 'replica': 'b'}", "paired", 2);
+    assertThat(cluster.ran("import", "" + bucket, "--dry-run")).contains("look like replicas");
+    assertThat(cluster.failed("import", "" + bucket, "--label=replica=x"))
+        .contains("would be merged");
+    assertThat(cluster.ran("import", "" + bucket, "--label=replica=", "--dry-run"))
+        .contains("with gaps filled from {replica=\"b\", site=\"eu\"}");
+    assertThat(cluster.values("paired")).isEmpty();
+
+    cluster.ran("import", "" + bucket, "--label=replica=");
+    assertThat(cluster.ran("import", "" + bucket, "--label=replica=")).contains("2 present");
+    assertThat(cluster.values("paired{site='eu', replica=''}"))
+        .containsExactly("0", "30", "60", "91", "121", "150", "180");
+    assertThat(cluster.values("paired{site='us'}")).containsExactly("2");
+  }
+
+  @Test
+  void tenantsStayApartAndMarkedBlocksStayDeleted() throws Exception {
+    block(bucket.resolve("shop"), "", "rented", 0);
+    block(bucket.resolve("blog"), "", "rented", 1);
+    Path marked = block(bucket.resolve("blog"), "", "rented", 2);
+    Files.createFile(
+        Files.createDirectory(bucket.resolve("blog/markers"))
+            .resolve(marked.getFileName() + "-deletion-mark.json"));
+    assertThat(cluster.failed("import", "" + bucket))
+        .contains("tenant blog and tenant shop", "--tenant-label");
+    assertThat(cluster.ran("import", "" + bucket, "--tenant-label=team"))
+        .contains("marked for deletion");
+    assertThat(cluster.values("rented{team='blog'}")).containsExactly("1");
+  }
+
+  @Test
+  void timeThatOnlyADownsampledBlockHasIsALoss() throws Exception {
+    block(bucket, "", "coarse", 0, 600);
+    block(bucket, "'downsample': {'resolution': 300000}", "coarse", 0, 300);
+    assertThat(cluster.ran("import", "" + bucket)).contains("1 imported, 1 not needed");
+    block(bucket, "'downsample': {'resolution': 3600000}", "coarse", 0, 36_000);
+    assertThat(cluster.failed("import", "" + bucket)).contains("This time is left out: ");
+    cluster.ran("import", "" + bucket, "--accept-loss");
+  }
+
+  @Test
+  void aDamagedChunkOfALinkedBlockCostsOnlyItself(@TempDir Path elsewhere) throws Exception {
+    Path block = block(elsewhere, "", "sound torn", 0, 30);
+    Files.createSymbolicLink(bucket.resolve(block.getFileName()), block);
+    byte[] chunks = Files.readAllBytes(block.resolve("chunks/000001"));
+    chunks[chunks.length - 6] ^= 1;
+    Files.write(block.resolve("chunks/000001"), chunks);
+    assertThat(cluster.failed("import", "" + bucket)).contains("1 series can't be read", "torn");
+    assertThat(cluster.values("sound")).hasSize(2);
+    cluster.ran("import", "" + bucket, "--accept-loss");
+  }
+
+  @Test
+  void anExportOfInfluxDbGetsTheLabelsOfLiveWrites() throws Exception {
+    String line = "hall,room=a\\ b note=\"two\n# lines\",lux=3i,open=t ";
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() ->
+            cluster.nodes.post(0, "/write?db=home&rp=year", line.getBytes(UTF_8)).statusCode()
+                == 204);
+    Path export =
+        Files.writeString(
+            bucket.resolve("export"),
+            "# DDL\nCREATE DATABASE home WITH NAME year\n# DML\n# CONTEXT-DATABASE:home\n# CONTEXT-RETENTION-POLICY:year\n"
+                + line
+                + START_MS
+                + "000000\nhall lux\n");
+    assertThat(cluster.failed("import", "" + export))
+        .contains("no numbers: 1", "line 8: expected =");
+    assertThat(
+            cluster
+                .ran("export", "{room='a b'}")
+                .lines()
+                .filter(each -> each.startsWith("hall"))
+                .collect(
+                    Collectors.groupingBy(
+                        each -> each.substring(0, each.lastIndexOf(' ')), Collectors.counting()))
+                .values())
+        .containsExactly(2L, 2L);
+  }
+
+  @Test
+  @Slow
+  void aBackfillStoresWhatLiveEvaluationHasStored() throws Exception {
+    Path rules =
+        Files.writeString(
+            bucket.resolve("pods.yml"),
+            """
+            groups:
+            - name: g
+              interval: 1s
+              rules:
+              - {record: 'r:pod', expr: 'sum_over_time(memory[2s]) < 3'}
+              - {record: 'r:pod', expr: 'sum_over_time(memory[2s]) >= 3'}
+              - {record: 'r:all', expr: 'sum(r:pod)'}
+              - {record: 'r:at', expr: 'sum(sum_over_time(memory[2s] @ end()))'}
+              - {record: 'r:latency', expr: 'sum(last_over_time(latency[3s])) / 3'}
+              - {record: clock, expr: time()}
+            """);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() -> cluster.ran("rules", "load", "" + rules));
+    await().atMost(NodesInProcess.LIMIT).until(() -> !cluster.values("clock").isEmpty());
+    long nowMs = System.currentTimeMillis();
+    String pods =
+        IntStream.range(0, 8)
+            .mapToObj(i -> "memory{pod=\"" + i / 3 + "\"} " + i + " " + (nowMs + 1000L * i) + "\n")
+            .collect(Collectors.joining());
+    String histogram =
+        """
+        {"resourceMetrics": [{"scopeMetrics": [{"metrics": [{"name": "latency", "exponentialHistogram": {"aggregationTemporality": 2,
+          "dataPoints": [{"timeUnixNano": "%d000000", "count": 5, "sum": 9, "scale": 3, "positive": {"offset": 2, "bucketCounts": [1, 0, 4]}}]}}]}]}]}
+        """
+            .formatted(nowMs);
+    cluster.nodes.post(
+        0, "/api/v1/import/prometheus", pods.getBytes(UTF_8), "Content-Type", "text/plain");
+    cluster.nodes.post(
+        0,
+        "/api/v1/otlp/v1/metrics",
+        histogram.getBytes(UTF_8),
+        "Content-Type",
+        "application/json");
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() -> 1000 * Double.parseDouble(cluster.values("clock").getLast()) > nowMs + 11_000);
+    String live = recorded();
+    assertThat(live).contains(",stale", "\"histograms\"");
+
+    cluster.nodes.post(
+        0, "/api/v1/admin/tsdb/delete_series?match[]=%7B__name__=~'r:.*'%7D", new byte[0]);
+    assertThat(cluster.values("r:pod")).isEmpty();
+    cluster.ran(
+        "rules", "backfill", "pods", "g", "--start", Instant.ofEpochMilli(nowMs - 5000).toString());
+    assertThat(recorded()).isEqualTo(live);
+  }
+
+  private static String recorded() throws Exception {
+    return cluster.run("export", "{__name__=~'r:.*'}", "--format=csv").out()
+        + cluster.nodes.get(0, "/api/v1/query?histograms=stored&query=r:latency%5B1h%5D").body();
+  }
+}

@@ -1,0 +1,86 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongConsumer;
+
+/**
+ * Where backups are kept outside the nodes: a directory or a bucket. Several machines and clusters
+ * may share it.
+ */
+public interface BackupStore extends AutoCloseable {
+
+  /** The backups of all clusters, newest first. */
+  List<String> names() throws IOException;
+
+  BackupDescription description(String name) throws IOException;
+
+  /** The blocks that lack a file, or have one of the wrong size. Reads none of them. */
+  List<Ulid> missing(String name, BackupDescription backup) throws IOException;
+
+  BackupSource source(String name, BackupDescription backup) throws IOException;
+
+  /** For each writer that has a turn or died with it, a text that its heartbeat changes. */
+  Map<String, String> heartbeats(String cluster) throws IOException;
+
+  /**
+   * Takes the turn to write a backup; empty if a writer has it that is not {@code silent}.
+   *
+   * @param beforeRead gets the size of each read, and may block
+   */
+  Optional<Copying> claim(String cluster, Set<String> silent, LongConsumer beforeRead)
+      throws IOException;
+
+  /** Deletes these backups of a cluster, and whatever none of its others needs. */
+  void delete(String cluster, List<String> names) throws IOException;
+
+  @Override
+  void close();
+
+  /** How users name a backup of this store. */
+  default String placeOf(String name) {
+    return this + "/" + name;
+  }
+
+  /** A block as an earlier backup in this store has it. */
+  record Earlier(String backup, BackupBlock block) {}
+
+  /** Limits the conversions that run at once. */
+  @FunctionalInterface
+  interface Conversions {
+    Closeable begin() throws IOException;
+  }
+
+  /** Writes one backup, whose name each step gets. Other threads may beat, count and break off. */
+  interface Copying {
+    void beat(Instant now) throws IOException;
+
+    void add(String name, BackupBlock block, BackupSource source, Optional<Earlier> earlier)
+        throws IOException;
+
+    /** Adds a block in Prometheus's encoding; empty if all its samples are deleted. */
+    Optional<BackupBlock> addConverted(
+        String name,
+        BackupBlock block,
+        BackupSource source,
+        Optional<Earlier> earlier,
+        Conversions conversions)
+        throws IOException;
+
+    /** Makes the backup exist, and ends the turn. */
+    void publish(BackupDescription backup, byte[] description) throws IOException;
+
+    /** Ends the turn. The next writer reuses what was copied. */
+    void breakOff() throws IOException;
+
+    long copiedBytes();
+  }
+}

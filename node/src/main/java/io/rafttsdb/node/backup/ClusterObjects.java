@@ -1,0 +1,171 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.node.bucket.Bucket;
+import io.rafttsdb.node.bucket.Bucket.Item;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.BackupDirectory;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The keys of one cluster's objects in a bucket (docs/format/bucket.md). Keys of any other form are
+ * never listed.
+ */
+record ClusterObjects(Bucket bucket, String cluster) {
+
+  static final String META = "meta.json";
+  static final String TOMBSTONES = "tombstones";
+
+  /** Sorts first, so a listing that comes too late to see it sees none of the files either. */
+  static final String ABANDONED = "abandoned";
+
+  /**
+   * A heartbeat is an object of its own, so that it can't bring back a turn that was taken away.
+   */
+  static final String BEAT = "-beat";
+
+  private static final String SHA = "[0-9a-f]{64}";
+  private static final String WRITER = "[0-9a-f]{16}";
+  private static final Pattern FILE =
+      Pattern.compile(
+          "(blocks/(" + SHA + ")-" + WRITER + "/)(abandoned|index|meta\\.json|chunks/[0-9]{6})");
+  private static final Pattern PIN =
+      Pattern.compile("tombstones/(" + BackupDirectory.BACKUP + ")/(" + SHA + ")");
+  private static final Pattern RECEIPT =
+      Pattern.compile("conversions/" + SHA + "-" + SHA + "-(" + SHA + ")");
+  private static final Pattern TURN = Pattern.compile("(turns/" + WRITER + ")(" + BEAT + ")?");
+
+  /** One upload of a block, with its files by name. */
+  record Folder(String prefix, String checksum, Map<String, Item> files) {
+    boolean isAbandoned() {
+      return files.containsKey(ABANDONED);
+    }
+
+    /** meta.json comes last, once the checksum has been confirmed. */
+    boolean isFinished() {
+      return files.containsKey(META);
+    }
+
+    boolean holds(BackupBlock block) {
+      return isFinished()
+          && block.facts().sizeBytes()
+              == files.entrySet().stream()
+                  .filter(file -> !file.getKey().equals(META))
+                  .mapToLong(file -> file.getValue().sizeBytes())
+                  .sum();
+    }
+  }
+
+  /** A backup's tombstones for a block, which also keep the block from being deleted. */
+  record Pin(String backup, String checksum, Item item) {}
+
+  static String checksumOf(BackupBlock block) {
+    return block.facts().checksum().toString();
+  }
+
+  private String root() {
+    return "clusters/" + cluster + "/";
+  }
+
+  private void forEach(String prefix, Pattern form, BiConsumer<Matcher, Item> action)
+      throws IOException {
+    bucket.forEach(
+        root() + prefix,
+        item -> {
+          Matcher key = form.matcher(item.key().substring(root().length()));
+          if (key.matches()) {
+            action.accept(key, item);
+          }
+        });
+  }
+
+  Folder newFolder(BackupBlock block, String writer) {
+    return new Folder(
+        root() + "blocks/" + checksumOf(block) + "-" + writer + "/", checksumOf(block), Map.of());
+  }
+
+  /** Of one block, or of all if the checksum is empty. */
+  List<Folder> folders(String checksum) throws IOException {
+    Map<String, Folder> folders = new TreeMap<>();
+    forEach(
+        "blocks/" + checksum,
+        FILE,
+        (key, item) ->
+            folders
+                .computeIfAbsent(
+                    root() + key.group(1),
+                    prefix -> new Folder(prefix, key.group(2), new TreeMap<>()))
+                .files
+                .put(key.group(3), item));
+    return List.copyOf(folders.values());
+  }
+
+  String pinKey(String backup, BackupBlock block) {
+    return root() + "tombstones/" + backup + "/" + checksumOf(block);
+  }
+
+  /** Of one backup, or of all if the name is empty. */
+  void forEachPin(String backup, Consumer<Pin> action) throws IOException {
+    forEach(
+        "tombstones/" + (backup.isEmpty() ? "" : backup + "/"),
+        PIN,
+        (key, item) -> action.accept(new Pin(key.group(1), key.group(2), item)));
+  }
+
+  String receiptKey(BackupBlock.Source source, BackupBlock result) {
+    return root() + "conversions/" + nameOf(source) + "-" + checksumOf(result);
+  }
+
+  static String nameOf(BackupBlock.Source source) {
+    return source.checksum() + "-" + source.tombstones();
+  }
+
+  /** With the checksums of their results. Of one source, or of all if its name is empty. */
+  Map<Item, String> receipts(String source) throws IOException {
+    Map<Item, String> receipts = new LinkedHashMap<>();
+    forEach("conversions/" + source, RECEIPT, (key, item) -> receipts.put(item, key.group(1)));
+    return receipts;
+  }
+
+  String turnKey(String writer) {
+    return root() + "turns/" + writer;
+  }
+
+  /** The tag of each one's heartbeat, by its key. */
+  Map<String, String> turns() throws IOException {
+    Map<String, String> turns = new HashMap<>();
+    forEach(
+        "turns/",
+        TURN,
+        (key, item) -> {
+          if (key.group(2) == null) {
+            turns.put(item.key(), "");
+          } else {
+            turns.replace(root() + key.group(1), item.tag());
+          }
+        });
+    return turns;
+  }
+
+  void endTurn(String key) throws IOException {
+    bucket.delete(key + BEAT);
+    bucket.delete(key);
+  }
+
+  List<Bucket.OpenUpload> openUploads() throws IOException {
+    return bucket.openUploads(root()).stream()
+        .filter(upload ->
+            Stream.of(FILE, PIN)
+                .anyMatch(form -> form.matcher(upload.key().substring(root().length())).matches()))
+        .toList();
+  }
+}
