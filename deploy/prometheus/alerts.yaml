@@ -227,7 +227,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} could not write a snapshot"
-          description: The disk is full or broken. Without snapshots the log grows.
+          description: The disk is full or broken, or its bucket refuses requests. Without snapshots the log grows.
       - alert: RaftTsdbSnapshotsUncovered
         expr: increase(raft_tsdb_snapshots_uncovered_total[15m]) > 0
         for: 15m

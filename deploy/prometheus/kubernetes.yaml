@@ -12,5 +12,7 @@ scrape_configs:
 
 remote_write:
   - url: http://raft-tsdb.default:9090/api/v1/write
+    send_native_histograms: true
+    send_exemplars: true
     write_relabel_configs:
       - { source_labels: [job], regex: raft-tsdb, action: drop }

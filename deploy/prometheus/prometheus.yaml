@@ -28,5 +28,7 @@ remote_write:
   # Any node takes writes. Prometheus knows one address and waits for it, so give it one that leads to a node that lives: a
   # load balancer that asks /-/ready, or a name with the addresses of all nodes.
   - url: http://raft-tsdb.example.org:9090/api/v1/write
+    send_native_histograms: true
+    send_exemplars: true
     write_relabel_configs:
       - { source_labels: [job], regex: raft-tsdb, action: drop }

@@ -47,8 +47,19 @@ security:
   authorityFile: ""
 
 backup:
-  # An existing ReadWriteMany claim that user 10001 can write to. Empty for no scheduled backups.
+  # An existing ReadWriteMany claim that user 10001 can write to. Without it or s3.url there are no scheduled backups.
   claim: ""
+  s3:
+    # s3://BUCKET/PREFIX
+    url: ""
+    region: ""
+    # For a server other than Amazon's. Most need pathStyle.
+    endpoint: ""
+    pathStyle: false
+    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty if serviceAccountName has a role.
+    credentialsSecret: ""
+    # A Secret whose key ca.crt has the CA of the server's certificate.
+    authoritySecret: ""
   interval: 6h
   keep: 28
 
@@ -63,6 +74,8 @@ topologyKey: kubernetes.io/hostname
 nodeSelector: {}
 tolerations: []
 
+# An existing service account for the pods, such as one with a role for backup.s3.
+serviceAccountName: ""
 podAnnotations: {}
 # For the Service that clients use.
 serviceAnnotations: {}

@@ -46,6 +46,23 @@ data:
       {{- if .Values.backup.claim }}
       backup { directory = /var/backups/raft-tsdb, interval = {{ .Values.backup.interval }}, keep = {{ int .Values.backup.keep }} }
       {{- end }}
+      {{- if (.Values.backup.s3).url }}
+      backup {
+        directory = {{ quote .Values.backup.s3.url }}
+        interval = {{ .Values.backup.interval }}
+        keep = {{ int .Values.backup.keep }}
+        s3.path-style = {{ .Values.backup.s3.pathStyle | default false }}
+        {{- with .Values.backup.s3.endpoint }}
+        s3.endpoint = {{ quote . }}
+        {{- end }}
+        {{- with .Values.backup.s3.region }}
+        s3.region = {{ quote . }}
+        {{- end }}
+        {{- if .Values.backup.s3.authoritySecret }}
+        s3.authorities = /etc/raft-tsdb-s3/ca.crt
+        {{- end }}
+      }
+      {{- end }}
       {{- with .Values.extraConfig }}
       {{- trim . | nindent 6 }}
       {{- end }}

@@ -2,6 +2,9 @@
 {{- if ne (empty .Values.security.tlsSecret) (empty .Values.security.usersSecret) }}
   {{- fail "TLS and users go together: set both security.tlsSecret and security.usersSecret" }}
 {{- end }}
+{{- if and .Values.backup.claim (.Values.backup.s3).url }}
+  {{- fail "backups go to one place: set either backup.claim or backup.s3.url" }}
+{{- end }}
 {{- $pods := int .Values.replicas }}
 {{- $copies := int .Values.shardReplicas }}
 {{- if and (not $copies) (not (has $pods (list 1 3 5 7))) }}

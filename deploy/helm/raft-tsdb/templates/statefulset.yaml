@@ -29,6 +29,9 @@ spec:
     spec:
       # The preStop hook's wait, and a minute for the snapshot that a stop takes.
       terminationGracePeriodSeconds: {{ add .Values.rollout.holdSeconds 60 }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" }}
@@ -76,6 +79,9 @@ spec:
             capabilities: { drop: [ALL] }
             {{- end }}
           args: ["server", "--config=/etc/raft-tsdb/node.conf"]
+          {{- with (.Values.backup.s3).credentialsSecret }}
+          envFrom: [{ secretRef: { name: {{ quote . }} } }]
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -120,6 +126,9 @@ spec:
             {{- if .Values.backup.claim }}
             - { name: backup, mountPath: /var/backups/raft-tsdb }
             {{- end }}
+            {{- if (.Values.backup.s3).authoritySecret }}
+            - { name: s3-authority, mountPath: /etc/raft-tsdb-s3, readOnly: true }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -135,6 +144,10 @@ spec:
         {{- with .Values.backup.claim }}
         - name: backup
           persistentVolumeClaim: { claimName: {{ quote . }} }
+        {{- end }}
+        {{- with (.Values.backup.s3).authoritySecret }}
+        - name: s3-authority
+          secret: { secretName: {{ quote . }}, items: [{ key: ca.crt, path: ca.crt }] }
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -1,0 +1,3 @@
+serviceAccountName: backups
+backup:
+  s3: { url: "s3://backups/tsdb", region: eu, endpoint: "https://s3.example.org", pathStyle: true, credentialsSecret: keys, authoritySecret: ca }
