@@ -269,11 +269,39 @@ final class BucketFaultsTest {
         assertThat(Program.run(s3.reach("backups", "verify", url, "--latest")).exitCode())
             .as(item.key())
             .isEqualTo(ExitCode.NOT_DONE);
+        assertThat(
+                Program.run(
+                        s3.reach(
+                            "backups",
+                            "download",
+                            url,
+                            "--latest",
+                            "--to=" + Files.createTempDirectory(root, "")))
+                    .exitCode())
+            .as(item.key())
+            .isEqualTo(ExitCode.NOT_DONE);
         bucket.put(item.key(), intact);
       }
     }
     assertThat(Program.run(s3.reach("backups", "verify", url, "--latest")).out())
         .contains("is intact: 2 blocks");
+  }
+
+  @Test
+  void theBackupAfterAMarkRepairsTheOneBefore() throws Exception {
+    backUp(s3.endpoint, first, 1, 2);
+    try (Bucket bucket = S3Server.bucket(s3.endpoint, url)) {
+      Bucket.Item index =
+          bucket.list("").stream()
+              .filter(item -> item.key().endsWith("/index"))
+              .findFirst()
+              .orElseThrow();
+      bucket.put(index.key(), new byte[(int) index.sizeBytes()]);
+    }
+    assertThat(Program.run(s3.reach("backups", "verify", url, "--latest", "--mark-damaged")).out())
+        .contains("is damaged");
+    backUp(s3.endpoint, first, 2, 2);
+    assertThat(intactBackups()).hasSize(2);
   }
 
   @Test
@@ -286,6 +314,12 @@ final class BucketFaultsTest {
       assertThatThrownBy(
               () -> bucket.put(key, new ByteArrayInputStream(content), content.length + 1L))
           .hasMessageContaining("truncated");
+      assertThat(bucket.openUploads("")).isEmpty();
+      faulty.fault = request -> request.contains("uploadId") ? 403 : FaultyS3.PASS;
+      try (Bucket dying = S3Server.bucket(faulty.endpoint(), url)) {
+        assertThatThrownBy(() -> dying.put(key, new ByteArrayInputStream(content), content.length))
+            .isInstanceOf(BucketFailure.class);
+      }
       bucket.put("whole", new ByteArrayInputStream(content), content.length);
       assertThat(
               Arrays.equals(bucket.open(bucket.list("whole").getFirst()).readAllBytes(), content))

@@ -508,6 +508,10 @@ final class UserLabelTest {
       String path = "/api/v1/admin/tsdb/snapshot?node=" + node;
       for (String maker : List.of(admin, ofBackups)) {
         for (boolean isTemporary : List.of(true, false)) {
+          if (!isTemporary && maker.equals(ofBackups)) {
+            assertThat(ask(0, maker, "POST", path, new byte[0])).startsWith("403");
+            continue;
+          }
           String name =
               ask(0, maker, "POST", path + "&temporary=" + isTemporary, new byte[0])
                   .replaceFirst("(?s).*\"name\":\"([^\"]+).*", "$1");

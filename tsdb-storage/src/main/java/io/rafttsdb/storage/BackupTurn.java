@@ -13,7 +13,6 @@ import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
-import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -32,7 +31,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -265,24 +263,21 @@ public final class BackupTurn {
   }
 
   private void copy(Ulid block, String name, BackupSource source, Path to) throws IOException {
-    CRC32C written = new CRC32C();
+
     byte[] piece = new byte[PIECE_BYTES];
     try (InputStream in = source.open(block, name);
         DiskFile out = disk.create(to)) {
       for (int read = in.read(piece); read >= 0; read = in.read(piece)) {
         beforeRead.accept(read);
         out.write(piece, 0, read);
-        written.update(piece, 0, read);
+
         copiedBytes.addAndGet(read);
       }
       out.force();
     }
     // The block's checksum does not cover the tombstones.
-    if (name.equals(Block.TOMBSTONES) && (int) written.getValue() != SnapshotFile.checksum(to)) {
-      throw new IOException(
-          to
-              + " failed verification after it was copied: checksum mismatch; check the"
-              + " backup disk");
+    if (name.equals(Block.TOMBSTONES)) {
+      long _ = TombstoneFile.check(to, _ -> {});
     }
   }
 

@@ -14,15 +14,21 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 @Command(
     name = "verify",
     description =
-        "Reads every byte of a backup, and compares it with its checksums. Stores nothing.",
+        "Reads every byte of a backup, and compares it with its checksums. Needs no disk space.",
     footer = "  raft-tsdb backups verify s3://bucket/tsdb --latest",
     exitCodeList = {"0:the backup is intact", "5:it is not, or it can't be read"})
 final class BackupsVerifyCommand implements Callable<Integer>, CommandErrors.Offline {
+
+  @Option(
+      names = "--mark-damaged",
+      description = "In a bucket, mark damaged blocks so that the next backup does not reuse them.")
+  private boolean marksDamaged;
 
   @Mixin private NamedBackup backup;
   @Spec private CommandSpec spec;
@@ -55,10 +61,12 @@ final class BackupsVerifyCommand implements Callable<Integer>, CommandErrors.Off
                   + damage.get());
           if (chosen.place().store() instanceof BucketStore store
               && damage.get().equals(BackupBlock.WRONG_CHECKSUM)) {
-            progress.say(
-                "  Later backups share it. If the cluster still has these samples, delete "
-                    + store.objectsOf(description, block)
-                    + " and make a backup");
+            if (marksDamaged) {
+              store.markDamaged(description, block);
+            } else {
+              progress.say(
+                  "  New backups may reuse it. To stop that, run this again with --mark-damaged");
+            }
           }
         }
       }
@@ -74,7 +82,8 @@ final class BackupsVerifyCommand implements Callable<Integer>, CommandErrors.Off
                   + " has "
                   + Humanize.count(damaged, "damaged block")
                   + " of "
-                  + blocks.size());
+                  + blocks.size()
+                  + ". Make a new backup");
     }
     return damaged == 0;
   }

@@ -292,7 +292,7 @@ public record BackupDescription(
     if (!tail.endsWith(CRC_LINE + crc + "\"\n}\n")) {
       throw new IOException(
           "corrupt backup description: it ends with "
-              + tail.substring(crcAt + CRC_LINE.length()).strip()
+              + tail.substring(crcAt + CRC_LINE.length()).replaceAll("\\W", "")
               + ", but the computed checksum is "
               + crc);
     }

@@ -233,6 +233,10 @@ public final class BackupEndpoints {
     try {
       var _ = fit(shardsForBackup());
       Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
+      if (request.parameter(OWNER) != null && !flag(request, "temporary")) {
+        return HttpReply.text(
+            403, "only an admin may leave a snapshot on a node: use `raft-tsdb backup`");
+      }
       BackupDescription backup =
           flag(request, "temporary")
               ? backups.takeTemporary(extent, new ReadParameters(request).text(OWNER))

@@ -99,10 +99,15 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
     return blocks;
   }
 
-  /** A pattern of a block's URLs, for people. */
-  public String objectsOf(BackupDescription backup, BackupBlock block) {
-    return bucket.urlOf(
-        new ClusterObjects(bucket, backup.clusterId()).newFolder(block, "*").prefix());
+  /**
+   * Makes the next backup that has this block upload it again; all backups then read that copy.
+   * Deletes nothing.
+   */
+  public void markDamaged(BackupDescription backup, BackupBlock block) throws IOException {
+    for (Folder folder :
+        new ClusterObjects(bucket, backup.clusterId()).folders(ClusterObjects.checksumOf(block))) {
+      bucket.put(folder.prefix() + ClusterObjects.ABANDONED, new byte[0]);
+    }
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
@@ -111,9 +112,7 @@ public final class Bucket implements Closeable {
                 bodyOf(content)));
   }
 
-  /**
-   * The object appears whole or not at all. A failure may leave one of the {@link #openUploads}.
-   */
+  /** The object appears whole or not at all. A crash may leave one of the {@link #openUploads}. */
   public void put(String key, InputStream content, long sizeBytes) throws IOException {
     if (sizeBytes <= PART_BYTES) {
       put(key, nextPart(content, sizeBytes));
@@ -127,6 +126,20 @@ public final class Bucket implements Closeable {
                     s3.createMultipartUpload(
                         begin -> begin.bucket(address.bucket()).key(full(key))))
             .uploadId();
+    try {
+      putParts(key, id, content, sizeBytes);
+    } catch (IOException | RuntimeException e) {
+      try {
+        abort(new OpenUpload(key, id));
+      } catch (IOException again) {
+        e.addSuppressed(again);
+      }
+      throw e;
+    }
+  }
+
+  private void putParts(String key, String id, InputStream content, long sizeBytes)
+      throws IOException {
     List<CompletedPart> parts = new ArrayList<>();
     for (long left = sizeBytes; left > 0; left -= PART_BYTES) {
       parts.add(putPart(new OpenUpload(key, id), parts.size() + 1, nextPart(content, left)));
@@ -211,7 +224,10 @@ public final class Bucket implements Closeable {
   private <T> T call(String action, String key, Function<S3Client, T> request) throws IOException {
     try {
       return request.apply(client());
-    } catch (NoSuchKeyException | NoSuchUploadException _) {
+    } catch (NoSuchKeyException | NoSuchUploadException e) {
+      if (action.startsWith("listing")) {
+        throw new BucketFailure(urlOf(key), action + " failed: " + reason(e));
+      }
       throw new NoSuchFileException(urlOf(key));
     } catch (SdkException | UncheckedIOException e) {
       throw new BucketFailure(urlOf(key), action + " failed: " + reason(e));
@@ -219,7 +235,7 @@ public final class Bucket implements Closeable {
   }
 
   /** Without the server's own words, which may repeat a key or a token. */
-  private static String reason(RuntimeException failure) {
+  private String reason(RuntimeException failure) {
     if (failure instanceof AwsServiceException answer) {
       String code = answer.awsErrorDetails() == null ? null : answer.awsErrorDetails().errorCode();
       return "the server answered "
@@ -238,7 +254,9 @@ public final class Bucket implements Closeable {
             + cause.getMessage()
             + " is unknown. Check the endpoint; most self-hosted servers need the path style";
       } else if (cause instanceof ConnectException) {
-        return "the server can't be reached. Check the endpoint";
+        return Objects.toString(address.server().endpoint(), "the server")
+            + " can't be reached: "
+            + cause.getMessage();
       } else if (cause instanceof SSLException) {
         return "no TLS connection was made. Check the endpoint; a private CA needs backup.s3.authorities or --s3-authorities";
       }
@@ -247,7 +265,7 @@ public final class Bucket implements Closeable {
     if (message.startsWith("Unable to load credentials")) {
       return message.contains("Service: Sts")
           ? "AWS refused to assume the role. Check AWS_ROLE_ARN and the role's trust policy"
-          : "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this machine or pod a role";
+          : "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this machine or pod a role; with a web identity, check AWS_WEB_IDENTITY_TOKEN_FILE";
     }
     return message.startsWith("Unable to load region")
         ? "the region is unknown. Set AWS_REGION, backup.s3.region or --s3-region"

@@ -16,7 +16,7 @@ public record BucketAddress(String bucket, String prefix, Server server) {
 
   private static final Pattern URL =
       Pattern.compile("s3://([A-Za-z0-9][\\w.-]{1,254})((?:/(?!\\.{1,2}(?:/|$))[^/?#]+)*)/*");
-  private static final Pattern ANY_URL = Pattern.compile("[A-Za-z][A-Za-z0-9]+://.*");
+  private static final Pattern ANY_URL = Pattern.compile("[A-Za-z][A-Za-z0-9]+://.*|(?i)s3:.*");
 
   /** How to reach the bucket. Each null leaves the choice to the SDK. */
   public record Server(
@@ -43,7 +43,7 @@ public record BucketAddress(String bucket, String prefix, Server server) {
   public static URI parseEndpoint(String text) {
     if (!text.matches("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:\\d{1,5})?(/[\\w./-]*)?")) {
       throw new IllegalArgumentException(
-          "expected a URL such as https://s3.example.org:9000, without credentials");
+          "expected an endpoint such as https://s3.example.org:9000, without credentials");
     }
     return URI.create(text);
   }

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.shard.part;
 
-import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.BlockTable;
 import io.rafttsdb.storage.block.BlockReader;
@@ -61,7 +60,7 @@ public final class RelabeledBlock implements BlockReader {
    * Reads all labels and sorts the series. Also throws {@link IOException} if too many would merge
    * into one. {@code strings} are the names and values that the change introduces.
    */
-  public static RelabeledBlock of(
+  public static BlockReader of(
       Block block, UnaryOperator<Labels> change, Collection<String> strings, Scratch scratch)
       throws IOException {
     BlockTable table = block.table();
@@ -100,20 +99,6 @@ public final class RelabeledBlock implements BlockReader {
     }
     order.endSequence();
     return order;
-  }
-
-  /** The series that are merged with another. */
-  public SeriesTally merged() throws IOException {
-    BlockTable table = block.table();
-    SeriesTally merged = new SeriesTally();
-    order
-        .read(0)
-        .forEachRemaining(entry -> {
-          if (entry % 2 != 0) {
-            merged.add(table.labels(entry / 2));
-          }
-        });
-    return merged;
   }
 
   @Override
