@@ -78,7 +78,7 @@ final class ForeignImportTest {
                 .toList());
     for (String source : List.of(bucket.toString(), text)) {
       assertThat(cluster.failed("import", source, "--label=cluster=shop"))
-          .contains("make 2 series equal", "--accept-loss");
+          .contains("make 3 series equal", "--accept-loss");
       assertThat(cluster.ran("import", source, "--external-label=cluster=shop"))
           .contains("1 imported");
       assertThat(cluster.ran("import", source, "--external-label=cluster=shop"))
@@ -106,6 +106,43 @@ final class ForeignImportTest {
     assertThat(cluster.values("paired{site='eu', replica=''}"))
         .containsExactly("0", "30", "60", "91", "121", "150", "180");
     assertThat(cluster.values("paired{site='us'}")).containsExactly("2");
+  }
+
+  @Test
+  void theReplicaThatTheClusterHasStaysThePreferredOne() throws Exception {
+    Path late = block(bucket, "'labels': {'replica': 'a'}", "resumed", 0, 30, 60, 90, 120);
+    block(bucket, "'labels': {'replica': 'b'}", "resumed", 1, 31, 91, 121);
+    byte[] index = Files.readAllBytes(late.resolve("index"));
+    Files.write(late.resolve("index"), new byte[0]);
+    assertThat(cluster.failed("import", "" + bucket, "--label=replica="))
+        .contains("can't be read", "1 imported");
+    Files.write(late.resolve("index"), index);
+    assertThat(cluster.failed("import", "" + late, "--label=replica="))
+        .contains("would go between them");
+    cluster.ran("import", "" + bucket, "--label=replica=");
+    assertThat(cluster.values("resumed")).containsExactly("1", "31", "60", "91", "121");
+  }
+
+  @Test
+  void seriesOfDifferentBlocksAreNotMergedEvenByASecondRun() throws Exception {
+    block(bucket.resolve("servers"), "'labels': {'cluster': 'k1'}", "own:db", 0, 30);
+    block(bucket.resolve("servers"), "'labels': {'cluster': 'k2'}", "own:db", 1, 31);
+    block(bucket.resolve("shards"), "", "split:1", 0, 30);
+    block(bucket.resolve("shards"), "", "split:2", 1, 31);
+    for (int run = 0; run < 2; run++) {
+      assertThat(cluster.failed("import", bucket + "/servers"))
+          .contains("would merge", "where Thanos shows");
+      assertThat(cluster.failed("import", bucket + "/shards", "--label=cluster="))
+          .contains("would merge");
+    }
+    assertThat(cluster.values("{__name__=~'own|split'}")).containsExactly("0", "30", "0", "30");
+  }
+
+  @Test
+  void aTenantWithOnlyIncompleteBlocksIsReported() throws Exception {
+    block(bucket.resolve("shop"), "", "partly", 0);
+    Files.delete(block(bucket.resolve("blog"), "", "partly", 1).resolve("meta.json"));
+    assertThat(cluster.failed("import", "" + bucket, "--tenant-label=team")).contains("1 skipped");
   }
 
   @Test

@@ -6,12 +6,12 @@ import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.InspectedBlock;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.RemoteShard;
-import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockPreparation;
 import io.rafttsdb.storage.shard.ForeignBlock;
@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -64,10 +65,9 @@ public final class ShardFiles {
     return BlockPreparation.inspect(block);
   }
 
-  /** The series of a block that these labels would make equal to another. */
-  public static SeriesTally mergedBy(BlockLabels labels, Path block, Path scratch)
-      throws IOException {
-    return BlockPreparation.mergedBy(labels, block, scratch);
+  /** Reads only the index of a block. */
+  public static void forEachSeries(Path block, Consumer<Labels> action) throws IOException {
+    BlockPreparation.forEachSeries(block, action);
   }
 
   /**

@@ -21,6 +21,9 @@ interface BlockSupply extends Closeable {
   /** Has all files of these blocks in the directory, until the next call. */
   void hold(List<Path> blocks, Progress progress) throws IOException;
 
+  /** The same for only the index of one. */
+  default void holdIndex(Path block, Progress progress) throws IOException {}
+
   default Path pathOf(BackupBlock block) {
     return directory().resolve(block.ulid().toString());
   }

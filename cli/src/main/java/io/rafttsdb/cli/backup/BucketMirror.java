@@ -137,44 +137,47 @@ final class BucketMirror implements BlockSupply {
 
   @Override
   public void hold(List<Path> wanted, Progress progress) throws IOException {
-    for (Path block : List.copyOf(held)) {
-      if (!keepsAll && !wanted.contains(block)) {
-        held.remove(block);
-        for (Path file : filesOf(block).keySet()) {
-          Files.delete(file);
-        }
-      }
-    }
-    for (Path block : wanted) {
-      if (!held.contains(block)) {
-        fetch(block, progress);
-        held.add(block);
-      }
-    }
+    Map<Path, Item> files = new TreeMap<>();
+    wanted.forEach(block -> files.putAll(filesOf(block)));
+    holdFiles(files, progress);
   }
 
-  private void fetch(Path block, Progress progress) throws IOException {
-    long sizeBytes = sizeOf(block);
+  @Override
+  public void holdIndex(Path block, Progress progress) throws IOException {
+    Map<Path, Item> files = new TreeMap<>(filesOf(block));
+    files.keySet().retainAll(Set.of(block.resolve("index")));
+    holdFiles(files, progress);
+  }
+
+  private void holdFiles(Map<Path, Item> files, Progress progress) throws IOException {
+    for (Path file : List.copyOf(held)) {
+      if (files.remove(file) == null && !keepsAll) {
+        held.remove(file);
+        Files.delete(file);
+      }
+    }
+    long sizeBytes = files.values().stream().mapToLong(Item::sizeBytes).sum();
     if (sizeBytes > Files.getFileStore(directory).getUsableSpace()) {
       throw new FileSystemException(
           scratch.path().toString(),
           null,
-          "no room for a block of "
+          "no room for blocks of "
               + Humanize.bytes(sizeBytes)
               + ". Name a larger directory with --scratch");
     }
     AtomicLong done = new AtomicLong();
-    for (Map.Entry<Path, Item> file : filesOf(block).entrySet()) {
+    for (Map.Entry<Path, Item> file : files.entrySet()) {
       download(
           file.getValue(),
           file.getKey(),
           bytes ->
               progress.step(
                   "downloading "
-                      + block.getFileName()
+                      + Humanize.bytes(sizeBytes)
                       + ", "
                       + 100 * done.addAndGet(bytes) / Math.max(1, sizeBytes)
                       + " %"));
+      held.add(file.getKey());
     }
   }
 

@@ -47,15 +47,20 @@ record DirectoryImport(
   static List<Path> sources(Path directory) throws IOException {
     List<Path> sources =
         new ArrayList<>(blocks(directory).isEmpty() ? List.of() : List.of(directory));
+    List<Path> children;
     try (Stream<Path> listed = Files.list(directory)) {
-      for (Path child :
+      children =
           listed
-              .filter(each -> Files.isDirectory(each) && Files.isReadable(each) && !isBlock(each))
+              .filter(
+                  each -> Files.isDirectory(each) && !isBlock(each) && !each.endsWith("lost+found"))
               .sorted()
-              .toList()) {
-        if (blocks(child).stream().anyMatch(DirectoryImport::isOfBucket)) {
-          sources.add(child);
-        }
+              .toList();
+    }
+    for (Path child : children) {
+      if (Files.isReadable(child) && blocks(child).stream().anyMatch(DirectoryImport::isOfBucket)) {
+        sources.addAll(
+            children); // also those that are unreadable, or whose blocks are plain or incomplete
+        break;
       }
     }
     return sources;
@@ -130,7 +135,12 @@ record DirectoryImport(
         return false;
       }
       StepImport importing =
-          new StepImport(supply, new BlockUploader(cluster, progress), losses, options);
+          new StepImport(
+              supply,
+              new BlockUploader(cluster, progress),
+              losses,
+              options,
+              new MergeWatch(options.labels, steps));
       long doneBytes = 0;
       for (int i = 0; i < steps.size(); i++) {
         totals.add(
@@ -347,7 +357,7 @@ record DirectoryImport(
           + awaited.get()
           + " takes precedence where they overlap, and is not known to be imported";
     }
-    Outcome outcome = importing.send(block.path(), block.labels(), spanOf(step));
+    Outcome outcome = importing.send(step, block.path(), spanOf(step));
     backup.markTaken(block.path());
     if (outcome.conflicts() > 0) {
       losses.excuse(Math.min(outcome.conflicts(), backup.outrankedSamples(block.path())));

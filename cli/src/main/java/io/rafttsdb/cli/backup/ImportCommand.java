@@ -248,7 +248,8 @@ public final class ImportCommand implements Callable<Integer> {
     if (DirectoryImport.sources(supply.directory()).isEmpty()) {
       throw cluster.usage(
           path
-              + " has no blocks: expected a Prometheus data directory, a snapshot of one, or a block. If it holds backups, name one of them");
+              + " has no blocks: expected a Prometheus data directory, a snapshot of one, or a block. If it holds backups, name one of them"
+              + (supply instanceof BucketMirror ? "; download a text file first" : ""));
     }
     LabelOptions changes = new LabelOptions(externalLabels, labels, tenantLabel);
     return new DirectoryImport(

@@ -131,7 +131,8 @@ public final class ImportLosses {
             + merged);
     if (!acceptsLoss) {
       progress.say(
-          "--external-label leaves a series' own label alone. To merge them, pass " + ACCEPT_LOSS);
+          "Keep them apart: --external-label adds a label, and overwrites none. To merge them, pass "
+              + ACCEPT_LOSS);
     }
     return acceptsLoss;
   }

@@ -34,21 +34,21 @@ final class ImportPlan {
   }
 
   /** One block, or the overlapping blocks of several replicas, of which the first is preferred. */
-  record Step(List<List<SourceBlock>> replicas) {
-    List<SourceBlock> blocks() {
+  record Step(List<List<SourceBlock>> replicas, Instant start, Instant end) {
+    Step(List<List<SourceBlock>> replicas) {
+      this(replicas, startOf(all(replicas)), endOf(all(replicas)));
+    }
+
+    private static List<SourceBlock> all(List<List<SourceBlock>> replicas) {
       return replicas.stream().flatMap(List::stream).toList();
+    }
+
+    List<SourceBlock> blocks() {
+      return all(replicas);
     }
 
     SourceBlock first() {
       return replicas.getFirst().getFirst();
-    }
-
-    Instant start() {
-      return startOf(blocks());
-    }
-
-    Instant end() {
-      return endOf(blocks());
     }
 
     @Override
@@ -82,7 +82,7 @@ final class ImportPlan {
     }
   }
 
-  private static Labels without(Labels labels, Predicate<String> isRemoved) {
+  static Labels without(Labels labels, Predicate<String> isRemoved) {
     Labels.Builder kept = Labels.EMPTY.toBuilder();
     labels.forEach((name, value) -> kept.set(name, isRemoved.test(name) ? "" : value));
     return kept.build();
@@ -199,7 +199,10 @@ final class ImportPlan {
       } else if (origin.tenant.isEmpty() && origin.labels.equals(Labels.EMPTY)) {
         overlappingRuns(
                 taken(origin).stream()
-                    .filter(block -> block.server().equals(Labels.EMPTY) && !block.isOutOfOrder())
+                    .filter(block ->
+                        block.server().equals(Labels.EMPTY)
+                            && !block.isOutOfOrder()
+                            && block.thanos().internal().isEmpty())
                     .toList())
             .stream()
             .filter(run -> run.size() > 1)

@@ -7,12 +7,12 @@ import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.InspectedBlock;
-import io.rafttsdb.storage.api.SeriesTally;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,8 @@ record StepImport(
     BlockSupply supply,
     BlockUploader sender,
     ImportLosses losses,
-    DirectoryImport.Options options) {
+    DirectoryImport.Options options,
+    MergeWatch merges) {
 
   static final Outcome NOT_SENT = new Outcome("not sent", 0);
 
@@ -37,11 +38,15 @@ record StepImport(
       if (paths.size() == 1
           && !options.isDryRun()
           && sender.isKnown(withExternalLabels(paths.getFirst(), labels, work), labels)) {
+        if (merges.matters(step)) {
+          supply.holdIndex(paths.getFirst(), sender.progress());
+          var _ = checkLabels(step, paths.getFirst());
+        }
         losses.cover(span);
         return new Outcome("present", 0);
       }
       supply.hold(paths, sender.progress());
-      List<List<InspectedBlock>> replicas = inspect(step);
+      List<List<InspectedBlock>> replicas = inOrder(step, inspect(step));
       Optional<Path> block = Optional.of(paths.getFirst());
       if (paths.size() > 1 || !replicas.getFirst().getFirst().isSound()) {
         if (options.isDryRun()) {
@@ -50,7 +55,13 @@ record StepImport(
         sender.progress().step("rewriting " + step.first().name());
         block = rewrite(replicas, work.path());
       }
-      return block.isEmpty() ? new Outcome("empty", 0) : send(block.get(), labels, span);
+      if (block.isEmpty()
+          && replicas.stream()
+              .flatMap(List::stream)
+              .anyMatch(each -> !each.unreadable().isEmpty())) {
+        throw new ClusterOptions.Refused("none of its samples can be read");
+      }
+      return block.isEmpty() ? new Outcome("empty", 0) : send(step, block.get(), span);
     }
   }
 
@@ -64,15 +75,47 @@ record StepImport(
     }
   }
 
+  /** A block that can't be opened is a loss, but does not cost the other replicas. */
   private List<List<InspectedBlock>> inspect(Step step) throws IOException {
     List<List<InspectedBlock>> replicas = new ArrayList<>();
     for (List<SourceBlock> replica : step.replicas()) {
       replicas.add(new ArrayList<>());
       for (SourceBlock block : replica) {
-        replicas.getLast().add(inspect(block));
+        try {
+          replicas.getLast().add(inspect(block));
+        } catch (ClusterOptions.Refused e) {
+          if (step.replicas().size() == 1) {
+            throw e;
+          }
+          losses.lose(
+              "block " + block.name() + " can't be read, and is left out: " + e.getMessage(),
+              sender.progress());
+        }
       }
     }
+    replicas.removeIf(List::isEmpty);
+    if (replicas.isEmpty()) {
+      throw new ClusterOptions.Refused("none of its blocks can be read");
+    }
     return replicas;
+  }
+
+  private List<List<InspectedBlock>> inOrder(Step step, List<List<InspectedBlock>> replicas)
+      throws IOException, InterruptedException {
+    if (step.blocks().stream()
+        .allMatch(block ->
+            ImportPlan.without(block.server(), options.labels()::removes).equals(block.server()))) {
+      return replicas;
+    }
+    try (RaftTsdbClient client = sender.cluster().connect()) {
+      Optional<List<List<InspectedBlock>>> ordered =
+          new ReplicaChoice(client, step.first().labels()).order(replicas);
+      if (ordered.isEmpty() && !losses.acceptsLoss()) {
+        throw new ClusterOptions.Refused(
+            "the cluster has another replica's samples of this time, and these would go between them. Import all replicas together, or delete those samples first");
+      }
+      return ordered.orElse(replicas);
+    }
   }
 
   private InspectedBlock inspect(SourceBlock block) throws IOException {
@@ -104,10 +147,18 @@ record StepImport(
     return found;
   }
 
-  Outcome send(Path block, BlockLabels labels, Span span) throws IOException, InterruptedException {
+  Outcome send(Step step, Path block, Span span) throws IOException, InterruptedException {
+    BlockLabels labels = step.first().labels();
+    MergeWatch.Found found = checkLabels(step, block);
+    if (!found.contradicting().isEmpty()) {
+      sender
+          .progress()
+          .say(
+              "warning: series keep a label of their own, as in remote write, where Thanos shows the block's: "
+                  + found.contradicting());
+    }
     try (TemporaryDirectory work = new TemporaryDirectory(options.scratch())) {
-      if (!options.labels().isEmpty()
-          && !losses.allowsMerging(mergedBy(labels, block, work), sender.progress())) {
+      if (!losses.allowsMerging(found.merged(), sender.progress())) {
         throw new ClusterOptions.Refused("the labels would merge its series");
       }
       return options.isDryRun()
@@ -116,10 +167,9 @@ record StepImport(
     }
   }
 
-  private static SeriesTally mergedBy(BlockLabels labels, Path block, TemporaryDirectory work)
-      throws ClusterOptions.Refused {
+  private MergeWatch.Found checkLabels(Step step, Path block) throws ClusterOptions.Refused {
     try {
-      return ShardFiles.mergedBy(labels, block, work.path());
+      return merges.check(step, block);
     } catch (IOException e) {
       throw new ClusterOptions.Refused(CommandErrors.text(e));
     }

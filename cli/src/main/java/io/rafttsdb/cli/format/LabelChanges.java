@@ -16,7 +16,8 @@ public final class LabelChanges {
 
   private final BlockLabels labels;
   private final Map<Labels, Labels> changed = new HashMap<>();
-  private final Set<Labels> results = new HashSet<>();
+  private final Map<Labels, Labels> firstSources = new HashMap<>();
+  private final Set<Labels> shared = new HashSet<>();
   private final SeriesTally merged = new SeriesTally();
 
   public LabelChanges(BlockLabels labels) {
@@ -37,7 +38,11 @@ public final class LabelChanges {
 
   private Labels onNew(Labels series) {
     Labels result = labels.on(series);
-    if (!results.add(result)) {
+    Labels first = firstSources.putIfAbsent(result, series);
+    if (first != null) {
+      if (shared.add(result)) {
+        merged.add(first);
+      }
       merged.add(series);
     }
     return result;

@@ -1,5 +1,7 @@
 package io.rafttsdb.cli.rules;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rafttsdb.cli.backup.ImportLosses;
 import io.rafttsdb.cli.backup.TextImport;
 import io.rafttsdb.cli.command.ArgumentTypes;
@@ -76,6 +78,9 @@ final class RulesBackfillCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (start.time().isAfter(requireNonNullElse(end, clock.instant()))) {
+      throw cluster.usage("--start: expected a time before the end, got " + start.time());
+    }
     List<RuleGroup> groups = RuleNamespaces.parse(cluster.get(ClusterRules.PATH)).get(namespace);
     RuleGroup group =
         groups == null

@@ -1,6 +1,8 @@
 package io.rafttsdb.storage.api;
 
+import io.rafttsdb.storage.model.Labels;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * What reading all of another system's block has found. Its samples are in [minMs, endMs).
@@ -9,7 +11,15 @@ import java.nio.file.Path;
  * @param overlapping the series whose chunks overlap in time
  */
 public record InspectedBlock(
-    Path directory, long minMs, long endMs, SeriesTally unreadable, SeriesTally overlapping) {
+    Path directory,
+    long minMs,
+    long endMs,
+    SeriesTally unreadable,
+    SeriesTally overlapping,
+    List<Scrapes> examples) {
+
+  /** The times of two samples of a series that follow each other closely. */
+  public record Scrapes(Labels series, long firstMs, long secondMs) {}
 
   /** Otherwise a node would refuse it. */
   public boolean isSound() {

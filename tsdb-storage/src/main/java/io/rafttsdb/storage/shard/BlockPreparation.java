@@ -4,22 +4,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.InspectedBlock;
-import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.merge.ReplicaMerge;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.file.Scratch;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
-import io.rafttsdb.storage.shard.part.RelabeledBlock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** What the importing machine does to another system's blocks before it sends them. */
 public final class BlockPreparation {
@@ -34,11 +34,12 @@ public final class BlockPreparation {
     }
   }
 
-  public static SeriesTally mergedBy(BlockLabels labels, Path directory, Path work)
-      throws IOException {
-    Scratch scratch = Scratch.in(new LocalDisk(), work);
-    try (Block block = Block.openForeign(directory, scratch)) {
-      return RelabeledBlock.of(block, labels::on, labels.strings(), scratch).merged();
+  public static void forEachSeries(Path directory, Consumer<Labels> action) throws IOException {
+    try (Block block = Block.openForeign(directory, Scratch.ofSystem())) {
+      Block.BlockTable table = block.tableAsWritten();
+      table.ids().forEachRemaining(id -> action.accept(table.labels(id)));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 

@@ -14,6 +14,8 @@ import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.storage.model.Samples;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SoundSeries implements BlockReader {
 
+  private static final int EXAMPLES = 10;
+
   private final Block block;
   private final SeriesTally unreadable = new SeriesTally();
   private final SeriesTally overlapping = new SeriesTally();
@@ -43,8 +47,41 @@ final class SoundSeries implements BlockReader {
   }
 
   InspectedBlock inspect() throws IOException {
-    series().forEachRemaining(_ -> {});
-    return new InspectedBlock(block.directory(), minMs, endMs, unreadable, overlapping);
+    List<InspectedBlock.Scrapes> examples = new ArrayList<>();
+    long every = Math.max(1, block.meta().stats().series() / EXAMPLES);
+    long number = 0;
+    for (Iterator<ChunkSeries> all = series(); all.hasNext(); number++) {
+      ChunkSeries series = all.next();
+      if (number % every == 0 && number / every < EXAMPLES && !series.chunks().isEmpty()) {
+        closestScrapes(series.labels(), series.chunks().getFirst()).ifPresent(examples::add);
+        closestScrapes(series.labels(), series.chunks().getLast()).ifPresent(examples::add);
+      }
+    }
+    return new InspectedBlock(
+        block.directory(),
+        minMs,
+        endMs,
+        unreadable,
+        overlapping,
+        examples.stream().distinct().toList());
+  }
+
+  /** The last such, since live samples overlap the end of a history. */
+  private static Optional<InspectedBlock.Scrapes> closestScrapes(Labels series, ChunkPointer chunk)
+      throws IOException {
+    InspectedBlock.Scrapes closest = null;
+    long beforeMs = chunk.minMs();
+    for (SampleCursor samples = chunk.samples();
+        samples.next()
+            && samples.kind() == SampleKind.FLOAT
+            && samples.valueBits() != Samples.STALE;
+        beforeMs = samples.timestampMs()) {
+      long pauseMs = samples.timestampMs() - beforeMs;
+      if (pauseMs > 0 && (closest == null || pauseMs <= closest.secondMs() - closest.firstMs())) {
+        closest = new InspectedBlock.Scrapes(series, beforeMs, samples.timestampMs());
+      }
+    }
+    return Optional.ofNullable(closest);
   }
 
   @Override

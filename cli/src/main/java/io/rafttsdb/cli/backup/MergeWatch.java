@@ -1,0 +1,119 @@
+package io.rafttsdb.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.backup.ImportPlan.Step;
+import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.SeriesTally;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Sha256;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+
+/**
+ * Finds different series that get equal labels, in one block or in blocks that overlap. Keeps 16
+ * bytes a series until the import has passed its block.
+ */
+final class MergeWatch {
+
+  private final LabelOptions options;
+  private final List<Step> steps;
+  private final Map<Step, Hashes> seen = new HashMap<>();
+  private final MessageDigest digest = Sha256.newDigest();
+
+  /** Sorted: of each series' new labels, and of its old ones with its server. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Hashes(long[] results, long[] sources) {}
+
+  /**
+   * {@code contradicting} series have a label of their own that differs from their block's external
+   * one.
+   */
+  record Found(SeriesTally merged, SeriesTally contradicting) {}
+
+  MergeWatch(LabelOptions options, List<Step> steps) {
+    this.options = options;
+    this.steps = steps;
+  }
+
+  /** Whether a later step must know this one's series, even if the cluster has them. */
+  boolean matters(Step step) {
+    return !step.first().labels().isEmpty()
+        && later(step).stream().anyMatch(other -> overlap(step, other));
+  }
+
+  private List<Step> later(Step step) {
+    return steps.subList(steps.indexOf(step) + 1, steps.size());
+  }
+
+  private static boolean overlap(Step one, Step other) {
+    return one.start().isBefore(other.end()) && other.start().isBefore(one.end());
+  }
+
+  Found check(Step step, Path block) throws IOException {
+    Found found = new Found(new SeriesTally(), new SeriesTally());
+    SourceBlock source = step.first();
+    if (source.labels().isEmpty()) {
+      return found;
+    }
+    String origin = source.tenant() + ImportPlan.without(source.server(), options::removes);
+    LongStream.Builder results = LongStream.builder();
+    LongStream.Builder sources = LongStream.builder();
+    ShardFiles.forEachSeries(
+        block,
+        series -> {
+          results.add(hash("", source.labels().on(series)));
+          sources.add(hash(origin, series));
+        });
+    Hashes own = new Hashes(results.build().sorted().toArray(), sources.build().sorted().toArray());
+    List<Hashes> others =
+        seen.entrySet().stream()
+            .filter(each -> overlap(each.getKey(), step))
+            .map(Map.Entry::getValue)
+            .toList();
+    ShardFiles.forEachSeries(
+        block,
+        series -> {
+          Labels labels = source.labels().on(series);
+          long result = hash("", labels);
+          // Within a block, its own external labels merge only what they merged in its own system.
+          if ((!options.isEmpty() && hasTwice(own.results, result))
+              || others.stream()
+                  .anyMatch(other ->
+                      has(other.results, result) && !has(other.sources, hash(origin, series)))) {
+            found.merged.add(series);
+          }
+          if (source.thanos().labels().entrySet().stream()
+              .anyMatch(label ->
+                  !options.extra().containsKey(label.getKey())
+                      && !labels.get(label.getKey()).equals(label.getValue()))) {
+            found.contradicting.add(series);
+          }
+        });
+    seen.put(step, own);
+    List<Step> later = later(step);
+    seen.keySet().removeIf(earlier -> later.stream().noneMatch(other -> overlap(earlier, other)));
+    return found;
+  }
+
+  private long hash(String origin, Labels labels) {
+    digest.update(origin.getBytes(UTF_8));
+    return ByteBuffer.wrap(digest.digest(labels.canonical())).getLong();
+  }
+
+  private static boolean has(long[] sorted, long hash) {
+    return Arrays.binarySearch(sorted, hash) >= 0;
+  }
+
+  private static boolean hasTwice(long[] sorted, long hash) {
+    int at = Arrays.binarySearch(sorted, hash);
+    return (at > 0 && sorted[at - 1] == hash) || (at + 1 < sorted.length && sorted[at + 1] == hash);
+  }
+}
