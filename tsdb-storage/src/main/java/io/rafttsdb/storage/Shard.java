@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BlockEncoding;
@@ -770,6 +771,11 @@ public final class Shard implements ShardReader, Closeable {
   @Override
   public LabelCounts labelCounts() {
     return state.published().labelCounts();
+  }
+
+  @Override
+  public AdmissionState admission() {
+    return state.published().admission();
   }
 
   @Override

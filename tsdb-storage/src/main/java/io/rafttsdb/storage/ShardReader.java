@@ -1,5 +1,6 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.HaVerdict;
 import io.rafttsdb.storage.api.HeadStats;
@@ -120,6 +121,8 @@ public interface ShardReader {
   boolean hasImmutableHead();
 
   LabelCounts labelCounts();
+
+  AdmissionState admission();
 
   /** Size of the Head, without the immutable heads. */
   HeadStats stats();

@@ -240,6 +240,7 @@ final class BatchAppender {
     boolean hasWindow = settings.outOfOrderWindowMs() > 0;
     boolean isInWindow = hasWindow && timestampMs >= windowStartMs;
     if (timestampMs < minValidMs && !isInWindow) {
+      contents.tooOldBeforeMs = hasWindow ? Math.min(minValidMs, windowStartMs) : minValidMs;
       refuse(row, i, hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_BOUNDS);
       return false;
     }
@@ -256,6 +257,9 @@ final class BatchAppender {
     } else if (isInWindow || contents.acceptsBacklog()) {
       return true;
     } else {
+      if (hasWindow) {
+        contents.tooOldBeforeMs = windowStartMs;
+      }
       refuse(row, i, hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_ORDER);
     }
     return false;

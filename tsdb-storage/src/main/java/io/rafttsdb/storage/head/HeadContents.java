@@ -40,6 +40,10 @@ final class HeadContents {
   final SeriesLimits limits =
       new SeriesLimits(
           table, immutableHeads, () -> this.clusterVersion, () -> this.manifest.piece());
+
+  /** For other threads to show; apply decides nothing by it. */
+  volatile long tooOldBeforeMs;
+
   final DecisionDigest digest = new DecisionDigest(table);
 
   private @Nullable Settings settings;

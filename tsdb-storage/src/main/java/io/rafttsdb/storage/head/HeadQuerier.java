@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
@@ -98,6 +99,13 @@ public final class HeadQuerier {
 
   public LabelCounts labelCounts() {
     return head.contents.index.counts(head.published().nextRef());
+  }
+
+  public AdmissionState admission() {
+    return new AdmissionState(
+        head.contents.tooOldBeforeMs,
+        head.contents.limits.shownDeleted,
+        head.contents.limits.shownLargest);
   }
 
   public HeadStats stats() {

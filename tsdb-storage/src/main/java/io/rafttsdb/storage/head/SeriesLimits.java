@@ -33,6 +33,10 @@ final class SeriesLimits {
   private @Nullable Map<String, Integer> byMetric;
   private long counted;
 
+  // For other threads to show; apply decides nothing by them.
+  volatile long shownDeleted;
+  volatile long shownLargest;
+
   SeriesLimits(
       SeriesTable table,
       ImmutableHeads immutableHeads,
@@ -50,6 +54,10 @@ final class SeriesLimits {
     boolean isActive = hasLimit && clusterVersion.getAsInt() >= ClusterVersions.RECOVERY;
     if (isActive && deleted.refresh() && deleted.count() > 0) {
       byMetric = null;
+    }
+    shownDeleted = deleted.count();
+    if (byMetric == null) {
+      shownLargest = 0;
     }
   }
 
@@ -85,6 +93,7 @@ final class SeriesLimits {
       counts = count();
       byMetric = counts;
       counted = present;
+      shownLargest = counts.values().stream().max(Integer::compare).orElse(0);
     }
     int known = counts.getOrDefault(labels.metricName(), 0);
     if (known >= shareOf(settings.seriesOfMetricMax(), settings)) {
@@ -92,6 +101,9 @@ final class SeriesLimits {
     }
     counts.put(labels.metricName(), known + 1);
     counted++;
+    if (known >= shownLargest) {
+      shownLargest = known + 1L;
+    }
     return null;
   }
 
