@@ -41,6 +41,10 @@ import io.rafttsdb.node.cluster.split.SplitCoordinator;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.diagnosis.BugReportEndpoints;
+import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
+import io.rafttsdb.node.diagnosis.OtherNodes;
+import io.rafttsdb.node.diagnosis.VitalsRecorder;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaEndpoint;
 import io.rafttsdb.node.http.ConnectionLimiter;
@@ -83,6 +87,7 @@ import io.rafttsdb.node.shard.ShardLeaders;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardMetrics;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.Senders;
 import io.rafttsdb.node.web.WebPage;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -104,6 +109,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -141,6 +147,8 @@ public final class Node implements AutoCloseable {
   private final ClusterStore store;
   private final Rules rules;
   private final NodeMetrics metrics;
+  private final Senders senders;
+  private final VitalsRecorder vitals;
   private final WriteEndpoint write;
   private final SettingsEndpoint settings;
   private final HaEndpoint replicas;
@@ -163,6 +171,7 @@ public final class Node implements AutoCloseable {
   private final CompletableFuture<NodeEnd> end = new CompletableFuture<>();
   private final Rounds readyWatch = new Rounds("ready-watch", this::logOnceReady);
   private boolean closed;
+  private volatile Supplier<String> recentLog = () -> "this process does not keep its log lines";
 
   /**
    * Set under the lock of {@link #raft}, which {@link #close} takes before it reads this, and never
@@ -268,6 +277,8 @@ public final class Node implements AutoCloseable {
             new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts));
 
     this.replicaReports = new ReplicaReports(table, disk, head, config.zone());
+    this.senders = new Senders(new HttpMetrics(instruments), instruments, clock);
+    this.vitals = new VitalsRecorder(config.name(), table, senders, queries.usage(), disk, clock);
     this.metrics = metrics();
 
     this.raft =
@@ -323,7 +334,9 @@ public final class Node implements AutoCloseable {
     return new NodeMetrics(
         List.of(
             security == null ? sink -> {} : security,
-            new ShardMetrics(table, config.headBytesMax()),
+            new ShardMetrics(table, config.headBytesMax(), senders::refusedBeforeLog),
+            senders,
+            queries.usage(),
             replicaReports,
             new ResourceMetrics(disk, clockGauge, cpu, connections, head),
             monitor,
@@ -354,7 +367,7 @@ public final class Node implements AutoCloseable {
         config.httpBind().resolve(),
         router,
         httpLimits(config),
-        new HttpMetrics(instruments),
+        senders,
         security == null ? null : security.ofServer(),
         new HttpServer.NodeHooks(
             filter,
@@ -395,6 +408,7 @@ public final class Node implements AutoCloseable {
       if (node.security != null) {
         node.security.start(node.loopFailures, node.transport::reconnect);
       }
+      node.vitals.start(node.loopFailures);
       node.cpu.start(node.loopFailures);
       node.monitor.start(node.loopFailures);
       node.starts.start(node.loopFailures);
@@ -474,6 +488,10 @@ public final class Node implements AutoCloseable {
             monitor,
             security,
             config.leaderPriority())
+        .register(router);
+    OtherNodes others = new OtherNodes(config.name(), table, transport);
+    new DiagnosisEndpoints(others, senders, queries.usage(), vitals, metrics).register(router);
+    new BugReportEndpoints(others, () -> recentLog.get(), config.adminApi() || security != null)
         .register(router);
     settings.register(router);
     store.register(router);
@@ -584,6 +602,11 @@ public final class Node implements AutoCloseable {
     return router;
   }
 
+  /** For bug reports. Only the program knows where the log goes. */
+  public void serveLog(Supplier<String> lines) {
+    recentLog = lines;
+  }
+
   public InetSocketAddress httpAddress() {
     return server.address();
   }
@@ -626,6 +649,7 @@ public final class Node implements AutoCloseable {
     monitor.close();
     starts.close();
     cpu.close();
+    vitals.close();
     if (security != null) {
       security.close();
     }

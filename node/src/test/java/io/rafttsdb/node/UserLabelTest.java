@@ -64,7 +64,12 @@ final class UserLabelTest {
 
   /** Tested by methods of their own. */
   private static final Set<String> OTHERWISE_RESTRICTED =
-      Set.of("/api/v1/read", "/api/v1/admin/tsdb/delete_series");
+      Set.of(
+          "/api/v1/read",
+          "/api/v1/cluster/senders",
+          "/api/v1/cluster/queries",
+          "/api/v1/query_trace",
+          "/api/v1/admin/tsdb/delete_series");
 
   /** What they store gets the label; {@code /query} stores nothing. */
   private static final Set<String> WRITES =
@@ -108,6 +113,11 @@ final class UserLabelTest {
   private static final Set<String> REFUSED =
       Set.of(
           "/metrics",
+          "/api/v1/cluster/overview",
+          "/api/v1/cluster/queries/cancel",
+          "/api/v1/cluster/diagnostics",
+          "/api/v1/admin/log",
+          "/api/v1/admin/threads",
           "/config/v1/rules",
           "/config/v1/rules/{names...}",
           "/rules",
@@ -526,5 +536,39 @@ final class UserLabelTest {
     assertThat(
             ask(0, ofBackups, "POST", "/api/v1/admin/tsdb/delete_series?match[]=up", new byte[0]))
         .startsWith("403");
+  }
+
+  @Test
+  void sendersQueriesAndTracesShowNothingOfOthers() throws Exception {
+    byte[] none = new byte[0];
+    for (int node = 0; node < 2; node++) {
+      for (String word : List.of("ours", "theirs")) {
+        String secret = word.equals("ours") ? ofX : admin;
+        ask(node, secret, "POST", "/write", word.getBytes(UTF_8), "User-Agent", word);
+        ask(node, secret, "GET", "/api/v1/query?query=" + word, none);
+      }
+    }
+    for (String report : List.of("/api/v1/cluster/senders", "/api/v1/cluster/queries")) {
+      assertThat(ask(0, admin, "GET", report, none)).contains("\"user\":\"admin\"", "team-x");
+      for (String asked : List.of("", "?label=&user=admin", "?local=true&label=&user=")) {
+        assertThat(ask(0, ofX, "GET", report + asked, none))
+            .contains("team-x")
+            .doesNotContain("\"user\":\"admin\"");
+      }
+    }
+    assertThat(ask(0, ofBackups, "GET", "/api/v1/cluster/queries", none))
+        .startsWith("200")
+        .doesNotContain("team-x");
+    assertThat(ask(0, ofBackups, "GET", "/api/v1/cluster/diagnostics?node=n1&file=log.txt", none))
+        .startsWith("403");
+    String trace = "/api/v1/query_trace?query=" + encoded("{tenant=\"y\"}");
+    assertThat(ask(0, admin, "GET", trace, none)).containsPattern("\"series\":[1-9]");
+    assertThat(ask(0, ofX, "GET", trace, none))
+        .startsWith("200")
+        .doesNotContainPattern("\"series\":[1-9]");
+    ask(1, "mistaken", "POST", "/write", none, "User-Agent", "stranger");
+    assertThat(ask(0, admin, "GET", "/api/v1/cluster/senders?search=stranger", none))
+        .contains("wrong secret")
+        .doesNotContain("mistaken");
   }
 }

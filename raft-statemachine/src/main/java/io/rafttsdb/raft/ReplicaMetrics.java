@@ -104,7 +104,9 @@ public final class ReplicaMetrics {
         "Samples accepted as exact duplicates of stored ones.",
         applier.samplesRepeated::sum);
     counter(
-        "samples_refused_total", "Samples rejected by the storage.", applier.samplesRefused::sum);
+        "samples_refused_total",
+        "Samples rejected by the storage, or before the log.",
+        applier.samplesRefused::sum);
     CommandApplier.AttachmentCounts counts = applier.attachments;
     counter("exemplars_stored_total", "Exemplars stored.", counts.stored::sum);
     counter(

@@ -195,6 +195,9 @@ public final class MemoryPool {
     private final long smallBytes;
     private final boolean isUrgent;
 
+    /** Threads may race for it, since it is only shown. */
+    private long peakBytes;
+
     private Share(long bytes, long smallBytes, boolean isUrgent) {
       this.smallBytes = smallBytes;
       this.isUrgent = isUrgent;
@@ -211,6 +214,11 @@ public final class MemoryPool {
           throw e;
         }
       }
+      peakBytes = Math.max(peakBytes, used.get());
+    }
+
+    public long peakBytes() {
+      return peakBytes;
     }
 
     private void extend() {

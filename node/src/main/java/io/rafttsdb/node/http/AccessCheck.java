@@ -32,4 +32,9 @@ public interface AccessCheck {
 
   /** An access check gives 401 for an unknown user, 403 for one who lacks the permission. */
   record Refusal(int status, String reason) implements Decision {}
+
+  /** The user that refused credentials name or belong to; empty if there is none. */
+  default String claimedUser(String authorization) {
+    return "";
+  }
 }

@@ -250,6 +250,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     // A reader may open /query in a browser, although InfluxDB's route there is for writers.
     Access needed =
         server.router.access(request.method().name(), opensSignpost(request) ? "/" : path(request));
+    task.needs(needed);
     if (hasLostTrust()) {
       return new Refusal(
           503, "the CA of this connection's certificate is no longer trusted; connect again");
@@ -316,6 +317,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     String authorization = tls == null ? null : authorization(request);
     Decision decision = security.access().check(needed, authorization, isNode, task.address());
+    if (decision instanceof Refusal && authorization != null && needed == Access.SEND) {
+      task.claims(security.access().claimedUser(authorization));
+    }
     return tls == null && decision instanceof Refusal
         ? new Refusal(400, "expected HTTPS, got HTTP: use https://... instead")
         : decision;
@@ -408,6 +412,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void refuse(Refusal refusal) {
     int status = refusal.status();
     String method = reading == null ? "" : reading.method();
+    if (reading != null) {
+      reading.countWrite(HttpReply.text(status, refusal.reason()));
+    }
     stopReading();
     state = State.DISCARDING;
     ByteBuf bytes = Unpooled.copiedBuffer(refusal.reason() + "\n", UTF_8);

@@ -94,6 +94,9 @@ public record HttpRequest(
      * and more than once.
      */
     void whenGone(Runnable action);
+
+    /** Tells the server what became of this write. */
+    default void wrote(long samples, WriteReceipt receipt) {}
   }
 
   /** Parses {@code a=1&b=2} from a URL or a form body. A semicolon is not a separator. */

@@ -274,6 +274,15 @@ public final class HttpServer implements AutoCloseable {
     void answered(Exchange exchange);
 
     /**
+     * A client's write of any protocol is about to be answered, perhaps without having been read.
+     */
+    default void wrote(Write write) {}
+
+    /** {@code samples} counts those that were not refused. */
+    record Write(
+        Caller caller, String path, int status, long nanos, long samples, WriteReceipt receipt) {}
+
+    /**
      * One request and its answer.
      *
      * @param nanos from the request's last byte to the answer's last byte handed to the connection;

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -55,12 +56,17 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   // Written by the event loop, up to the start.
   private AccessCheck.Pass pass = AccessCheck.Pass.TO_ALL;
   private boolean isAudited;
+  private boolean isWrite;
   private boolean counted;
   private byte[] body = NO_BYTES;
   private int bodyLength;
   private Router.@Nullable Route route;
   private Map<String, String> headers = Map.of();
   private long startNanos;
+
+  // Written by the thread that answers.
+  private long samples;
+  private @Nullable WriteReceipt receipt;
 
   // Guarded by this.
   private @Nullable Runnable whenGone;
@@ -75,6 +81,42 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     this.connection = connection;
     this.channel = channel;
     this.head = head;
+  }
+
+  void needs(Access needed) {
+    isWrite = needed == Access.SEND && !Connection.path(head).equals("/query");
+  }
+
+  /** For a request that is refused. */
+  void claims(String user) {
+    pass = new AccessCheck.Pass(user, null, Set.of());
+  }
+
+  @Override
+  public void wrote(long count, WriteReceipt outcome) {
+    samples = count;
+    receipt = outcome;
+  }
+
+  /** The node that forwards a write counts it. */
+  void countWrite(HttpReply reply) {
+    if (!isWrite || PeerFilter.isOfNode(head.headers())) {
+      return;
+    }
+    WriteReceipt outcome = receipt == null ? new WriteReceipt() : receipt;
+    if (reply.status() >= 400 && outcome.refused().isEmpty()) {
+      outcome.refuse(RefusalReason.ofStatus(reply.status()), 1, reply.bodyText());
+    }
+    Caller caller =
+        Caller.of(
+            pass,
+            address(),
+            head.headers().get("X-Forwarded-For"),
+            head.headers().get(HttpHeaderNames.USER_AGENT));
+    long nanos = startNanos == 0 ? 0 : System.nanoTime() - startNanos;
+    server.listener.wrote(
+        new HttpServer.Listener.Write(
+            caller, Connection.path(head), reply.status(), nanos, samples, outcome));
   }
 
   String method() {
@@ -253,6 +295,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     try {
       HttpReply reply = replies.get();
       afterwards = reply.afterwards();
+      countWrite(reply);
       boolean keepAlive = HttpUtil.isKeepAlive(head) && mayStay(reply) && sender.hasEnd(reply);
       replyingSinceNanos = System.nanoTime();
       replying = true;

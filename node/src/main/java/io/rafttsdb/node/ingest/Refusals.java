@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ha.HaActivity.Duplicates;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.RefusalReason;
+import io.rafttsdb.node.http.WriteReceipt;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.peer.PeerReply;
@@ -13,6 +15,7 @@ import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -43,6 +46,7 @@ public final class Refusals {
 
   private final List<String> messages = new ArrayList<>(0);
   private final RefusedPositions positions = new RefusedPositions();
+  private final WriteReceipt receipt = new WriteReceipt();
   private long count;
   private boolean hasNewSeries;
   private final ExemplarsAndMetadata attachments = new ExemplarsAndMetadata();
@@ -124,6 +128,26 @@ public final class Refusals {
     return positions;
   }
 
+  WriteReceipt receipt() {
+    return receipt;
+  }
+
+  /** The receipt, with this reason for the refusals that have none yet. */
+  WriteReceipt receiptWithRest(RefusalReason reason) {
+    if (count > 0) {
+      long rest =
+          count - receipt.refused().values().stream().mapToLong(WriteReceipt.Refused::count).sum();
+      receipt.refuse(
+          reason,
+          rest,
+          messages.stream()
+              .filter(line -> reason == RefusalReason.UNKNOWN || !line.contains(" timestamp="))
+              .findFirst()
+              .orElse(messages.isEmpty() ? "" : messages.getFirst()));
+    }
+    return receipt;
+  }
+
   ExemplarsAndMetadata attachments() {
     return attachments;
   }
@@ -176,6 +200,11 @@ public final class Refusals {
         }
       }
     }
+    String receipt = response.header(WriteReceipt.HEADER);
+    if (receipt != null) {
+      refusals.receipt.addHeader(receipt);
+    }
+    var _ = refusals.receiptWithRest(RefusalReason.UNKNOWN);
     return refusals;
   }
 
@@ -185,23 +214,62 @@ public final class Refusals {
     own.removeIf(each -> recalled.contains(each.sample()));
     int listed = Math.min(own.size(), MESSAGES_MAX);
     for (AppendResult.Refused refused : own.subList(0, listed)) {
-      long ref = batch.ref(refused.row());
-      Labels labels =
-          ref == SampleBatch.NO_REF ? batch.definition(refused.row()) : storage.labelsOf(ref);
       add(
-          labels == null ? "ref " + ref : labels.toString(),
+          seriesOf(refused, batch, storage),
           batch.timestampMs(refused.sample()),
           refused.reason().words());
     }
     int refusedRecalled = judged.refused().size() - own.size();
     addMore(judged.refusedCount() - refusedRecalled - listed);
     judgedDuplicates += judged.duplicates() - recalled.count(judged.duplicateSamples()::get);
+    if (batch.sampleCount() > 0) {
+      receipt.saw(batch.timestampMs(batch.sampleCount() - 1));
+    }
+    for (AppendResult.Refused each : own) {
+      RefusalReason reason = reasonOf(each);
+      receipt.refuse(reason, 1, receipt.has(reason) ? "" : example(each, batch, storage));
+    }
+    if (!own.isEmpty()) { // apply lists only its first refusals
+      receipt.refuse(
+          reasonOf(own.getLast()), (long) judged.refusedCount() - judged.refused().size(), "");
+    }
+  }
+
+  private static String seriesOf(
+      AppendResult.Refused refused, SampleBatch batch, ShardReader storage) {
+    long ref = batch.ref(refused.row());
+    Labels labels =
+        ref == SampleBatch.NO_REF ? batch.definition(refused.row()) : storage.labelsOf(ref);
+    return labels == null ? "ref " + ref : labels.toString();
+  }
+
+  private static RefusalReason reasonOf(AppendResult.Refused refused) {
+    return switch (refused.reason()) {
+      case OUT_OF_BOUNDS, TOO_OLD -> RefusalReason.TOO_OLD;
+      case OUT_OF_ORDER -> RefusalReason.OUT_OF_ORDER;
+      case DUPLICATE -> RefusalReason.CONFLICTING;
+      case SERIES_LIMIT -> RefusalReason.SERIES_LIMIT;
+      case METRIC_LIMIT -> RefusalReason.METRIC_LIMIT;
+    };
+  }
+
+  private static String example(
+      AppendResult.Refused refused, SampleBatch batch, ShardReader storage) {
+    String bound =
+        reasonOf(refused) == RefusalReason.TOO_OLD
+            ? " is before " + Instant.ofEpochMilli(storage.admission().tooOldBeforeMs())
+            : "";
+    return Instant.ofEpochMilli(batch.timestampMs(refused.sample()))
+        + bound
+        + ": "
+        + seriesOf(refused, batch, storage);
   }
 
   void addAll(Refusals slice) {
     messages.addAll(
         slice.messages.subList(0, Math.min(slice.messages.size(), MESSAGES_MAX - messages.size())));
     count += slice.count;
+    receipt.addAll(slice.receipt);
     positions.addAll(slice.positions);
     duplicateFloats += slice.duplicateFloats;
     duplicateHistograms += slice.duplicateHistograms;

@@ -1,6 +1,8 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.ha.HaFilter;
+import io.rafttsdb.node.http.RefusalReason;
+import io.rafttsdb.node.http.WriteReceipt;
 import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AppendResult.Reason;
@@ -21,6 +23,7 @@ import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -178,6 +181,8 @@ final class RequestDecoder {
 
   /** Why its samples are refused, if its row is {@link RowState#BAD}. */
   private String badReason = "";
+
+  private RefusalReason badKind = RefusalReason.INVALID;
 
   /** The line about that in the response; cleared once reported. */
   private @Nullable String badMessage;
@@ -682,6 +687,18 @@ final class RequestDecoder {
       throws MalformedMessage, BadRequest {
     if (timestampMs > context.maxMs) {
       refuse(timestampMs, Reason.OUT_OF_BOUNDS.words(), context);
+      WriteReceipt receipt = context.refusals.receipt();
+      receipt.saw(timestampMs);
+      receipt.refuse(
+          RefusalReason.TOO_NEW,
+          1,
+          receipt.has(RefusalReason.TOO_NEW)
+              ? ""
+              : Instant.ofEpochMilli(timestampMs)
+                  + " is after "
+                  + Instant.ofEpochMilli(context.maxMs)
+                  + ": "
+                  + labelsText());
       return false;
     }
     if (reserveInRow(logBytes, context)) {
@@ -694,6 +711,13 @@ final class RequestDecoder {
       }
       context.refusals.addMore(1);
       notePosition(badReason, context);
+      WriteReceipt receipt = context.refusals.receipt();
+      receipt.refuse(
+          badKind,
+          1,
+          receipt.has(badKind)
+              ? ""
+              : (badKind == RefusalReason.INVALID ? badReason + ": " : "") + labelsText());
     }
     return false;
   }
@@ -738,6 +762,7 @@ final class RequestDecoder {
     try {
       labels = RawLabels.parse(message, labelsStart, labelsEnd, context.meter);
     } catch (BadItem e) {
+      badKind = RefusalReason.INVALID;
       badReason = String.valueOf(e.getMessage());
       badMessage = context.refusals.isFull() ? "" : badReason + ": series=" + labelsText();
       return RowState.BAD;
@@ -754,6 +779,7 @@ final class RequestDecoder {
     }
     int length = labels.canonical().length;
     if (length > LABELS_BYTES_MAX) {
+      badKind = RefusalReason.INVALID;
       badReason =
           "labels of "
               + length
@@ -767,6 +793,7 @@ final class RequestDecoder {
     Optional<Refusal> refused =
         found == SampleBatch.NO_REF ? admit(labels, context) : Optional.empty();
     if (refused.isPresent()) {
+      badKind = RefusalReason.HEAD_FULL;
       badReason = refused.get().reason();
       badMessage = context.refusals.haveNewSeries() ? null : badReason; // reported once
       context.refusals.markNewSeries();

@@ -387,6 +387,9 @@ public final class ShardWriter {
                 : writeToShards(body, messages, shards, rules, budget, deadlineNanos))
             .plus(dropped);
     traceBack(reply, origins);
+    if (reply.http().status() < 500) {
+      reply.refusals().receipt().drop(dropped.positions());
+    }
     budget.release(messages.stream().mapToLong(each -> each.message().length).sum());
     return refusals.isEmpty()
         ? reply

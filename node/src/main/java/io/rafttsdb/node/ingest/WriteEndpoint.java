@@ -14,6 +14,7 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.peer.JoinedReplies;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.Senders;
 import io.rafttsdb.raft.Urgency;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
@@ -132,20 +133,15 @@ public final class WriteEndpoint {
       return isVersion2(request.header("content-type")) || body.isTooLong()
           ? null
           : writer.relay(
-              body.sentBy(request.client()), reply -> counted(reply.withPositions().plain()));
+              body.sentBy(request.client()),
+              reply -> reply.reportedTo(request.client()).withPositions().plain());
     } catch (BadRequest e) {
       return null; // the handler refuses it
     }
   }
 
   private HttpReply counted(HttpReply reply) {
-    instruments
-        .counter(
-            "raft_tsdb_write_requests_total",
-            "Write requests by status.",
-            "status",
-            Integer.toString(reply.status()))
-        .inc();
+    Senders.requests(instruments, reply.status()).inc();
     return reply;
   }
 
@@ -159,12 +155,11 @@ public final class WriteEndpoint {
       if (left != null && user == null) {
         return answerForwarded(request, left);
       }
-      return counted(
-          isVersion2
-              ? writeVersion2(request).counted()
-              : writeVersion1(request).withPositions().plain());
+      return isVersion2
+          ? writeVersion2(request).reportedTo(request.client()).counted()
+          : writeVersion1(request).reportedTo(request.client()).withPositions().plain();
     } catch (BadRequest e) {
-      return counted(WriteReply.of(e).counted());
+      return WriteReply.of(e).counted();
     }
   }
 
@@ -181,7 +176,7 @@ public final class WriteEndpoint {
       int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
       RequestBody body = body(request).with(urgency);
       return counted(
-          writer.writeForwarded(body, to, rules, deadlineNanos).withPositions().counted());
+          writer.writeForwarded(body, to, rules, deadlineNanos).withPositions().forwarded());
     }
     List<Callable<WriteReply>> writes = new ArrayList<>();
     for (WriteBundle.Part part : WriteBundle.parse(parts, request.body()).parts()) {
@@ -189,7 +184,7 @@ public final class WriteEndpoint {
       writes.add(() -> writer.writeForwarded(body, part.shard(), rules, deadlineNanos));
     }
     return JoinedReplies.join(
-        ShardWriter.concurrently(writes).stream().map(each -> counted(each.counted())).toList());
+        ShardWriter.concurrently(writes).stream().map(each -> counted(each.forwarded())).toList());
   }
 
   /** Parses a header that only nodes send; -1 if it is not a number. */

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.RefusalReason;
+import io.rafttsdb.node.http.WriteReceipt;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.storage.api.AppendResult;
@@ -107,6 +110,23 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written, boo
     byte[] body = refusals.positions().toJson(refusals.text()).toLine().getBytes(UTF_8);
     HttpReply json = HttpReply.of(http.status(), HttpReply.JSON, body).withHeaders(http.headers());
     return new WriteReply(json, refusals, written);
+  }
+
+  /** Tells the server, which counts the writes of all protocols. */
+  public WriteReply reportedTo(HttpRequest.Client client) {
+    WriteReceipt receipt = refusals.receiptWithRest(RefusalReason.INVALID);
+    if (refusals.isEmpty() && http.status() >= 400) {
+      receipt.refuse(RefusalReason.ofStatus(http.status()), 1, text());
+    }
+    client.wrote(http.status() >= 500 ? 0 : written.samples + written.histograms, receipt);
+    return this;
+  }
+
+  /** The response to the node that has forwarded the write. */
+  HttpReply forwarded() {
+    return counted()
+        .withHeader(
+            WriteReceipt.HEADER, refusals.receiptWithRest(RefusalReason.INVALID).toHeader());
   }
 
   public String text() {

@@ -15,6 +15,7 @@ import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.query.Reads.Read;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.node.read.Demand;
+import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.SeriesSource;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
@@ -49,6 +51,7 @@ record QueryEndpoint(
 
   void register(Router.Builder router) {
     router
+        .getOrPost("/api/v1/query_trace", Access.READ_OWN, PrometheusApi.handler(this::trace))
         .getOrPost("/api/v1/query", Access.READ_OWN, PrometheusApi.handler(this::instant))
         .getOrPost("/api/v1/query_range", Access.READ_OWN, PrometheusApi.handler(this::range))
         .getOrPost("/api/v1/format_query", Access.READ_OWN, PrometheusApi.handler(this::format))
@@ -93,6 +96,49 @@ record QueryEndpoint(
       throw ApiError.badParameter("end", "end timestamp must not be before start time");
     }
     return answer(parameters, limit, startMs, endMs, stepMs(parameters, startMs, endMs));
+  }
+
+  /**
+   * Evaluates an instant query or, given a step, a range query, and answers only where its time
+   * went.
+   */
+  private HttpReply trace(HttpRequest request) throws ApiError, InterruptedException {
+    ReadParameters parameters = new ReadParameters(request);
+    boolean isRange = request.parameter("step") != null;
+    long startMs = isRange ? parameters.timeMs("start") : parameters.timeMs("time", clock.millis());
+    long endMs = isRange ? parameters.timeMs("end") : startMs;
+    long stepMs = isRange ? stepMs(parameters, startMs, endMs) : 0;
+    QueryLimits within = within(parameters);
+    return reads.answer(
+        Reads.Kind.QUERY,
+        request,
+        parameters.demand(),
+        within.timeout(),
+        budget -> {
+          String text = parameters.text("query");
+          Query query =
+              new Query(
+                  text,
+                  engine.parse(text, budget),
+                  startMs,
+                  endMs,
+                  stepMs,
+                  within,
+                  request.userLabel());
+          return read ->
+              read.call(() -> {
+                try (Querier series = read.querier()) {
+                  QueryTrace trace = new QueryTrace(series, read);
+                  read.run()
+                      .hasRead(
+                          evaluateFrom(trace, query, false, read, series)
+                              .result()
+                              .stats()
+                              .samples());
+                  return trace.reply();
+                }
+              });
+        });
   }
 
   private static long stepMs(ReadParameters parameters, long startMs, long endMs) throws ApiError {
@@ -168,6 +214,7 @@ record QueryEndpoint(
       slow.ended(
           new SlowQueries.Asked(text, startMs, endMs, stepMs),
           client,
+          QueryReport.Asked.of(parameters.request()),
           Duration.ofNanos(System.nanoTime() - beginNanos),
           samples.get(),
           status);
@@ -185,6 +232,7 @@ record QueryEndpoint(
       long waitedNanos = read.budget().deadline().elapsedNanos();
       RangeCache.Answer answer = permit.call(() -> evaluate(query, isCached, read, series));
       samples.set(answer.result().stats().samples());
+      read.run().hasRead(samples.get());
       ResultJson.@Nullable Stats shown =
           stats.isEmpty() ? null : new ResultJson.Stats(stats.equals("all"), waitedNanos);
       ResultJson json =
@@ -345,7 +393,13 @@ record QueryEndpoint(
     }
 
     /** {@code client} is the client's address. */
-    void ended(Asked query, String client, Duration duration, long samples, String status) {
+    void ended(
+        Asked query,
+        String client,
+        QueryReport.Asked source,
+        Duration duration,
+        long samples,
+        String status) {
       if (!threshold.isPositive() || duration.compareTo(threshold) <= 0) {
         return;
       }
@@ -357,7 +411,18 @@ record QueryEndpoint(
             json.key("end").time(query.endMs);
             json.key("step").time(query.stepMs);
             json.key("duration").time(duration.toMillis());
-            json.field("samples", samples).field("client", client).field("status", status).close();
+            json.field("samples", samples).field("client", client).field("status", status);
+            for (var each :
+                List.of(
+                    Map.entry("user", source.caller().user()),
+                    Map.entry("grafanaUser", source.grafanaUser()),
+                    Map.entry("dashboard", source.dashboard()),
+                    Map.entry("panel", source.panel()))) {
+              if (!each.getValue().isEmpty()) {
+                json.field(each.getKey(), each.getValue());
+              }
+            }
+            json.close();
           });
       log.info("{}", new String(line, UTF_8));
     }

@@ -14,6 +14,7 @@ import io.rafttsdb.node.read.ShardLocator;
 import io.rafttsdb.node.read.ShardOperation;
 import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.eval.QueryHelpers;
@@ -59,7 +60,8 @@ public final class ReadEndpoints implements MetricSource {
         new Reads(
             Reads.Gate.of(table, locator, clock),
             new MemoryPool(() -> readBytesMax(memoryBytes.getAsLong(), cacheBytesMax)),
-            policy),
+            policy,
+            clock),
         clock,
         features,
         slowThreshold,
@@ -192,5 +194,9 @@ public final class ReadEndpoints implements MetricSource {
         "raft_tsdb_queries_refused_total",
         "Read requests rejected at the concurrency limit.",
         permits.refused());
+  }
+
+  public QueryCosts usage() {
+    return reads.queries();
   }
 }

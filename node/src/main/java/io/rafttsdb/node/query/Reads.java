@@ -20,6 +20,8 @@ import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.usage.QueryCosts;
+import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
 import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
@@ -80,18 +82,20 @@ public final class Reads {
   private static final int ENGINES_MAX = 3;
 
   private final Gate gate;
+  private final QueryCosts queries;
   private final MemoryPool pool;
   private final QueryLimits limits;
   private final boolean isRemoteShardsOnly;
   private final Map<Kind, Permits> permits = new EnumMap<>(Kind.class);
 
-  Reads(Gate gate, MemoryPool pool, QueryPolicy policy) {
+  Reads(Gate gate, MemoryPool pool, QueryPolicy policy, InstantSource clock) {
+    this.queries = new QueryCosts(clock);
     this.gate = gate;
     this.pool = pool;
     this.limits = policy.limits();
     this.isRemoteShardsOnly = policy.isRemoteShardsOnly();
-    int queries = (int) policy.concurrencyMax();
-    permits.put(Kind.QUERY, new Permits("queries", queries, "--query.max-concurrency"));
+    int atOnce = (int) policy.concurrencyMax();
+    permits.put(Kind.QUERY, new Permits("queries", atOnce, "--query.max-concurrency"));
     permits.put(Kind.LOOKUP, new Permits("lookups", LOOKUPS_MAX));
     permits.put(Kind.REMOTE_READ, new Permits("remote reads", REMOTE_READS_MAX));
     permits.put(Kind.RULE_GROUP, new Permits("rule groups", RULE_GROUPS_MAX));
@@ -188,7 +192,7 @@ public final class Reads {
     HttpReply run(PooledBudget budget) throws ApiError, InterruptedException;
   }
 
-  record Read(View view, PooledBudget budget, Permits permits) {
+  record Read(View view, PooledBudget budget, Permits permits, QueryCosts.Run run) {
 
     ShardedStorage storage() {
       return view.storage();
@@ -229,6 +233,10 @@ public final class Reads {
     return pool;
   }
 
+  QueryCosts queries() {
+    return queries;
+  }
+
   /** This node's limits on its clients' reads; rules have their own. */
   QueryLimits limits() {
     return limits;
@@ -258,11 +266,32 @@ public final class Reads {
       throws ApiError, InterruptedException {
     request.client().whenGone(Thread.currentThread()::interrupt);
     Deadline deadline = Deadline.after(timeout);
+    QueryCosts.Run run = queries.begin(QueryReport.Asked.of(request));
     Task read =
         budget -> {
+          run.uses(budget.memory());
           Answer answer = parse(kind, request, budget, parsing);
-          return answer.to(new Read(view(demand, timeout), budget, permits(kind)));
+          return answer.to(new Read(view(demand, timeout), budget, permits(kind), run));
         };
+    boolean hasFailed = true;
+    try {
+      HttpReply reply = acrossEngines(deadline, read);
+      hasFailed = false;
+      return reply;
+    } catch (ApiError | InterruptedException | RuntimeException e) {
+      if (run.isCanceled()) {
+        throw new ApiError(
+            ApiError.Type.EXECUTION,
+            "query was canceled by an administrator"); // no client retries this status
+      }
+      throw e;
+    } finally {
+      run.end(hasFailed);
+    }
+  }
+
+  private HttpReply acrossEngines(Deadline deadline, Task read)
+      throws ApiError, InterruptedException {
     for (int tries = 1; ; tries++) {
       try {
         return withBudget(deadline, read);

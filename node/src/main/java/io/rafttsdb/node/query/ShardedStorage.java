@@ -113,6 +113,15 @@ final class ShardedStorage {
     return settings == null ? "" : settings.ingest().replicaLabel();
   }
 
+  long answerNanos(int shard) {
+    return shards.answerNanos(shard);
+  }
+
+  /** In the order in which the shards answer. */
+  List<Integer> shardNumbers() {
+    return shards.numbers();
+  }
+
   /** A querier for one read, charged to its budget. */
   Querier querier(RequestBudget budget) {
     return new Querier(budget, Querier.SERIES_MAX, true);

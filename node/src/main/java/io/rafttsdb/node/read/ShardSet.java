@@ -68,6 +68,7 @@ public final class ShardSet {
   /** Of each shard's last answer. */
   private final Map<Integer, ShardMoment> moments = new HashMap<>();
 
+  private final Map<Integer, Long> answerNanos = new HashMap<>();
   private Map<Integer, Mark> since = Map.of();
 
   ShardSet(Home home, List<ShardSource> sources) {
@@ -190,6 +191,11 @@ public final class ShardSet {
     }
   }
 
+  /** How long the read has waited for a shard's last answer. */
+  public long answerNanos(int shard) {
+    return answerNanos.getOrDefault(shard, 0L);
+  }
+
   private static ReadCanceled canceled() {
     Thread.currentThread().interrupt();
     return new ReadCanceled();
@@ -279,7 +285,9 @@ public final class ShardSet {
 
     private void receive(ShardCall<T> call) throws ApiError, InterruptedException {
       try {
+        long startNanos = System.nanoTime();
         ShardAnswer<T> answer = call.take();
+        answerNanos.put(call.source.shard(), System.nanoTime() - startNanos);
         moments.put(call.source.shard(), answer.moment());
         receiver.accept(answer);
       } catch (ShardSource.Retired e) {

@@ -89,6 +89,14 @@ final class Logins implements AccessCheck, MetricSource {
     return refusal == null ? login.pass() : withoutRole.note(refusal, access, () -> address);
   }
 
+  @Override
+  public String claimedUser(String authorization) {
+    Users.Login login = users.get().of(authorization);
+    return login != null
+        ? login.user().name()
+        : users.get().claimedBy(authorization).map(User::name).orElse("");
+  }
+
   /** Also forgets the rotations that have ended. */
   List<SecurityReport.Rotation> rotations() {
     List<User> rotating =

@@ -7,12 +7,16 @@ import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
+import io.rafttsdb.storage.api.Settings;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /** The Raft, log and storage metrics of each replica. */
-public record ShardMetrics(ShardTable table, long headBytesMax) implements MetricSource {
+public record ShardMetrics(ShardTable table, long headBytesMax, LongSupplier refusedBeforeLog)
+    implements MetricSource {
 
   private static final String PREFIX = "raft_tsdb_";
   private static final double MS = 1e3;
@@ -43,6 +47,7 @@ public record ShardMetrics(ShardTable table, long headBytesMax) implements Metri
       ShardReader storage = replica.storage();
       if (ownsSeries) {
         head(own, storage.stats());
+        limits(own, storage, shards.routes().pieceOf(replica.shard()).orElseThrow().count());
         own.gauge(PREFIX + "head_bytes", "Memory used by the Head.", storage.memoryBytes());
         exemplars(own, storage.attachmentStats());
         own.gauge(
@@ -53,7 +58,7 @@ public record ShardMetrics(ShardTable table, long headBytesMax) implements Metri
       metadata(own, storage.attachmentStats());
       replica.metrics().stream()
           .filter(metric -> ownsSeries || !OF_BLOCKS.matcher(metric.name()).matches())
-          .forEach(metric -> own(own, metric));
+          .forEach(metric -> own(own, metric, replica.shard()));
     }
   }
 
@@ -112,8 +117,36 @@ public record ShardMetrics(ShardTable table, long headBytesMax) implements Metri
     sink.gauge(PREFIX + "metadata_bytes", "Memory used by metric metadata.", stats.metadataBytes());
   }
 
-  private static void own(MetricSink sink, ReplicaMetric metric) {
+  private static void limits(MetricSink sink, ShardReader storage, int pieces) {
+    Settings settings = storage.settings();
+    AdmissionState state = storage.admission();
+    if (settings != null) {
+      limit(
+          sink.with("limit", "max_global_series_per_user"),
+          Math.ceilDiv(settings.ingest().seriesMax(), pieces),
+          storage.stats().seriesCount() - state.deletedSeries());
+      limit(
+          sink.with("limit", "max_global_series_per_metric"),
+          Math.ceilDiv(settings.ingest().seriesOfMetricMax(), pieces),
+          state.largestMetric());
+    }
+  }
+
+  private static void limit(MetricSink sink, long share, long used) {
+    if (share > 0) {
+      sink.gauge(PREFIX + "series_limit", "This shard's share of a limit on series.", share);
+      sink.gauge(
+          PREFIX + "series_limit_used",
+          "Series that count towards it; for the limit per metric, those of the largest.",
+          Math.max(0, used));
+    }
+  }
+
+  private void own(MetricSink sink, ReplicaMetric metric, int shard) {
     double value = metric.value().getAsDouble();
+    if (shard == Placement.HOME_SHARD && metric.name().equals("samples_refused_total")) {
+      value += (double) refusedBeforeLog.getAsLong(); // these have reached no shard
+    }
     switch (metric.kind()) {
       case COUNTER -> sink.counter(PREFIX + metric.name(), metric.help(), value);
       case GAUGE -> sink.gauge(PREFIX + metric.name(), metric.help(), value);

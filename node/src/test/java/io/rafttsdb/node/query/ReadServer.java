@@ -27,6 +27,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -81,7 +82,7 @@ final class ReadServer implements AutoCloseable {
   }
 
   static Reads reads(Gate gate, long memoryBytes, QueryPolicy policy) {
-    return new Reads(gate, new MemoryPool(() -> memoryBytes), policy);
+    return new Reads(gate, new MemoryPool(() -> memoryBytes), policy, InstantSource.system());
   }
 
   private static ReadEndpoints endpoints(Gate gate, long memoryBytes, QueryPolicy policy) {

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.LoggedLines;
+import io.rafttsdb.node.http.Caller;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries.Asked;
+import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.storage.model.Labels;
@@ -33,14 +35,17 @@ class SlowQueriesTest {
     return new Query(text, new PromQl(limits).parse("1"), startMs, endMs, stepMs, limits, null);
   }
 
+  private static final QueryReport.Asked NOBODY =
+      new QueryReport.Asked("", new Caller("", "", "", ""), "", "", "");
+
   @Test
   void aSlowQueryIsLoggedInOneLine() {
     SlowQueries slow = new SlowQueries(SECOND);
     Asked asked = new Asked("up{a=\"\n\"}", 1_500, 61_500, 15_000);
-    slow.ended(asked, "10.0.0.7", SECOND, 5, "success");
+    slow.ended(asked, "10.0.0.7", NOBODY, SECOND, 5, "success");
     assertThat(lines.all()).isEmpty();
 
-    slow.ended(asked, "10.0.0.7", SECOND.plusMillis(250), 5, "timeout");
+    slow.ended(asked, "10.0.0.7", NOBODY, SECOND.plusMillis(250), 5, "timeout");
     assertThat(lines.all())
         .containsExactly(
             "{\"query\":\"up{a=\\\"\\n\\\"}\",\"start\":1.500,\"end\":61.500,\"step\":15,"
@@ -51,7 +56,7 @@ class SlowQueriesTest {
   @Test
   void aLongQueryIsShortened() {
     new SlowQueries(SECOND)
-        .ended(new Asked("x".repeat(1 << 20), 0, 0, 0), "", SECOND.plusNanos(1), 0, "ok");
+        .ended(new Asked("x".repeat(1 << 20), 0, 0, 0), "", NOBODY, SECOND.plusNanos(1), 0, "ok");
     assertThat(lines.all().getFirst())
         .hasSizeLessThan(SlowQueries.QUERY_LENGTH_MAX + 200)
         .contains("xxx... (1048576 characters)\"");
@@ -60,7 +65,7 @@ class SlowQueriesTest {
   @Test
   void withoutAThresholdNothingIsLogged() {
     SlowQueries none = new SlowQueries(Duration.ZERO);
-    none.ended(new Asked("up", 0, 0, 0), "", Duration.ofDays(1), 0, "success");
+    none.ended(new Asked("up", 0, 0, 0), "", NOBODY, Duration.ofDays(1), 0, "success");
     assertThat(lines.all()).isEmpty();
   }
 

@@ -86,7 +86,10 @@ public final class ImportEndpoint {
             }
           };
       long decodedBytes = Math.max(encoding.decodedLength(request.body()), request.body().length);
-      return writer.transcodeAndWrite(request, decodedBytes, 0, transcoding).http();
+      return writer
+          .transcodeAndWrite(request, decodedBytes, 0, transcoding)
+          .reportedTo(request.client())
+          .http();
     } catch (BadRequest e) {
       return WriteReply.of(e).http();
     }

@@ -78,7 +78,7 @@ public final class InfluxEndpoint {
 
   private HttpReply handleWrite(HttpRequest request) throws InterruptedException {
     try {
-      return reply(store(request));
+      return reply(store(request).reportedTo(request.client()));
     } catch (BadRequest e) {
       return reply(WriteReply.of(e));
     }

@@ -57,7 +57,7 @@ public final class OtlpEndpoint {
   private HttpReply handleWrite(HttpRequest request) throws InterruptedException {
     try {
       OtlpReply.Format format = OtlpReply.Format.of(request.header("content-type"));
-      return OtlpReply.of(store(request, format), format);
+      return OtlpReply.of(store(request, format).reportedTo(request.client()), format);
     } catch (BadRequest e) {
       return HttpReply.text(e.status(), String.valueOf(e.getMessage())); // plain text, not OTLP
     }

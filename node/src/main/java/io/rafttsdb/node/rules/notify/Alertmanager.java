@@ -65,6 +65,10 @@ public final class Alertmanager implements AutoCloseable {
   private final Warning full = new Warning();
 
   private final LongAdder sent = new LongAdder();
+
+  /** Null until something has been sent. */
+  private volatile @Nullable Boolean works;
+
   private final LongAdder errors = new LongAdder();
   private final LongAdder dropped = new LongAdder();
 
@@ -185,9 +189,11 @@ public final class Alertmanager implements AutoCloseable {
       Answer answer = client.post(json(batch));
       if (answer.status() / 100 == SUCCESS_CLASS) {
         sent.add(size);
+        works = true;
         return true;
       }
       errors.add(size);
+      works = false;
       String reason = " alerts with status " + answer.status() + ": " + answer.text();
       if (answer.status() == BAD_REQUEST) {
         invalid.log("rejected some or all of " + size + reason);
@@ -196,6 +202,7 @@ public final class Alertmanager implements AutoCloseable {
       failed.log("rejected " + size + reason);
     } catch (IOException | RuntimeException e) { // no failure may end the thread
       errors.add(size);
+      works = false;
       failed.log("failed to receive " + size + " alerts; retrying: " + FailureText.of(e));
     }
     return false;
@@ -212,6 +219,13 @@ public final class Alertmanager implements AutoCloseable {
   }
 
   void collect(MetricSink sink) {
+    Boolean worked = works;
+    if (worked != null) {
+      sink.gauge(
+          "raft_tsdb_alertmanager_up",
+          "Whether the Alertmanager took the last alerts sent to it.",
+          worked ? 1 : 0);
+    }
     sink.counter(
         "prometheus_notifications_sent_total", "Alerts sent to the Alertmanager.", sent.sum());
     sink.counter(

@@ -1,0 +1,186 @@
+package io.rafttsdb.node.diagnosis;
+
+import io.rafttsdb.node.diagnosis.Overview.Problem;
+import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
+import io.rafttsdb.node.usage.QueryReport;
+import io.rafttsdb.node.usage.SenderReport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds a node's problems. Those that other nodes see too are worded without its name or counts, so
+ * that they are shown once.
+ */
+final class Checkup {
+
+  private static final double DISK_DAYS_MIN = 7;
+  private static final double LIMIT_SHARE_MAX = 0.8;
+  private static final long GROWTH_SERIES_MIN = 10_000;
+  private static final int SENDERS_MAX = 3;
+  private static final double SLOW_SECONDS = 10;
+  private static final Duration RECENT = Duration.ofMinutes(5);
+  private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(14);
+  private static final String CUT_SERIES =
+      "Find the metric and the label that have grown. Drop the metric on arrival, and `raft-tsdb delete` it.";
+
+  private final String node;
+  private final Gauges gauges;
+  private final long nowMs;
+  private final List<Problem> problems = new ArrayList<>();
+
+  Checkup(String node, Gauges gauges, long nowMs) {
+    this.node = node;
+    this.gauges = gauges;
+    this.nowMs = nowMs;
+  }
+
+  List<Problem> problems() {
+    return problems;
+  }
+
+  private void warn(String text, String advice, String view) {
+    problems.add(new Problem(false, text, advice, view));
+  }
+
+  private void alarm(String text, String advice, String view) {
+    problems.add(new Problem(true, text, advice, view));
+  }
+
+  void ofNode(String notReady, Overview.Disk disk) {
+    if (!notReady.isEmpty()) {
+      alarm(
+          node + " is not ready: " + notReady,
+          "A majority of the nodes must run and reach each other. If they do, read its log.",
+          "cluster");
+    }
+    String room = "Remove what else fills it, enlarge it, or lower the retention.";
+    if (gauges.value("disk_low") > 0) {
+      alarm("The disk of " + node + " is down to its reserve", room, "cluster");
+    } else if (disk.daysLeft() != null && disk.daysLeft() < DISK_DAYS_MIN) {
+      problems.add(
+          new Problem(
+              disk.daysLeft() < 1,
+              "The disk of "
+                  + node
+                  + " is filling, and will be full within "
+                  + (disk.daysLeft() < 1 ? "a day" : "a week"),
+              room,
+              "cluster"));
+    }
+    if (gauges.points("clock_fit").stream().anyMatch(fit -> fit.value() == 0)) {
+      warn(
+          "The clock of " + node + " differs from the others'",
+          "Check its time synchronization.",
+          "cluster");
+    }
+  }
+
+  /** Of damaged or missing blocks, and of replicas that differ. */
+  void ofReplica(int shard, String warning) {
+    if (!warning.isEmpty()) {
+      alarm(
+          "Shard " + shard + " on " + node + ": " + warning,
+          "Run `raft-tsdb verify`, and read that node's log.",
+          "cluster");
+    }
+  }
+
+  void ofSeries(List<NodeVitals.Point> points) {
+    if (gauges.value("head_closed") > 0) {
+      alarm(
+          "The Head is full, and new series are refused",
+          CUT_SERIES + " Or give the nodes more heap.",
+          "metrics");
+    }
+    List<MetricFamily.Point> limits = gauges.points("series_limit");
+    List<MetricFamily.Point> used = gauges.points("series_limit_used");
+    for (int i = 0; i < limits.size(); i++) {
+      if (used.get(i).value() >= LIMIT_SHARE_MAX * limits.get(i).value()) {
+        warn(
+            "Over 80 % of " + limits.get(i).labels().get("limit") + " is used",
+            CUT_SERIES + " Or raise that setting.",
+            "metrics");
+      }
+    }
+    long fewest =
+        points.stream()
+            .mapToLong(NodeVitals.Point::series)
+            .filter(series -> series > 0)
+            .min()
+            .orElse(0);
+    if (fewest > 0
+        && points.getLast().series() - fewest > Math.max(GROWTH_SERIES_MIN, fewest / 2)) {
+      warn(
+          "The series have grown by more than half within an hour",
+          "New senders may explain that. " + CUT_SERIES,
+          "metrics");
+    }
+  }
+
+  void ofSenders(SenderReport report) {
+    for (SenderReport.Sender sender : report.senders().stream().limit(SENDERS_MAX).toList()) {
+      for (SenderReport.Refused each : sender.recentRefusals()) {
+        warn(
+            (each.unit().equals("sample") ? "Samples" : "Writes")
+                + " of "
+                + sender.caller()
+                + " were refused in the last minutes: "
+                + each.reason(),
+            each.remedy(),
+            "senders");
+      }
+    }
+  }
+
+  /** Names no query, since readers may see only their own. */
+  void ofQueries(QueryReport report, List<NodeVitals.Point> points) {
+    boolean isAnySlow =
+        report.running().stream().anyMatch(run -> run.seconds() > SLOW_SECONDS)
+            || report.costliest().stream()
+                .anyMatch(cost ->
+                    cost.seconds() / cost.runs() > SLOW_SECONDS
+                        && nowMs - cost.lastMs() < RECENT.toMillis());
+    boolean isBusy =
+        points.reversed().stream()
+                .limit(6)
+                .mapToDouble(NodeVitals.Point::querySeconds)
+                .average()
+                .orElse(0)
+            > NodeVitals.STEP.toSeconds() * Runtime.getRuntime().availableProcessors() / 2.0;
+    if (isAnySlow || isBusy) {
+      warn(
+          "Queries are slow, or keep a node busy",
+          "`raft-tsdb queries` shows an administrator whose they are, and cancels one.",
+          "queries");
+    }
+  }
+
+  void ofSafeguards() {
+    Long backupMs = gauges.timeMs("backup_newest");
+    if (backupMs != null
+        && (backupMs == 0
+            ? gauges.value("backup_failures_total") > 0
+            : nowMs - backupMs > 2000 * gauges.value("backup_interval_seconds"))) {
+      warn("Scheduled backups fail", "The nodes' logs say why.", "configuration");
+    }
+    Long endMs = gauges.timeMs("certificate_expiry");
+    if (endMs != null && endMs - nowMs < CERTIFICATE_LEFT_MIN.toMillis()) {
+      warn(
+          "The certificate of " + node + " ends at " + Instant.ofEpochMilli(endMs),
+          "Renew it; see `raft-tsdb certificates --help`.",
+          "cluster");
+    }
+    gauges
+        .alertmanagers()
+        .forEach((address, works) -> {
+          if (!works) {
+            alarm(
+                "The Alertmanager " + address + " did not take the last alerts",
+                "Check that it runs, and the setting alertmanagers.",
+                "rules");
+          }
+        });
+  }
+}

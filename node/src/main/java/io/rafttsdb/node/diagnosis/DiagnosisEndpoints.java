@@ -1,0 +1,150 @@
+package io.rafttsdb.node.diagnosis;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
+
+import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.AccessCheck;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.monitor.NodeMetrics;
+import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.query.Permits;
+import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.node.usage.QueryCosts;
+import io.rafttsdb.node.usage.QueryReport;
+import io.rafttsdb.node.usage.SenderReport;
+import io.rafttsdb.node.usage.Senders;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The senders, the queries and the overview of the whole cluster or, with {@code local=true}, of
+ * this node.
+ */
+public final class DiagnosisEndpoints {
+
+  public static final String SENDERS = "/api/v1/cluster/senders";
+  public static final String QUERIES = "/api/v1/cluster/queries";
+  public static final String CANCEL = QUERIES + "/cancel";
+  public static final String OVERVIEW = "/api/v1/cluster/overview";
+
+  private static final String LOCAL = "local";
+
+  private final OtherNodes nodes;
+  private final Senders senders;
+  private final QueryCosts queries;
+  private final VitalsRecorder vitals;
+  private final NodeMetrics metrics;
+
+  /** Each holds the answers of all nodes. */
+  private final Permits gathering = new Permits("cluster reports", 4);
+
+  /** Separate, or nodes that ask each other at once would wait for each other. */
+  private final Permits answering = new Permits("node reports", 4);
+
+  public DiagnosisEndpoints(
+      OtherNodes nodes,
+      Senders senders,
+      QueryCosts queries,
+      VitalsRecorder vitals,
+      NodeMetrics metrics) {
+    this.nodes = nodes;
+    this.senders = senders;
+    this.queries = queries;
+    this.vitals = vitals;
+    this.metrics = metrics;
+  }
+
+  public void register(Router.Builder router) {
+    router
+        .get(SENDERS, Access.READ_OWN, limited(this::senders))
+        .get(QUERIES, Access.READ_OWN, limited(this::queries))
+        .get(OVERVIEW, Access.READ, limited(this::overview))
+        .post(CANCEL, Access.ADMIN, this::cancel);
+  }
+
+  @FunctionalInterface
+  private interface Report {
+    Record of(HttpRequest request) throws InterruptedException;
+  }
+
+  private Router.Handler limited(Report report) {
+    return PrometheusApi.handler(request ->
+        (isLocal(request) ? answering : gathering)
+            .call(
+                Permits.WAIT_MAX,
+                () ->
+                    HttpReply.of(
+                        200,
+                        HttpReply.JSON,
+                        JsonRecords.toLine(report.of(request)).getBytes(UTF_8))));
+  }
+
+  private static boolean isLocal(HttpRequest request) {
+    return "true".equals(request.parameter(LOCAL));
+  }
+
+  private static String parameter(HttpRequest request, String name) {
+    return requireNonNullElse(request.parameter(name), "");
+  }
+
+  private Record senders(HttpRequest request) throws InterruptedException {
+    String label = Objects.toString(request.userLabel(), parameter(request, "label"));
+    String text = parameter(request, "search");
+    SenderReport own = senders.report(label, text);
+    if (isLocal(request)) {
+      return own;
+    }
+    var all =
+        nodes.gather(
+            SENDERS
+                + PeerRequest.query(
+                    Map.of(
+                        LOCAL, List.of("true"), "label", List.of(label), "search", List.of(text))),
+            SenderReport.class,
+            own);
+    return SenderReport.joined(all.byNode().values(), all.silent());
+  }
+
+  private Record queries(HttpRequest request) throws InterruptedException {
+    AccessCheck.Pass pass = request.client().pass();
+    String user = pass.rights().contains(Access.ADMIN) ? parameter(request, "user") : pass.user();
+    QueryReport own = queries.report(user, nodes.self() + "/");
+    if (isLocal(request)) {
+      return own;
+    }
+    var all =
+        nodes.gather(
+            QUERIES + PeerRequest.query(Map.of(LOCAL, List.of("true"), "user", List.of(user))),
+            QueryReport.class,
+            own);
+    return QueryReport.joined(all.byNode().values(), all.silent());
+  }
+
+  private Record overview(HttpRequest request) throws InterruptedException {
+    NodeVitals own = vitals.vitals(new Gauges(metrics.collect()));
+    if (isLocal(request)) {
+      return own;
+    }
+    var all = nodes.gather(OVERVIEW + "?" + LOCAL + "=true", NodeVitals.class, own);
+    return Overview.of(all.byNode(), all.silent());
+  }
+
+  private HttpReply cancel(HttpRequest request) throws InterruptedException {
+    String id = parameter(request, "id");
+    String[] parts = id.split("/", 2);
+    if (parts.length < 2) {
+      return HttpReply.text(400, "expected the id of a running query, such as node1/mjq3x0a1");
+    }
+    if (!parts[0].equals(nodes.self())) {
+      return nodes.relay(parts[0], "POST", CANCEL + PeerRequest.query(Map.of("id", List.of(id))));
+    }
+    return queries.cancel(parts[1])
+        ? HttpReply.text(200, "canceled " + id)
+        : HttpReply.text(404, "no query " + id + " is running; it may have ended");
+  }
+}

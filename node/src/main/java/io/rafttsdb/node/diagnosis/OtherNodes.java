@@ -1,0 +1,73 @@
+package io.rafttsdb.node.diagnosis;
+
+import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerReply;
+import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.FailureText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Asks the members that this node knows of, whether or not they have a majority. */
+public record OtherNodes(String self, ShardTable table, PeerTransport transport) {
+
+  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
+
+  /** By the names of the nodes. */
+  record Answers<T>(Map<String, T> byNode, List<String> silent) {}
+
+  private List<Member> members() {
+    ShardMap shards = table.current();
+    return shards.isEmpty() ? List.of() : shards.members().all();
+  }
+
+  <T> Answers<T> gather(String target, Class<T> type, T own) throws InterruptedException {
+    List<String> others =
+        members().stream()
+            .map(Member::name)
+            .filter(name -> !name.equals(self))
+            .distinct()
+            .sorted()
+            .toList();
+    Map<String, T> answers =
+        new TreeMap<>(
+            PeerClient.askAll(
+                others, name -> JsonRecords.read(call(name, "GET", target).body(), type)));
+    answers.put(self, own);
+    return new Answers<>(
+        answers, others.stream().filter(name -> !answers.containsKey(name)).toList());
+  }
+
+  HttpReply relay(String node, String method, String target) throws InterruptedException {
+    try {
+      return call(node, method, target).relayed(List.of());
+    } catch (IOException e) {
+      return HttpReply.text(502, node + " does not answer: " + FailureText.of(e));
+    }
+  }
+
+  private PeerReply call(String node, String method, String target)
+      throws IOException, InterruptedException {
+    Member member =
+        members().stream()
+            .filter(each -> each.name().equals(node))
+            .findFirst()
+            .orElseThrow(() -> new IOException("the cluster has no such member"));
+    return transport.call(
+        PeerRequest.of(
+            PeerAddress.of(table.current().clusterId(), member),
+            method,
+            target,
+            new byte[0],
+            ANSWER_LIMIT));
+  }
+}

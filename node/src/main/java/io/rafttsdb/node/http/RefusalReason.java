@@ -1,0 +1,68 @@
+package io.rafttsdb.node.http;
+
+import java.util.Locale;
+
+/**
+ * Why samples or whole writes are refused, as operators are told. Senders get Prometheus's words
+ * instead.
+ */
+public enum RefusalReason {
+  TOO_NEW("Correct the sender's clock, or the unit of its timestamps."),
+  TOO_OLD(
+      "Correct the sender's clock. For late samples, raise the setting out_of_order_window, or use `raft-tsdb import`."),
+  OUT_OF_ORDER(
+      "Give each sender of this series its own label, or raise the setting out_of_order_window."),
+  CONFLICTING(
+      "Two sources write this series. Give each its own label, or make them an HA pair; check that no relabeling drops that label."),
+  SERIES_LIMIT(
+      "Drop or delete the metric that has grown, or raise the setting max_global_series_per_user."),
+  METRIC_LIMIT("Drop or delete this metric, or raise the setting max_global_series_per_metric."),
+  HEAD_FULL("Drop the metric that has grown, or give the nodes more heap."),
+  INVALID("Correct what the example names at the sender."),
+  /** From a leader of an earlier release. */
+  UNKNOWN("Upgrade all nodes to see the reason."),
+
+  // Whole requests, whose samples were not counted.
+  WRONG_SECRET("Give the sender a user's present secret; `raft-tsdb user` makes one."),
+  FORBIDDEN("Give the user the role send."),
+  TOO_LARGE("Make the sender's batches smaller."),
+  MALFORMED("Check the sender's URL, protocol and compression."),
+  UNAVAILABLE("The sender should retry. If this goes on, see `raft-tsdb overview`.");
+
+  private final String remedy;
+
+  RefusalReason(String remedy) {
+    this.remedy = remedy;
+  }
+
+  public static RefusalReason ofStatus(int status) {
+    return switch (status) {
+      case 401 -> WRONG_SECRET;
+      case 403 -> FORBIDDEN;
+      case 413 -> TOO_LARGE;
+      default -> status >= 500 ? UNAVAILABLE : MALFORMED;
+    };
+  }
+
+  public String remedy() {
+    return remedy;
+  }
+
+  public boolean isOfRequests() {
+    return compareTo(WRONG_SECRET) >= 0;
+  }
+
+  /** If so, no replica has counted these samples. */
+  public boolean isBeforeLog() {
+    return this == TOO_NEW || this == HEAD_FULL || this == INVALID;
+  }
+
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public String toString() {
+    return label().replace('_', ' ');
+  }
+}

@@ -1,0 +1,169 @@
+package io.rafttsdb.node.usage;
+
+import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.usage.QueryReport.Asked;
+import io.rafttsdb.node.usage.QueryReport.Cost;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queries that clients run on this node, and what those of the last hours cost. Thread-safe.
+ */
+public final class QueryCosts implements MetricSource {
+
+  private static final long HOUR_MS = Duration.ofHours(1).toMillis();
+
+  /** Besides the present one. */
+  private static final int HOURS = 3;
+
+  /** Above this, the cheaper half of an hour's queries is forgotten. */
+  private static final int PER_HOUR_MAX = 400;
+
+  private final InstantSource clock;
+
+  /** The server's limit on requests bounds these. */
+  private final Map<String, Run> running = new ConcurrentHashMap<>();
+
+  /** Begins at the time, so that an id from before a restart names no other query. */
+  private final AtomicLong ids;
+
+  // Guarded by this.
+  private final NavigableMap<Long, Map<Asked, Cost>> byHour = new TreeMap<>();
+  private long count;
+  private double seconds;
+  private long evicted;
+
+  /** Since this node started. */
+  public record Totals(long count, double seconds) {}
+
+  public QueryCosts(InstantSource clock) {
+    this.clock = clock;
+    this.ids = new AtomicLong(Math.abs(clock.millis()));
+  }
+
+  /** Call it, and {@link Run#end}, on the thread whose interrupt ends the query. */
+  public Run begin(Asked asked) {
+    Run run = new Run(asked);
+    running.put(run.id, run);
+    return run;
+  }
+
+  public final class Run {
+    private final String id = Long.toString(ids.incrementAndGet(), Character.MAX_RADIX);
+    private final Thread thread = Thread.currentThread();
+    private final long startNanos = System.nanoTime();
+    private final Asked asked;
+    private volatile MemoryPool.@Nullable Share memory;
+    private volatile long samples;
+    private volatile boolean isCanceled;
+
+    private Run(Asked asked) {
+      this.asked = asked;
+    }
+
+    public void uses(MemoryPool.Share share) {
+      memory = share;
+    }
+
+    public void hasRead(long sampleCount) {
+      samples = sampleCount;
+    }
+
+    public boolean isCanceled() {
+      return isCanceled;
+    }
+
+    private double seconds() {
+      return (System.nanoTime() - startNanos) / 1e9;
+    }
+
+    private long memoryBytes() {
+      MemoryPool.Share share = memory;
+      return share == null ? 0 : share.peakBytes();
+    }
+
+    public void end(boolean hasFailed) {
+      running.remove(id); // waits for a cancel in progress
+      if (isCanceled) {
+        boolean _ = Thread.interrupted(); // the thread has yet to send the answer
+      }
+      double took = seconds();
+      add(
+          new Cost(
+              asked, 1, hasFailed ? 1 : 0, took, took, samples, memoryBytes(), clock.millis()));
+    }
+  }
+
+  /** False if no such query runs. Its parts on other nodes end when it closes their connections. */
+  public boolean cancel(String id) {
+    return running.computeIfPresent(
+            id,
+            (_, run) -> {
+              run.isCanceled = true;
+              run.thread.interrupt();
+              return run;
+            })
+        != null;
+  }
+
+  private synchronized void add(Cost cost) {
+    count++;
+    seconds += cost.seconds();
+    Map<Asked, Cost> costs = byHour.computeIfAbsent(expire(), _ -> new HashMap<>());
+    costs.merge(cost.asked(), cost, Cost::plus);
+    if (costs.size() > PER_HOUR_MAX) {
+      List<Cost> kept = QueryReport.costliest(costs.values(), PER_HOUR_MAX / 2);
+      evicted += costs.size() - kept.size();
+      costs.clear();
+      kept.forEach(each -> costs.put(each.asked(), each));
+    }
+  }
+
+  /** Returns the present hour. */
+  private long expire() {
+    long hour = clock.millis() / HOUR_MS;
+    byHour.keySet().removeIf(each -> each < hour - HOURS || each > hour + 1);
+    return hour;
+  }
+
+  private synchronized List<Cost> costs() {
+    long _ = expire();
+    return byHour.values().stream().flatMap(costs -> costs.values().stream()).toList();
+  }
+
+  /** Of one user, unless that is empty. Each id begins with the prefix. */
+  public QueryReport report(String user, String idPrefix) {
+    Predicate<Asked> isShown = asked -> user.isEmpty() || user.equals(asked.caller().user());
+    return QueryReport.of(
+        running.values().stream()
+            .filter(run -> isShown.test(run.asked))
+            .map(run ->
+                new QueryReport.Running(
+                    idPrefix + run.id, run.asked, run.seconds(), run.memoryBytes())),
+        costs().stream().filter(cost -> isShown.test(cost.asked())),
+        List.of());
+  }
+
+  public synchronized Totals totals() {
+    return new Totals(count, seconds);
+  }
+
+  @Override
+  public synchronized void collect(MetricSink sink) {
+    sink.counter(
+        "raft_tsdb_query_costs_evicted_total",
+        "Cheap queries whose cost was forgotten to make room for others.",
+        evicted);
+  }
+}

@@ -1,0 +1,275 @@
+package io.rafttsdb.node.usage;
+
+import com.codahale.metrics.Counter;
+import io.rafttsdb.node.http.Caller;
+import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
+import io.rafttsdb.node.http.LogGate;
+import io.rafttsdb.node.http.RefusalReason;
+import io.rafttsdb.node.http.WriteReceipt;
+import io.rafttsdb.node.monitor.Instruments;
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.promql.ast.Quoting;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Counts the writes that clients send to this node, in all protocols, by sender. Thread-safe. */
+public final class Senders implements HttpServer.Listener, MetricSource {
+
+  private static final Logger log = LoggerFactory.getLogger(Senders.class);
+
+  /** A sender takes under 1 KiB, and a few with examples of many reasons. */
+  private static final int SENDERS_MAX =
+      Math.clamp(Runtime.getRuntime().maxMemory() / (128 << 10), 1_000, 20_000);
+
+  private static final long LISTED_MS = Duration.ofHours(24).toMillis();
+
+  /** The time constant of the rate's moving average. */
+  private static final double RATE_MS = 60_000;
+
+  /** A sender's first write stands for one scrape interval. */
+  private static final long FIRST_WRITE_MS = 15_000;
+
+  private final HttpServer.Listener next;
+  private final Instruments instruments;
+  private final InstantSource clock;
+  private final Map<Integer, Counter> byStatus = new ConcurrentHashMap<>();
+  private final Map<RefusalReason, LogGate> gates = new ConcurrentHashMap<>();
+
+  // Guarded by this.
+  private final LinkedHashMap<Key, Counts> senders = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<RefusalReason, Long> refused = new EnumMap<>(RefusalReason.class);
+  private long samples;
+  private long dropped;
+  private long writes;
+  private long nanos;
+  private long evicted;
+
+  private record Key(Caller caller, String path) {}
+
+  private record Refused(long count, long lastMs, String example) {}
+
+  /** Since this node started. */
+  public record Totals(
+      long samples, long refusedSamples, long refusedRequests, long writes, long nanos) {}
+
+  private static final class Counts {
+    final long firstMs;
+    final Map<RefusalReason, Refused> refused = new TreeMap<>();
+    long lastMs;
+    long samples;
+    long dropped;
+    double decayed;
+    @Nullable Long lagMs;
+
+    Counts(long nowMs) {
+      firstMs = nowMs;
+      lastMs = nowMs;
+    }
+
+    double decayedAt(long nowMs) {
+      return decayed * Math.exp(Math.min(0, lastMs - nowMs) / RATE_MS);
+    }
+
+    double perSecond(long nowMs) {
+      return 1000
+          * decayedAt(nowMs)
+          / (-RATE_MS * Math.expm1(-Math.max(FIRST_WRITE_MS, nowMs - firstMs) / RATE_MS));
+    }
+  }
+
+  public Senders(HttpServer.Listener next, Instruments instruments, InstantSource clock) {
+    this.next = next;
+    this.instruments = instruments;
+    this.clock = clock;
+  }
+
+  public static Counter requests(Instruments instruments, int status) {
+    return instruments.counter(
+        "raft_tsdb_write_requests_total",
+        "Write requests by status.",
+        "status",
+        Integer.toString(status));
+  }
+
+  @Override
+  public void answered(Exchange exchange) {
+    next.answered(exchange);
+  }
+
+  @Override
+  public void wrote(Write write) {
+    byStatus.computeIfAbsent(write.status(), status -> requests(instruments, status)).inc();
+    count(write, clock.millis());
+    write
+        .receipt()
+        .refused()
+        .forEach((reason, each) -> {
+          // Logins has its own line.
+          if (write.status() != 401
+              && write.status() != 403
+              && gates.computeIfAbsent(reason, _ -> new LogGate(Duration.ofMinutes(1))).pass()) {
+            log.warn(
+                "refused {} of {} as {}: {}. {} At most one such line a minute is logged; see `raft-tsdb senders`",
+                reason.isOfRequests() ? "a write" : "samples",
+                Quoting.quote(write.caller().toString()),
+                reason,
+                Quoting.quote(each.example()),
+                reason.remedy());
+          }
+        });
+  }
+
+  private synchronized void count(Write write, long nowMs) {
+    WriteReceipt receipt = write.receipt();
+    Counts sender =
+        senders.computeIfAbsent(new Key(write.caller(), write.path()), _ -> new Counts(nowMs));
+    if (senders.size() > SENDERS_MAX) {
+      senders.pollFirstEntry();
+      evicted++;
+    }
+    long accepted = Math.max(0, write.samples() - receipt.dropped());
+    sender.decayed = sender.decayedAt(nowMs) + (double) accepted;
+    sender.lastMs = nowMs;
+    sender.samples += accepted;
+    sender.dropped += receipt.dropped();
+    if (receipt.newestMs() != WriteReceipt.NO_TIME) {
+      sender.lagMs = nowMs - Math.max(0, receipt.newestMs());
+    }
+    receipt
+        .refused()
+        .forEach((reason, each) -> {
+          refused.merge(reason, each.count(), Long::sum);
+          sender.refused.merge(
+              reason,
+              new Refused(each.count(), nowMs, each.example()),
+              (before, now) -> new Refused(before.count + now.count, nowMs, now.example));
+        });
+    samples += accepted;
+    dropped += receipt.dropped();
+    if (write.nanos() > 0) {
+      writes++;
+      nanos += write.nanos();
+    }
+  }
+
+  /** Of the users with a label, unless that is empty, and of the callers that contain a text. */
+  public SenderReport report(String label, String text) {
+    long nowMs = clock.millis();
+    List<Map.Entry<Key, Counts>> all;
+    synchronized (this) {
+      all = senders.entrySet().stream().map(Map.Entry::copyOf).toList();
+    }
+    return SenderReport.of(
+        all.stream()
+            .filter(each ->
+                (label.isEmpty() || label.equals(each.getKey().caller.label()))
+                    && each.getKey().caller.toString().contains(text))
+            .map(each -> describe(each.getKey(), each.getValue(), label, nowMs))
+            .filter(each -> each.seenAgoMs() < LISTED_MS)
+            .toList(),
+        0,
+        List.of());
+  }
+
+  private synchronized SenderReport.Sender describe(
+      Key key, Counts counts, String label, long nowMs) {
+    List<SenderReport.Refused> refusals = new ArrayList<>();
+    counts.refused.forEach((reason, each) -> {
+      boolean mayNameOthers =
+          !label.isEmpty()
+              && (reason == RefusalReason.UNAVAILABLE || reason == RefusalReason.UNKNOWN);
+      refusals.add(
+          new SenderReport.Refused(
+              reason.toString(),
+              each.count,
+              reason.isOfRequests() ? "request" : "sample",
+              Math.max(0, nowMs - each.lastMs),
+              mayNameOthers ? "" : each.example,
+              reason.remedy()));
+    });
+    return new SenderReport.Sender(
+        key.caller,
+        protocolOf(key.path),
+        counts.perSecond(nowMs),
+        counts.samples,
+        counts.dropped,
+        counts.lagMs,
+        Math.max(0, nowMs - counts.lastMs),
+        refusals);
+  }
+
+  private static String protocolOf(String path) {
+    return switch (path) {
+      case "/api/v1/write" -> "remote write";
+      case "/api/v1/otlp/v1/metrics" -> "OTLP";
+      case "/write", "/api/v2/write" -> "InfluxDB";
+      case "/api/v1/import/prometheus" -> "text";
+      default -> path;
+    };
+  }
+
+  public synchronized Totals totals() {
+    return new Totals(
+        samples,
+        refused(reason -> !reason.isOfRequests()),
+        refused(RefusalReason::isOfRequests),
+        writes,
+        nanos);
+  }
+
+  public long refusedBeforeLog() {
+    return refused(RefusalReason::isBeforeLog);
+  }
+
+  private synchronized long refused(Predicate<RefusalReason> counts) {
+    return refused.entrySet().stream()
+        .filter(each -> counts.test(each.getKey()))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
+  }
+
+  @Override
+  public synchronized void collect(MetricSink sink) {
+    sink.gauge("raft_tsdb_senders", "Senders that this node remembers.", (long) senders.size());
+    sink.counter(
+        "raft_tsdb_senders_evicted_total", "Senders forgotten to make room for others.", evicted);
+    sink.counter(
+        "raft_tsdb_received_samples_accepted_total",
+        "Samples sent to this node that were neither refused nor dropped.",
+        samples);
+    sink.counter(
+        "raft_tsdb_received_samples_dropped_total",
+        "Samples sent to this node that relabeling dropped.",
+        dropped);
+    refused.forEach((reason, count) -> {
+      if (reason.isOfRequests()) {
+        sink.counter(
+            "raft_tsdb_received_writes_refused_total",
+            "Writes sent to this node that were refused whole.",
+            (long) count,
+            "reason",
+            reason.label());
+      } else {
+        sink.counter(
+            "raft_tsdb_received_samples_refused_total",
+            "Samples sent to this node that were refused.",
+            (long) count,
+            "reason",
+            reason.label());
+      }
+    });
+  }
+}

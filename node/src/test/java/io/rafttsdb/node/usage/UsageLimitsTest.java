@@ -1,0 +1,77 @@
+package io.rafttsdb.node.usage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.http.Caller;
+import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.http.RefusalReason;
+import io.rafttsdb.node.http.WriteReceipt;
+import io.rafttsdb.node.monitor.Instruments;
+import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.monitor.NodeMetrics;
+import io.rafttsdb.node.text.JsonRecords;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class UsageLimitsTest {
+
+  private static final int MANY = 100_000;
+  private static final InstantSource CLOCK =
+      InstantSource.fixed(Instant.ofEpochSecond(1_800_000_000));
+
+  private static List<MetricFamily> metrics(MetricSource... sources) {
+    return new NodeMetrics(List.of(sources)).collect();
+  }
+
+  @Test
+  void manySendersLeaveFewEntriesAndMetricsAndTheOneThatGoesOn() {
+    Instruments instruments = new Instruments();
+    Senders senders = new Senders(_ -> {}, instruments, CLOCK);
+    for (int i = 0; i < MANY; i++) {
+      WriteReceipt receipt = new WriteReceipt();
+      receipt.refuse(RefusalReason.TOO_NEW, 1, "x".repeat(1000));
+      senders.wrote(
+          new HttpServer.Listener.Write(
+              new Caller("", "", "10.0.0.1", i % 500 == 0 ? "steady" : "agent " + i),
+              "/write",
+              400,
+              1,
+              1,
+              receipt));
+    }
+    SenderReport report = senders.report("", "");
+    assertThat(report.senders().size() + report.omitted()).isBetween(1_000L, 20_000L);
+    assertThat(report.senders().getFirst().samples()).isEqualTo(MANY / 500);
+    assertThat(JsonRecords.toLine(report)).hasSizeLessThan(200_000);
+    assertThat(senders.refusedBeforeLog()).isEqualTo(MANY);
+    assertThat(metrics(senders, instruments)).flatMap(MetricFamily::points).hasSizeLessThan(10);
+  }
+
+  @Test
+  void manyQueriesLeaveFewEntriesAndTheCostliest() {
+    QueryCosts queries = new QueryCosts(CLOCK);
+    QueryCosts.Run slow = queries.begin(asked("slow"));
+    for (int i = 0; i < MANY; i++) {
+      queries.begin(asked("up + " + i)).end(false);
+      if (i == MANY / 2) {
+        slow.end(false);
+      }
+    }
+    assertThat(queries.report("", "").running()).isEmpty();
+    assertThat(queries.report("", "").costliest())
+        .hasSizeLessThanOrEqualTo(60)
+        .extracting(cost -> cost.asked().query())
+        .contains("slow");
+    assertThat(metrics(queries))
+        .flatMap(MetricFamily::points)
+        .singleElement()
+        .matches(evicted -> evicted.value() >= MANY - 400);
+  }
+
+  private static QueryReport.Asked asked(String query) {
+    return new QueryReport.Asked(query, new Caller("", "", "", ""), "", "", "");
+  }
+}
