@@ -2,9 +2,11 @@ package io.rafttsdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.OutputStreamAppender;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.rafttsdb.raft.ShardLog;
@@ -14,10 +16,13 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Encodes log lines as text or, for log collectors, as JSON. Set up by logback.xml; thread-safe.
@@ -27,6 +32,8 @@ public final class LogLines extends PatternLayoutEncoder {
   /** The environment variable that selects the format. */
   private static final String FORMAT = "RAFT_TSDB_LOG_FORMAT";
 
+  private static final int KEPT_MAX = 1000;
+  private static final int KEPT_BYTES_MAX = 3000;
   private static final String JSON = "json";
   private static final String TEXT = "text";
   private static final Pattern NESTED_CLASS = Pattern.compile("[$].*");
@@ -37,6 +44,7 @@ public final class LogLines extends PatternLayoutEncoder {
 
   private final ThrowableProxyConverter stacks = new ThrowableProxyConverter();
   private String format = TEXT;
+  private final Deque<String> kept = new ArrayDeque<>(); // guarded by itself
 
   /** A warning if the chosen format is unknown; otherwise null. */
   static @Nullable String mistake(@Nullable String chosen) {
@@ -70,7 +78,27 @@ public final class LogLines extends PatternLayoutEncoder {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    return format.equalsIgnoreCase(JSON) ? json(event) : super.encode(event);
+    byte[] line = format.equalsIgnoreCase(JSON) ? json(event) : super.encode(event);
+    synchronized (kept) {
+      kept.addLast(
+          new String(line, 0, Math.min(line.length, KEPT_BYTES_MAX), UTF_8).stripTrailing());
+      if (kept.size() > KEPT_MAX) {
+        kept.removeFirst();
+      }
+    }
+    return line;
+  }
+
+  /** The last lines that this process has logged. */
+  static String recent() {
+    if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
+        && root.getAppender("console") instanceof OutputStreamAppender<?> console
+        && console.getEncoder() instanceof LogLines lines) {
+      synchronized (lines.kept) {
+        return String.join("\n", lines.kept);
+      }
+    }
+    return "this process has a logging configuration of its own, and does not keep its lines";
   }
 
   private byte[] json(ILoggingEvent event) {

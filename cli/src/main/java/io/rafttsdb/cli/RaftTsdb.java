@@ -25,8 +25,13 @@ import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.NoCommand;
 import io.rafttsdb.cli.demo.DemoCommand;
+import io.rafttsdb.cli.diagnosis.OverviewCommand;
+import io.rafttsdb.cli.diagnosis.QueriesCommand;
+import io.rafttsdb.cli.diagnosis.ReportCommand;
+import io.rafttsdb.cli.diagnosis.SendersCommand;
 import io.rafttsdb.cli.rules.RulesCommand;
 import io.rafttsdb.cli.samples.BenchCommand;
+import io.rafttsdb.cli.samples.DeleteCommand;
 import io.rafttsdb.cli.samples.ExportCommand;
 import io.rafttsdb.cli.samples.QueryCommand;
 import io.rafttsdb.cli.samples.WriteCommand;
@@ -62,10 +67,14 @@ import picocli.CommandLine.Spec;
       InitCommand.class,
       ServerCommand.class,
       StatusCommand.class,
+      OverviewCommand.class,
+      SendersCommand.class,
+      QueriesCommand.class,
       QueryCommand.class,
       WriteCommand.class,
       ImportCommand.class,
       ExportCommand.class,
+      DeleteCommand.class,
       MembersCommand.class,
       AddNodeCommand.class,
       DrainNodeCommand.class,
@@ -85,6 +94,7 @@ import picocli.CommandLine.Spec;
       RestoreCommand.class,
       ConvertCommand.class,
       VerifyCommand.class,
+      ReportCommand.class,
       BenchCommand.class,
       RecoverCommand.class,
       RepairCommand.class,

@@ -348,8 +348,10 @@ final class ServerCommand implements Callable<Integer> {
           directory.toAbsolutePath());
     }
     try {
-      return Node.start(
-          settings, InstantSource.system(), Randomness.secure(), ServerCommand::fatal);
+      Node node =
+          Node.start(settings, InstantSource.system(), Randomness.secure(), ServerCommand::fatal);
+      node.serveLog(LogLines::recent);
+      return node;
     } catch (ConfigError | StartRefused | IOException | RuntimeException e) {
       owner.takeNew(directory);
       throw e;

@@ -106,7 +106,9 @@ final class ArchitectureTest {
           layer("node.web", "node.config", "node.http"),
           layer("node.security", "node.config", "node.monitor"),
           layer("node.shard", "node.monitor", "node.peer"),
-          layer("node.api", "node.shard"),
+          layer("node.usage", "node.monitor"),
+          layer("node.diagnosis", "node.query", "node.cluster.messages"),
+          layer("node.api", "node.usage", "node.shard"),
           layer("node.placement", "node.config", "node.shard"),
           layer("node.read", "node.api"),
           layer(
@@ -134,6 +136,7 @@ final class ArchitectureTest {
           layer(
               "node",
               "node.backup",
+              "node.diagnosis",
               "node.cluster.moves",
               "node.cluster.replica",
               "node.ingest.exposition",
@@ -149,7 +152,8 @@ final class ArchitectureTest {
           layer("cli.samples", "cli.command", "cli.format"),
           layer("cli.backup", "cli.command", "cli.format"),
           layer("cli.rules", "cli.backup"),
-          layer("cli", "cli.cluster", "cli.demo", "cli.rules", "cli.samples"));
+          layer("cli.diagnosis", "cli.command"),
+          layer("cli", "cli.diagnosis", "cli.cluster", "cli.demo", "cli.rules", "cli.samples"));
 
   /** The packages of the storage that other modules may not use. */
   private static final Pattern INTERNAL =

@@ -328,6 +328,14 @@ public final class ClusterOptions {
         };
   }
 
+  /** The error in an answer, which may be in the envelope of Prometheus's API. */
+  public static String problem(int status, String body) throws IOException {
+    String problem = readable(status, body);
+    return problem.startsWith("{")
+        ? JsonObject.parse(problem.getBytes(UTF_8)).texts().getOrDefault("error", problem)
+        : problem;
+  }
+
   public String failure(Exception e) {
     return Terminal.escaped(
         "not done: "
@@ -480,10 +488,7 @@ public final class ClusterOptions {
       if (answer.statusCode() == status) {
         return answer.body();
       }
-      String problem = readable(answer.statusCode(), new String(answer.body(), UTF_8));
-      if (problem.startsWith("{")) {
-        problem = JsonObject.parse(problem.getBytes(UTF_8)).texts().getOrDefault("error", problem);
-      }
+      String problem = problem(answer.statusCode(), new String(answer.body(), UTF_8));
       throw switch (answer.statusCode()) {
         case REFUSED -> new Refused("says: " + problem);
         case TOO_LARGE -> new TooLarge("says: " + problem);

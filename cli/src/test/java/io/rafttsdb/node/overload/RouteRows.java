@@ -296,6 +296,18 @@ final class RouteRows {
 
   private void fixedCosts() {
     fixed(
+        "reports from tables of a fixed size",
+        "GET /api/v1/cluster/overview",
+        "GET /api/v1/cluster/senders",
+        "GET /api/v1/cluster/queries",
+        "GET /api/v1/cluster/diagnostics",
+        "GET /api/v1/admin/log",
+        "GET /api/v1/admin/threads");
+    fixed(
+        "evaluates a query within the budget of one, and has a short answer",
+        "GET /api/v1/query_trace",
+        "POST /api/v1/query_trace");
+    fixed(
         "serves a file",
         "GET /",
         "GET /graph",
@@ -358,6 +370,7 @@ final class RouteRows {
         "GET /api/v1/cluster/snapshot/file");
     fixed(
         "takes a few short parameters",
+        "POST /api/v1/cluster/queries/cancel",
         "DELETE /api/v1/admin/tsdb/snapshot",
         "POST /api/v1/admin/tsdb/drop_block",
         "DELETE /api/v1/cluster/backup-share",

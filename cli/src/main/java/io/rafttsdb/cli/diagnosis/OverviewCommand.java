@@ -1,0 +1,140 @@
+package io.rafttsdb.cli.diagnosis;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
+import io.rafttsdb.node.diagnosis.Overview;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "overview",
+    description = "Says whether the cluster is well and, if not, what to do. Needs no majority.",
+    footer = "  raft-tsdb overview",
+    exitCodeList = {"0:no problem is critical", "5:one is, or the node does not answer"})
+public final class OverviewCommand implements Callable<Integer> {
+
+  private static final int EVENTS_MAX = 10;
+
+  @Option(names = "--json", description = "Print the node's answer, for scripts.")
+  private boolean isJson;
+
+  @Mixin private ClusterOptions cluster;
+
+  record Largest(List<Counted> seriesCountByMetricName, List<Counted> labelValueCountByLabelName) {}
+
+  record Counted(String name, long value) {}
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Overview overview =
+        Shown.report(
+            cluster,
+            cluster.request("GET", DiagnosisEndpoints.OVERVIEW),
+            Overview.class,
+            isJson,
+            this::print);
+    if (!isJson) {
+      printLargest();
+    }
+    return overview.problems().stream().anyMatch(Overview.Problem::critical)
+        ? ExitCode.NOT_DONE
+        : ExitCode.OK;
+  }
+
+  private void print(Overview overview) {
+    if (overview.problems().isEmpty()) {
+      cluster.say("No problems found.");
+    }
+    for (Overview.Problem each : overview.problems()) {
+      cluster.say((each.critical() ? "critical: " : "warning: ") + Shown.oneLine(each.text()));
+      cluster.say("  " + each.advice());
+    }
+    TextTable graphs = new TextTable(List.of("LAST HOUR", "OF", "NOW", "LEAST", "MOST"));
+    for (Overview.Graph graph : overview.graphs()) {
+      graph
+          .lines()
+          .forEach((name, values) -> {
+            if (!values.isEmpty()) {
+              graphs.add(
+                  List.of(
+                      graph.title(),
+                      name,
+                      amount(graph, values.getLast()),
+                      amount(graph, Collections.min(values)),
+                      amount(graph, Collections.max(values))));
+            }
+          });
+    }
+    cluster.say("");
+    graphs.print(cluster.out());
+    cluster.say("");
+    overview
+        .disks()
+        .forEach((node, disk) ->
+            cluster.say(
+                "Disk of "
+                    + node
+                    + ": "
+                    + Humanize.bytes(disk.freeBytes())
+                    + " of "
+                    + Humanize.bytes(disk.sizeBytes())
+                    + " free"
+                    + (disk.daysLeft() == null
+                        ? ""
+                        : ", full in "
+                            + (disk.daysLeft() < 2
+                                ? Shown.time(disk.daysLeft() * Duration.ofDays(1).toSeconds())
+                                : Humanize.count(Math.round(disk.daysLeft()), "day")))));
+    overview.facts().forEach((title, fact) -> cluster.say(title + ": " + fact));
+    cluster.say("");
+    overview.events().stream()
+        .limit(EVENTS_MAX)
+        .forEach(event ->
+            cluster.say(Instant.ofEpochSecond(event.timeMs() / 1000) + "  " + event.text()));
+  }
+
+  private static String amount(Overview.Graph graph, double value) {
+    return switch (graph.unit()) {
+      case "bytes" -> Humanize.bytes(value);
+      case "seconds" -> Shown.time(value);
+      default -> value < 10 ? String.format(Locale.ROOT, "%.1f", value) : Humanize.count(value);
+    };
+  }
+
+  private void printLargest() throws InterruptedException {
+    cluster.say("");
+    try {
+      Largest largest =
+          cluster
+              .request("GET", "/api/v1/status/tsdb")
+              .with("limit", 3)
+              .within(Duration.ofSeconds(10))
+              .data(Largest.class);
+      cluster.say(
+          "Metrics with the most series in the Head: " + listed(largest.seriesCountByMetricName));
+      cluster.say("Labels with the most values: " + listed(largest.labelValueCountByLabelName));
+    } catch (IOException e) {
+      cluster.say("The largest metrics are unknown: the node " + CommandErrors.text(e));
+    }
+  }
+
+  private static String listed(List<Counted> all) {
+    return Shown.orDash(
+        all.stream()
+            .map(each -> Shown.oneLine(each.name) + " (" + Humanize.count(each.value) + ")")
+            .collect(Collectors.joining(", ")));
+  }
+}

@@ -1,0 +1,101 @@
+package io.rafttsdb.cli.diagnosis;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
+import io.rafttsdb.node.usage.SenderReport;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "senders",
+    description = "Shows who writes to the cluster, and whose samples are refused and why.",
+    footer = "  raft-tsdb senders --search Telegraf")
+public final class SendersCommand implements Callable<Integer> {
+
+  @Option(
+      names = "--search",
+      paramLabel = "TEXT",
+      description = "Only those with this in their user, address or agent.")
+  private @Nullable String search;
+
+  @Option(names = "--json", description = "Print the node's answer, for scripts.")
+  private boolean isJson;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    var _ =
+        Shown.report(
+            cluster,
+            cluster.request("GET", DiagnosisEndpoints.SENDERS).with("search", search),
+            SenderReport.class,
+            isJson,
+            this::print);
+    return ExitCode.OK;
+  }
+
+  private void print(SenderReport report) {
+    TextTable table =
+        new TextTable(
+            List.of(
+                "USER",
+                "ADDRESS",
+                "AGENT",
+                "PROTOCOL",
+                "SAMPLES/S",
+                "LAG",
+                "LAST SEEN",
+                "DROPPED",
+                "REFUSED"));
+    for (SenderReport.Sender each : report.senders()) {
+      Long lagMs = each.lagMs();
+      table.add(
+          List.of(
+              Shown.orDash(each.caller().user()),
+              each.caller().address(),
+              Shown.orDash(each.caller().agent()),
+              each.protocol(),
+              String.format(Locale.ROOT, "%.1f", each.samplesPerSecond()),
+              lagMs == null ? "-" : Shown.time(Math.abs(lagMs / 1e3)) + (lagMs < 0 ? " ahead" : ""),
+              Shown.time(each.seenAgoMs() / 1e3) + " ago",
+              Long.toString(each.dropped()),
+              Shown.orDash(
+                  each.refusals().stream()
+                      .map(SenderReport.Refused::reason)
+                      .collect(Collectors.joining(", ")))));
+    }
+    table.print(cluster.out());
+    if (report.omitted() > 0) {
+      cluster.say(
+          "and up to " + Humanize.count(report.omitted()) + " more; find one with --search");
+    }
+    for (SenderReport.Sender sender : report.senders()) {
+      for (SenderReport.Refused each : sender.refusals()) {
+        cluster.say("");
+        cluster.say(
+            sender.caller()
+                + ": "
+                + each.reason()
+                + ", "
+                + Humanize.count(each.count(), each.unit())
+                + ", last "
+                + Shown.time(each.agoMs() / 1e3)
+                + " ago");
+        cluster.say("  " + Shown.oneLine(each.example()));
+        cluster.say("  " + each.remedy());
+      }
+    }
+    Shown.silentNodes(report.silentNodes(), cluster);
+  }
+}

@@ -1,0 +1,60 @@
+package io.rafttsdb.cli.diagnosis;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.node.text.JsonRecords;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** What the commands about all nodes print alike. */
+final class Shown {
+
+  private Shown() {}
+
+  static String time(double seconds) {
+    return seconds < 1
+        ? Math.round(seconds * 1000) + " ms"
+        : Humanize.duration(Duration.ofSeconds(Math.round(seconds)));
+  }
+
+  static String orDash(String text) {
+    return text.isEmpty() ? "-" : text;
+  }
+
+  static String oneLine(String text) {
+    return text.replaceAll("\\s*\\R\\s*", " ");
+  }
+
+  static void silentNodes(List<String> names, ClusterOptions cluster) {
+    if (!names.isEmpty()) {
+      cluster.say("warning: this lacks the nodes that did not answer: " + String.join(", ", names));
+    }
+  }
+
+  /** Fetches a report, and prints it as it came or for people. */
+  static <T> T report(
+      ClusterOptions cluster,
+      ClusterOptions.Request request,
+      Class<T> type,
+      boolean isJson,
+      Consumer<T> print)
+      throws IOException, InterruptedException {
+    HttpResponse<String> answer = request.send();
+    if (answer.statusCode() != 200) {
+      throw new IOException(
+          answer.statusCode() == 404
+              ? "runs an earlier release, which lacks this report"
+              : "says: " + ClusterOptions.readable(answer.statusCode(), answer.body()));
+    }
+    T report = JsonRecords.read(answer.body(), type);
+    if (isJson) {
+      cluster.out().println(answer.body());
+    } else {
+      print.accept(report);
+    }
+    return report;
+  }
+}

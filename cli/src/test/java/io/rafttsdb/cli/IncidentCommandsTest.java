@@ -1,0 +1,190 @@
+package io.rafttsdb.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.testing.Slow;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+import java.util.zip.ZipFile;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three nodes with two shards. Faults reach every node, and the commands ask one. */
+@Slow
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class IncidentCommandsTest {
+
+  private static final String ESCAPE = "\u001b[2J";
+
+  @TempDir static Path directory;
+  private static ImportCluster cluster;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = new ImportCluster(directory, 3, "shards = 2, query.remote-shards-only = true");
+    cluster.write("steady", 20);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  private static void send(String agent, String path, String text) throws Exception {
+    for (int node = 0; node < 3; node++) {
+      int to = node;
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() ->
+              cluster.nodes.post(to, path, text.getBytes(UTF_8), "User-Agent", agent).statusCode()
+                  != 503);
+    }
+  }
+
+  @Test
+  @Order(1)
+  void refusalsAreCountedOnceWithTheirReasons() throws Exception {
+    long nowMs = System.currentTimeMillis();
+    cluster.ran(
+        "settings",
+        "receive_relabel_configs=- {source_labels: [__name__], regex: noise_v, action: drop}");
+    send(
+        "fast",
+        "/api/v1/import/prometheus",
+        "m{a=\"" + ESCAPE + "\"} 1 " + (nowMs + 3_600_000) + "\n");
+    send(
+        "mixed",
+        "/write?precision=ms",
+        "m v=1 "
+            + (nowMs - 86_400_000)
+            + "\nbroken\nnoise v=1\nc v=1 "
+            + nowMs
+            + "\nc v=2 "
+            + nowMs);
+    send("lost", "/api/v1/otlp/v1/metrics", "?");
+    assertThat(cluster.ran("senders"))
+        .contains(
+            "(fast): too new, 3 samples",
+            " is after 20",
+            "ahead",
+            "(mixed): too old, 3 samples",
+            " is before 20",
+            "(mixed): invalid, 3 samples",
+            "(mixed): conflicting, 3 samples",
+            "(lost): malformed, 3 requests")
+        .doesNotContain(ESCAPE);
+    assertThat(cluster.ran("senders", "--search=mixed", "--json"))
+        .contains("\"samples\":3,\"dropped\":3");
+    assertThat(cluster.nodes.get(0, "/metrics").body())
+        .contains("raft_tsdb_write_requests_total{status=\"415\"} 1");
+    assertThat(cluster.run("overview").out())
+        .contains("were refused in the last minutes", "nobody is notified");
+  }
+
+  @Test
+  @Order(1)
+  void aQueryOfAnotherNodeIsCanceledWithItsParts() throws Exception {
+    long now = System.currentTimeMillis() / 1000;
+    String query =
+        ClusterOptions.escaped(
+            "sum(quantile_over_time(0.5, last_over_time(steady[9d])[2d:1s])) # " + ESCAPE);
+    FutureTask<HttpResponse<String>> running =
+        new FutureTask<>(() ->
+            cluster.nodes.get(
+                1,
+                "/api/v1/query_range?step=1&start="
+                    + (now + 200_000)
+                    + "&end="
+                    + (now + 210_000)
+                    + "&query="
+                    + query,
+                "X-Dashboard-Uid",
+                "board-17"));
+    Thread.ofVirtual().start(running);
+    String listed =
+        await()
+            .atMost(NodesInProcess.LIMIT)
+            .pollDelay(Duration.ofSeconds(1))
+            .until(() -> cluster.ran("queries"), out -> out.contains("n1/"));
+    assertThat(listed).contains("board-17").doesNotContain(ESCAPE);
+    String id = listed.substring(listed.indexOf("n1/")).split(" ", 2)[0];
+    cluster.ran("queries", "--cancel", id);
+    assertThat(running.get().body()).contains("canceled by an administrator");
+    assertThat(cluster.failed("queries", "--cancel", id)).contains("may have ended");
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() ->
+            Thread.getAllStackTraces().values().stream()
+                .flatMap(Stream::of)
+                .noneMatch(frame -> frame.getClassName().contains("promql.eval")));
+    assertThat(cluster.nodes.get(0, "/api/v1/query_trace?query=sum(steady)").body())
+        .contains("\"shard\":0", "\"shard\":1");
+  }
+
+  @Test
+  @Order(2)
+  void anExplodingMetricIsNamedAndDeleted() throws Exception {
+    cluster.run("overview");
+    cluster.ran("settings", "max_global_series_per_user=1000");
+    cluster.write("clicks", 850);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() ->
+            assertThat(cluster.run("overview").out())
+                .contains("Over 80 %", "clicks (850)", "max_global_series_per_user has changed"));
+    cluster.ran("import", cluster.text("clicks", 0, 3));
+    assertThat(cluster.failed("delete", "clicks"))
+        .contains("851 series of 1 metric", "--yes")
+        .containsAnyOf(
+            ImportCluster.time(0).toString().substring(0, 16),
+            ImportCluster.time(0).minusSeconds(60).toString().substring(0, 16));
+    cluster.ran("delete", "clicks", "--dry-run", "--yes");
+    assertThat(cluster.values("clicks")).hasSize(853);
+    assertThat(
+            cluster.ran(
+                "delete", "clicks", "--yes", "--free-disk", "--start", "" + ImportCluster.time(1)))
+        .contains("Memory is free");
+    assertThat(cluster.values("clicks")).containsExactly("0");
+    cluster.write("steady", 20);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> !cluster.run("overview").out().contains("Over 80 %"));
+  }
+
+  @Test
+  @Order(3)
+  void allOfItWorksWithoutAMajority() throws Exception {
+    assertThat(cluster.ran("report", "--to=" + directory.resolve("all.zip")))
+        .doesNotContain("Missing");
+    cluster.nodes.stop(1);
+    cluster.nodes.stop(2);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> cluster.nodes.get(0, "/-/ready").statusCode() != 200);
+    assertThat(cluster.failed("overview"))
+        .contains("n1 does not answer", "n0 is not ready", "Disk of n0");
+    assertThat(cluster.ran("senders")).contains("did not answer: n1, n2");
+    Path report = directory.resolve("one.zip");
+    assertThat(cluster.ran("report", "--to=" + report))
+        .contains("n2 does not answer")
+        .doesNotContain("n0/");
+    try (ZipFile zip = new ZipFile(report.toFile())) {
+      assertThat(zip.size()).isEqualTo(8);
+      assertThat(zip.getInputStream(zip.getEntry("n0/vitals.json")))
+          .asString(UTF_8)
+          .contains("retention_time");
+    }
+  }
+}
