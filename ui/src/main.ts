@@ -3,6 +3,9 @@
 import { configuration } from "./cluster/configuration";
 import { type Cluster, cluster, isBlank, leaderless, summary } from "./cluster/state";
 import { ClusterView } from "./cluster/view";
+import { overviewView } from "./diagnosis/overview";
+import { queriesView } from "./diagnosis/queries";
+import { sendersView } from "./diagnosis/senders";
 import { byId, h, put } from "./lib/dom";
 import { clock, showUtc } from "./lib/format";
 import { MetricsView } from "./metrics/view";
@@ -11,7 +14,8 @@ import { RulesView } from "./rules/view";
 
 const NODES_PAUSE_MS = 5_000;
 const BLOCKS_PAUSE_MS = 30_000;
-const VIEWS = ["query", "metrics", "rules", "cluster", "configuration"];
+const reports = new Map(Object.entries({ overview: overviewView(), senders: sendersView(), queries: queriesView() }));
+const VIEWS = [...reports.keys(), "query", "metrics", "rules", "cluster", "configuration"];
 
 const queries = new QueryView();
 const nodes = new ClusterView();
@@ -68,7 +72,11 @@ async function open(): Promise<void> {
   }
   document.title = `${view === "query" ? "" : `${view} · `}raft-tsdb`;
   const place = byId("view");
-  if (view === "query") {
+  const report = reports.get(view);
+  if (report) {
+    put(place, report.element);
+    report.show();
+  } else if (view === "query") {
     if (shown !== view) put(place, queries.element);
     queries.follow();
     queries.redraw();
@@ -141,5 +149,6 @@ addEventListener("keydown", (event) => {
 });
 open();
 keep(look, NODES_PAUSE_MS);
+keep(async () => reports.get(shown)?.refresh(), NODES_PAUSE_MS);
 keep(() => (shown === "rules" ? rules.show() : Promise.resolve()), NODES_PAUSE_MS);
 keep(() => (shown === "cluster" ? nodes.showBlocks() : Promise.resolve()), BLOCKS_PAUSE_MS);

@@ -640,3 +640,43 @@ test("a scaled-out cluster shows its grid and moves, and counts an inherited blo
   await page.getByRole("button", { name: "node6" }).click();
   await page.locator(".node", { hasText: "node6 follows" }).waitFor();
 });
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+test("a refused sender is in the overview and among the senders, as text", async () => {
+  const body = `early{a="${MARKUP}"} 1 ${Date.now() + 3_600_000}\n`;
+  await fetch(`${node}/api/v1/import/prometheus`, { method: "POST", headers: { "User-Agent": MARKUP }, body });
+  await page.goto(`${node}/#overview`);
+  await page.getByText(`(${MARKUP}) were refused`).waitFor();
+  assert.equal(await page.locator(".trend svg").count(), 6);
+  assert.equal(await page.locator("main img").count(), 0);
+  await page.getByRole("link", { name: "See senders" }).first().click();
+  await page.getByLabel("Search senders").fill("onerror");
+  assert.match(await page.locator("tr", { hasText: MARKUP }).innerText(), /ahead.*too new.*is after.*a="<img.*clock/s);
+  assert.equal(await page.locator("main img").count(), 0);
+});
+
+test("a running query is shown as text, and can be canceled", async () => {
+  const query = `quantile_over_time(0.5, vector(time())[3d:1s]) # ${MARKUP}`;
+  const running = fetch(`${node}/api/v1/query_range?${new URLSearchParams({ query, start: 1e6, end: 1e6 + 1e4, step: 1 })}`, {
+    headers: { "X-Dashboard-Uid": MARKUP },
+  });
+  await page.goto(`${node}/#queries`);
+  await page
+    .locator("tr", { hasText: `dashboard ${MARKUP}` })
+    .getByRole("button", { name: "Cancel" })
+    .click();
+  assert.match(await (await running).text(), /canceled by an administrator/);
+  await page.locator("tr", { hasText: query }).getByText("1 failed").waitFor();
+  assert.equal(await page.locator("main img").count(), 0);
+});
+
+test("a query's time is shown by selector, and a metric has its remedies", async () => {
+  await page.goto(`${node}/graph?${new URLSearchParams({ "g0.expr": `count(many_things{item!="${MARKUP}"})` })}`);
+  await page.getByRole("button", { name: "Trace" }).click();
+  assert.match(await page.locator(".listing tr", { hasText: MARKUP }).innerText(), /10,000/);
+  assert.equal(await page.locator("main img").count(), 0);
+  await page.goto(`${node}/#metrics/it's`);
+  await page.getByText("Stop or delete it").click();
+  await page.getByText(`raft-tsdb delete '{__name__="it'\\''s"}'`).waitFor();
+});

@@ -204,12 +204,22 @@ function card(member: Member, status: Status | undefined, state: Cluster, measur
       status.headBytes / status.headBytesMax,
       `${bytes(status.headBytes)} of ${bytes(status.headBytesMax)} used`,
     );
-    facts.push(["Head", used, ` ${many(status.series ?? 0, "series", "series")}, ${bytes(status.headBytes)}`]);
+    facts.push([
+      "Head",
+      used,
+      ` ${many(status.series ?? 0, "series", "series")}, `,
+      h("span", { class: "unbroken" }, bytes(status.headBytes)),
+    ]);
   }
   if (status?.headFilledBy) facts.push(["Filled by", status.headFilledBy]);
   const { raft_tsdb_disk_free_bytes: free, raft_tsdb_disk_size_bytes: size } = measures;
   if (!isSilent && size > 0)
-    facts.push(["Disk", meter(1 - free / size, `${bytes(size - free)} of ${bytes(size)} used`), ` ${bytes(free)} free`]);
+    facts.push([
+      "Disk",
+      meter(1 - free / size, `${bytes(size - free)} of ${bytes(size)} used`),
+      " ",
+      h("span", { class: "unbroken" }, `${bytes(free)} free`),
+    ]);
   if (status?.disk && status.disk !== "room") facts.push(["Disk", bad(status.disk)]);
   if (status?.clock === "unfit" || status?.clock === "disputed")
     facts.push(["Clock", bad(`${status.clock}, ${status.clockOffsetMs ?? "?"} ms off`)]);

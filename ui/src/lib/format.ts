@@ -116,3 +116,11 @@ export function parseTime(text: string, asUtc = utc): number | null {
     : new Date(year, month - 1, day, hour, minute, second).getTime();
   return Number.isNaN(at) ? null : at / 1000;
 }
+
+/** A measured time, from microseconds to days. */
+export const elapsed = (seconds: number): string =>
+  seconds < 1
+    ? `${Number((1000 * seconds).toPrecision(2))} ms`
+    : seconds < 60
+      ? `${Number(seconds.toPrecision(2))} s`
+      : roughly(seconds);

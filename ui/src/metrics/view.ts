@@ -4,6 +4,7 @@ import { button, growing, h, put } from "../lib/dom";
 import { bytes, count, duration, many } from "../lib/format";
 import type { Consistency } from "../query/asker";
 import { type Families, families, familyOf, usualQuery } from "./families";
+import { remedies } from "./remedies";
 
 interface Entry {
   name: string;
@@ -23,6 +24,10 @@ interface Metric {
   type: string;
   help: string;
   series: number;
+  /** Series that the Head holds, although all their samples are deleted. */
+  deleted: number;
+  /** Those with a recent sample, once they are counted. */
+  live: number | null;
   grown: number | null;
 }
 
@@ -84,6 +89,8 @@ export class MetricsView {
 
   private take(tsdb: Cardinality, names: string[], known: Families): void {
     const series = new Map(tsdb.seriesCountByMetricName.map(({ name, value }) => [name, value]));
+    const readable = new Set(names);
+    const isDeleted = (name: string) => names.length < LISTED && !readable.has(name);
     const earlier = new Map(this.metrics.map((metric) => [metric.name, metric.grown]));
     this.metrics = [...new Set([...series.keys(), ...names])].map((name) => {
       const family = familyOf(known, name);
@@ -91,7 +98,9 @@ export class MetricsView {
         name,
         type: family?.type ?? "",
         help: family?.help ?? "",
-        series: series.get(name) ?? 0,
+        series: isDeleted(name) ? 0 : (series.get(name) ?? 0),
+        deleted: isDeleted(name) ? (series.get(name) ?? 0) : 0,
+        live: null,
         grown: earlier.get(name) ?? null,
       };
     });
@@ -170,7 +179,10 @@ export class MetricsView {
     const [now, before] = await Promise.all([values(query(""), more), values(query(` offset ${seconds}s`), more)]);
     const earlier = new Map(before.map(({ metric, value }) => [metric.__name__, value]));
     const newer = new Map(now.map(({ metric, value }) => [metric.__name__, value]));
-    for (const metric of this.metrics) metric.grown = (newer.get(metric.name) ?? 0) - (earlier.get(metric.name) ?? 0);
+    for (const metric of this.metrics) {
+      metric.live = newer.get(metric.name) ?? 0;
+      metric.grown = metric.live - (earlier.get(metric.name) ?? 0);
+    }
     this.fill();
   }
 
@@ -193,6 +205,7 @@ export class MetricsView {
         " ",
         h("code", {}, query),
       ),
+      remedies(name),
       labels,
     );
     const series = await askData<Labels[]>("series", {
@@ -237,16 +250,18 @@ function order(a: Metric, b: Metric, by: Column): number {
   return a[by].localeCompare(b[by]);
 }
 
-function row({ name, type, help, series, grown }: Metric): HTMLElement {
+function row({ name, type, help, series, deleted, live, grown }: Metric): HTMLElement {
+  const ended = series - (live ?? series);
+  const note = deleted > 0 ? `${count(deleted)} deleted` : ended > 0 && `${count(ended)} ended or deleted`;
   const change = grown === null ? "" : grown > 0 ? `+${count(grown)}` : grown < 0 ? `−${count(-grown)}` : "0";
   return h(
     "tr",
     {},
     h("td", {}, h("a", { href: `#metrics/${encodeURIComponent(name)}`, title: help }, name)),
     h("td", { class: "type" }, type),
-    h("td", { class: "number" }, count(series)),
+    h("td", { class: "number" }, count(series), note && h("small", { class: "quiet" }, note)),
     h("td", { class: `number${grown ? "" : " quiet"}` }, change),
-    h("td", { class: "extra" }, help),
+    h("td", { class: "extra", title: help }, help),
   );
 }
 
@@ -260,7 +275,7 @@ function cardinality({ headStats, ...lists }: Cardinality): HTMLElement {
     h(
       "p",
       { class: "quiet" },
-      `${many(headStats.numSeries, "series", "series")} and ${many(headStats.chunkCount, "chunk")} in the Head`,
+      `${many(headStats.numSeries, "series", "series")} and ${many(headStats.chunkCount, "chunk")} in the Head, with those that have ended or are deleted`,
     ),
     part("Labels with the most values", lists.labelValueCountByLabelName, count),
     part("Label pairs with the most series", lists.seriesCountByLabelValuePair, count),

@@ -7,7 +7,8 @@ const GOLDEN_ANGLE = 137.508;
 
 function color(place: number): string {
   if (place < FIRST.length) return FIRST[place];
-  return `hsl(${((place * GOLDEN_ANGLE) % 360).toFixed(0)} ${[62, 48, 75][place % 3]}% ${[50, 60, 42][place % 3]}%)`;
+  // Equal lightness to the eye, so that no hue vanishes on a dark or a light ground.
+  return `oklch(${[0.64, 0.72, 0.6][place % 3]} ${[0.15, 0.11, 0.17][place % 3]} ${((place * GOLDEN_ANGLE) % 360).toFixed(0)})`;
 }
 
 /** A series keeps its color while others come and go. */

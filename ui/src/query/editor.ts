@@ -14,7 +14,7 @@ import {
   selectedCompletionIndex,
 } from "@codemirror/autocomplete";
 import { defaultKeymap, history, historyKeymap, insertNewlineAndIndent } from "@codemirror/commands";
-import { bracketMatching, HighlightStyle, indentOnInput, syntaxHighlighting } from "@codemirror/language";
+import { bracketMatching, forceParsing, HighlightStyle, indentOnInput, syntaxHighlighting } from "@codemirror/language";
 import { lintKeymap } from "@codemirror/lint";
 import { EditorState, Prec } from "@codemirror/state";
 import { EditorView, keymap, placeholder } from "@codemirror/view";
@@ -106,6 +106,9 @@ export function create(host: HTMLElement, options: Options): Editor {
     },
     maxMetricsMetadata: 50_000,
   });
+  // A busy machine may not have parsed all of the text yet, and the rest would count as an error.
+  const lint = promql.getLinter().promQL();
+  promql.setLinter({ promQL: () => (view) => (forceParsing(view, view.state.doc.length, 1000) ? lint(view) : []) });
 
   /** Enter takes what is proposed for a word that is begun, or was looked for by arrows. Otherwise it runs the query. */
   const enter = (view: EditorView): boolean => {

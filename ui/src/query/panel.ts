@@ -14,6 +14,7 @@ import { Legend } from "./legend";
 import type { Question, Span } from "./link";
 import { Table } from "./table";
 import { gridOf, momentOf } from "./times";
+import { trace } from "./trace";
 
 const CURVES_MAX = 200; // that one can still tell apart, if at all
 
@@ -32,6 +33,7 @@ export class Panel {
   private readonly input: Input;
   private readonly told = h("p", { class: "told", role: "status" });
   private readonly notes = h("ul", { class: "notes" });
+  private readonly traced = h("div");
   private readonly place = h("div", { class: "answer" });
   private readonly runButton = button("Run", () => this.submit(), { class: "main", title: "Run the query (Enter)" });
   private readonly tabs: Record<Question["tab"], HTMLButtonElement>;
@@ -102,9 +104,11 @@ export class Panel {
         { class: "tools" },
         h("div", { class: "joined", role: "group", "aria-label": "Show as" }, this.tabs.graph, this.tabs.table),
         this.stacked,
+        button("Trace", () => this.trace(), { title: "Run it again, and show where its time goes" }),
         this.told,
       ),
       this.notes,
+      this.traced,
       this.place,
     );
     this.showTools();
@@ -130,7 +134,19 @@ export class Panel {
     this.showTools();
   }
 
+  private async trace(): Promise<void> {
+    const span = this.listener.current();
+    const { start, step, size } = gridOf(span);
+    const times: Record<string, number> =
+      this.question.tab === "graph" ? { start, step, end: start + step * (size - 1) } : { time: momentOf(span) };
+    const waiting = h("p", { class: "quiet" }, "Tracing…");
+    put(this.traced, waiting);
+    const asking = trace({ query: this.input.text, consistency: this.listener.consistency(), ...times });
+    waiting.replaceWith(await asking.catch((failure: Error) => h("p", { class: "bad" }, failure.message)));
+  }
+
   private submit(): void {
+    put(this.traced);
     this.question = { ...this.question, expression: this.input.text.trim() };
     if (this.question.expression !== "") remember(this.question.expression);
     this.listener.changed();

@@ -38,8 +38,13 @@ export class RulesView {
     button("Collapse all", () => this.expand(this.groups, false), { class: "link" }),
   );
   private readonly failure = h("p", { class: "bad", role: "alert" });
+  private readonly unheard = h(
+    "p",
+    { class: "warning", hidden: true },
+    "No Alertmanager is set, so nobody is notified of alerts. See the setting alertmanagers.",
+  );
   private readonly list = h("div");
-  readonly element = h("div", { class: "rules" }, this.controls, this.failure, this.list);
+  readonly element = h("div", { class: "rules" }, this.controls, this.failure, this.unheard, this.list);
 
   /** `ask` opens an expression as a query. */
   constructor(private readonly ask: (expression: string) => void) {}
@@ -51,6 +56,8 @@ export class RulesView {
       put(this.failure);
       this.list.classList.remove("old");
       this.draw();
+      const known = await askData<{ activeAlertmanagers: unknown[] }>("alertmanagers").catch(() => null);
+      this.unheard.hidden = groups.length === 0 || known?.activeAlertmanagers.length !== 0;
     } catch (failure) {
       put(this.failure, (failure as Error).message);
       this.list.classList.add("old");
