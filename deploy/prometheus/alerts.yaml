@@ -101,7 +101,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Samples are refused
-          description: Two senders write the same series, or a clock is wrong.
+          description: Run `raft-tsdb senders` to see whose they are, and why.
+      - alert: RaftTsdbSeriesLimitNear
+        expr: max by (job, limit) (raft_tsdb_series_limit_used / raft_tsdb_series_limit) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Over 80 % of {{ $labels.limit }} is used"
+          description: At the limit, new series are refused. Those of replaced pods count for up to five hours.
       - alert: RaftTsdbCertificateEnds
         expr: |-
           raft_tsdb_certificate_expiry_timestamp_seconds - time() < 14 * 86400
