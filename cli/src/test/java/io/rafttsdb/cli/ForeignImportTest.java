@@ -139,6 +139,32 @@ final class ForeignImportTest {
   }
 
   @Test
+  void aLongerReplicaOnlyContinuesTheOneThatIsStored() throws Exception {
+    cluster.ran(
+        "import",
+        "" + block(bucket, "'labels': {'replica': 'b'}", "longer", 61, 91),
+        "--label=replica=");
+    block(bucket, "'labels': {'replica': 'a'}", "longer", 0, 30, 60, 90, 120, 150);
+    cluster.ran("import", "" + bucket, "--label=replica=");
+    assertThat(cluster.values("longer")).containsExactly("0", "30", "61", "91", "120", "150");
+  }
+
+  @Test
+  void aFederatedCopyMayMergeButNoOtherSeriesAndADryRunSaysSo() throws Exception {
+    block(bucket, "'labels': {'cluster': 'eu'}", "federated", 0, 30);
+    block(bucket, "'labels': {'cluster': 'global'}", "federated:eu", 0, 30);
+    cluster.ran("import", "" + bucket);
+    block(bucket, "", "federated:eu", 1, 31);
+    assertThat(cluster.failed("import", "" + bucket)).contains("would merge");
+    block(bucket.resolve("pair"), "'labels': {'replica': 'a'}", "dry:1 dry:2", 0, 30);
+    block(bucket.resolve("pair"), "'labels': {'replica': 'b'}", "dry:1 dry:2", 1, 31);
+    assertThat(
+            cluster.failed(
+                "import", bucket + "/pair", "--label=replica=", "--label=cluster=", "--dry-run"))
+        .contains("would merge");
+  }
+
+  @Test
   void aTenantWithOnlyIncompleteBlocksIsReported() throws Exception {
     block(bucket.resolve("shop"), "", "partly", 0);
     Files.delete(block(bucket.resolve("blog"), "", "partly", 1).resolve("meta.json"));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.backup.ImportPlan.Step;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Sha256;
@@ -18,17 +19,20 @@ import java.util.Map;
 import java.util.stream.LongStream;
 
 /**
- * Finds different series that get equal labels, in one block or in blocks that overlap. Keeps 16
+ * Finds different series that get equal labels, in one block or in blocks that overlap. Keeps 24
  * bytes a series until the import has passed its block.
  */
 final class MergeWatch {
 
   private final LabelOptions options;
   private final List<Step> steps;
+  private final boolean hasLabels;
   private final Map<Step, Hashes> seen = new HashMap<>();
   private final MessageDigest digest = Sha256.newDigest();
 
-  /** Sorted: of each series' new labels, and of its old ones with its server. */
+  /**
+   * Sorted: of each series' new labels, and of its old ones with its server and in {@link #role}.
+   */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Hashes(long[] results, long[] sources) {}
 
@@ -41,12 +45,12 @@ final class MergeWatch {
   MergeWatch(LabelOptions options, List<Step> steps) {
     this.options = options;
     this.steps = steps;
+    this.hasLabels = steps.stream().anyMatch(step -> !step.first().labels().isEmpty());
   }
 
   /** Whether a later step must know this one's series, even if the cluster has them. */
   boolean matters(Step step) {
-    return !step.first().labels().isEmpty()
-        && later(step).stream().anyMatch(other -> overlap(step, other));
+    return hasLabels && later(step).stream().anyMatch(other -> overlap(step, other));
   }
 
   private List<Step> later(Step step) {
@@ -60,7 +64,7 @@ final class MergeWatch {
   Found check(Step step, Path block) throws IOException {
     Found found = new Found(new SeriesTally(), new SeriesTally());
     SourceBlock source = step.first();
-    if (source.labels().isEmpty()) {
+    if (!hasLabels) {
       return found;
     }
     String origin = source.tenant() + ImportPlan.without(source.server(), options::removes);
@@ -71,6 +75,7 @@ final class MergeWatch {
         series -> {
           results.add(hash("", source.labels().on(series)));
           sources.add(hash(origin, series));
+          sources.add(role(source, series, contradicts(source, series)));
         });
     Hashes own = new Hashes(results.build().sorted().toArray(), sources.build().sorted().toArray());
     List<Hashes> others =
@@ -87,13 +92,13 @@ final class MergeWatch {
           if ((!options.isEmpty() && hasTwice(own.results, result))
               || others.stream()
                   .anyMatch(other ->
-                      has(other.results, result) && !has(other.sources, hash(origin, series)))) {
+                      has(other.results, result)
+                          && !has(other.sources, hash(origin, series))
+                          && !has(
+                              other.sources, role(source, series, !contradicts(source, series))))) {
             found.merged.add(series);
           }
-          if (source.thanos().labels().entrySet().stream()
-              .anyMatch(label ->
-                  !options.extra().containsKey(label.getKey())
-                      && !labels.get(label.getKey()).equals(label.getValue()))) {
+          if (contradicts(source, series)) {
             found.contradicting.add(series);
           }
         });
@@ -101,6 +106,25 @@ final class MergeWatch {
     List<Step> later = later(step);
     seen.keySet().removeIf(earlier -> later.stream().noneMatch(other -> overlap(earlier, other)));
     return found;
+  }
+
+  private boolean contradicts(SourceBlock source, Labels series) {
+    return source.thanos().labels().entrySet().stream()
+        .anyMatch(label ->
+            !options.extra().containsKey(label.getKey())
+                && series.has(label.getKey())
+                && !series.get(label.getKey()).equals(label.getValue()));
+  }
+
+  /**
+   * A series that names another server is a federated copy of that server's, with the same samples.
+   * The two may merge.
+   */
+  private long role(SourceBlock source, Labels series, boolean isCopy) {
+    Labels named = BlockLabels.of(source.thanos().labels(), Map.of()).on(series);
+    return hash(
+        source.tenant() + (isCopy ? " copy" : " original"),
+        ImportPlan.without(named, name -> options.removes(name) && source.server().has(name)));
   }
 
   private long hash(String origin, Labels labels) {

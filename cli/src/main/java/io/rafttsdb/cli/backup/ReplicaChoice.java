@@ -8,15 +8,18 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.InspectedBlock;
+import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The cluster may have one replica's samples already, from an earlier import or from live writes.
@@ -43,25 +46,27 @@ record ReplicaChoice(RaftTsdbClient client, BlockLabels labels) {
   private boolean fits(List<InspectedBlock> replica) throws IOException, InterruptedException {
     for (InspectedBlock.Scrapes scrapes :
         replica.stream().flatMap(block -> block.examples().stream()).toList()) {
-      List<Long> stored = storedTimes(scrapes);
-      if (!stored.isEmpty()
-          && !stored.contains(scrapes.firstMs())
-          && !stored.contains(scrapes.secondMs())) {
-        return false;
+      long[] times = scrapes.timesMs();
+      NavigableSet<Long> stored =
+          new TreeSet<>(storedTimes(scrapes.series(), times[0], times[times.length - 1]));
+      for (int i = 1; i < times.length; i++) {
+        if (!stored.contains(times[i - 1])
+            && !stored.contains(times[i])
+            && !stored.subSet(times[i - 1], times[i]).isEmpty()) {
+          return false;
+        }
       }
     }
     return true;
   }
 
-  private List<Long> storedTimes(InspectedBlock.Scrapes scrapes)
+  private List<Long> storedTimes(Labels source, long firstMs, long lastMs)
       throws IOException, InterruptedException {
     Map<String, String> series = new TreeMap<>();
-    labels.on(scrapes.series()).forEach(series::put);
-    StringJoiner query =
-        new StringJoiner(",", "{", "}[" + (scrapes.secondMs() - scrapes.firstMs() + 1) + "ms]");
+    labels.on(source).forEach(series::put);
+    StringJoiner query = new StringJoiner(",", "{", "}[" + (lastMs - firstMs + 1) + "ms]");
     series.forEach((name, value) -> query.add(Quoting.quote(name) + "=" + Quoting.quote(value)));
-    QueryResult answer =
-        client.query(query.toString(), Instant.ofEpochMilli(scrapes.secondMs()), OPTIONS);
+    QueryResult answer = client.query(query.toString(), Instant.ofEpochMilli(lastMs), OPTIONS);
     return ((QueryResult.Matrix) answer.value())
         .series().stream()
             .filter(each -> each.labels().equals(series))

@@ -50,6 +50,13 @@ record StepImport(
       Optional<Path> block = Optional.of(paths.getFirst());
       if (paths.size() > 1 || !replicas.getFirst().getFirst().isSound()) {
         if (options.isDryRun()) {
+          for (InspectedBlock each :
+              replicas.stream()
+                  .flatMap(List::stream)
+                  .filter(one -> one.unreadable().isEmpty())
+                  .toList()) {
+            var _ = send(step, each.directory(), span);
+          }
           return NOT_SENT;
         }
         sender.progress().step("rewriting " + step.first().name());

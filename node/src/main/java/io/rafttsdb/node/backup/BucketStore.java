@@ -85,10 +85,7 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
     for (BackupBlock block : backup.blocks()) {
       String checksum = ClusterObjects.checksumOf(block);
       Item pin = tombstones.get(checksum);
-      Optional<Folder> folder =
-          folders.getOrDefault(checksum, List.of()).stream()
-              .filter(each -> each.holds(block))
-              .min(Comparator.comparing(Folder::isAbandoned));
+      Optional<Folder> folder = toRead(folders.getOrDefault(checksum, List.of()), block);
       if (pin != null && folder.isPresent()) {
         Map<String, Item> files = new TreeMap<>(folder.get().files());
         files.remove(ClusterObjects.ABANDONED);
@@ -104,10 +101,20 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
    * Deletes nothing.
    */
   public void markDamaged(BackupDescription backup, BackupBlock block) throws IOException {
-    for (Folder folder :
-        new ClusterObjects(bucket, backup.clusterId()).folders(ClusterObjects.checksumOf(block))) {
-      bucket.put(folder.prefix() + ClusterObjects.ABANDONED, new byte[0]);
+    Optional<Folder> read =
+        toRead(
+            new ClusterObjects(bucket, backup.clusterId())
+                .folders(ClusterObjects.checksumOf(block)),
+            block);
+    if (read.isPresent()) {
+      bucket.put(read.get().prefix() + ClusterObjects.ABANDONED, new byte[0]);
     }
+  }
+
+  private static Optional<Folder> toRead(List<Folder> folders, BackupBlock block) {
+    return folders.stream()
+        .filter(each -> each.holds(block))
+        .min(Comparator.comparing(Folder::isAbandoned));
   }
 
   @Override

@@ -18,8 +18,9 @@ public record InspectedBlock(
     SeriesTally overlapping,
     List<Scrapes> examples) {
 
-  /** The times of two samples of a series that follow each other closely. */
-  public record Scrapes(Labels series, long firstMs, long secondMs) {}
+  /** The times of all floats of a series, without stale markers. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Scrapes(Labels series, long[] timesMs) {}
 
   /** Otherwise a node would refuse it. */
   public boolean isSound() {

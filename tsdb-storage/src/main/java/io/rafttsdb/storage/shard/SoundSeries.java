@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.merge.ChunkCursor;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkPointer;
@@ -21,8 +22,11 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,15 +51,15 @@ final class SoundSeries implements BlockReader {
   }
 
   InspectedBlock inspect() throws IOException {
-    List<InspectedBlock.Scrapes> examples = new ArrayList<>();
+    Map<Integer, ChunkSeries> longest = new TreeMap<>();
     long every = Math.max(1, block.meta().stats().series() / EXAMPLES);
     long number = 0;
     for (Iterator<ChunkSeries> all = series(); all.hasNext(); number++) {
       ChunkSeries series = all.next();
-      if (number % every == 0 && number / every < EXAMPLES && !series.chunks().isEmpty()) {
-        closestScrapes(series.labels(), series.chunks().getFirst()).ifPresent(examples::add);
-        closestScrapes(series.labels(), series.chunks().getLast()).ifPresent(examples::add);
-      }
+      int part = (int) Math.min(EXAMPLES - 1, number / every);
+      // The longest of each part, since a short-lived pod says little about the block's time.
+      longest.merge(
+          part, series, (one, other) -> other.chunks().size() > one.chunks().size() ? other : one);
     }
     return new InspectedBlock(
         block.directory(),
@@ -63,25 +67,21 @@ final class SoundSeries implements BlockReader {
         endMs,
         unreadable,
         overlapping,
-        examples.stream().distinct().toList());
+        longest.values().stream()
+            .map(SoundSeries::scrapesOf)
+            .filter(each -> each.timesMs().length > 1)
+            .toList());
   }
 
-  /** The last such, since live samples overlap the end of a history. */
-  private static Optional<InspectedBlock.Scrapes> closestScrapes(Labels series, ChunkPointer chunk)
-      throws IOException {
-    InspectedBlock.Scrapes closest = null;
-    long beforeMs = chunk.minMs();
-    for (SampleCursor samples = chunk.samples();
-        samples.next()
-            && samples.kind() == SampleKind.FLOAT
-            && samples.valueBits() != Samples.STALE;
-        beforeMs = samples.timestampMs()) {
-      long pauseMs = samples.timestampMs() - beforeMs;
-      if (pauseMs > 0 && (closest == null || pauseMs <= closest.secondMs() - closest.firstMs())) {
-        closest = new InspectedBlock.Scrapes(series, beforeMs, samples.timestampMs());
+  private static InspectedBlock.Scrapes scrapesOf(ChunkSeries series) {
+    LongStream.Builder times = LongStream.builder();
+    for (SampleCursor samples = new ChunkCursor(series, Long.MIN_VALUE, Long.MAX_VALUE);
+        samples.next(); ) {
+      if (samples.kind() == SampleKind.FLOAT && samples.valueBits() != Samples.STALE) {
+        times.add(samples.timestampMs());
       }
     }
-    return Optional.ofNullable(closest);
+    return new InspectedBlock.Scrapes(series.labels(), times.build().toArray());
   }
 
   @Override
