@@ -3,7 +3,7 @@
 import { configuration } from "./cluster/configuration";
 import { type Cluster, cluster, isBlank, leaderless, summary } from "./cluster/state";
 import { ClusterView } from "./cluster/view";
-import { overviewView } from "./diagnosis/overview";
+import { countProblems, overviewView } from "./diagnosis/overview";
 import { queriesView } from "./diagnosis/queries";
 import { sendersView } from "./diagnosis/senders";
 import { byId, h, put } from "./lib/dom";
@@ -13,6 +13,7 @@ import { QueryView } from "./query/view";
 import { RulesView } from "./rules/view";
 
 const NODES_PAUSE_MS = 5_000;
+const PROBLEMS_PAUSE_MS = 60_000;
 const BLOCKS_PAUSE_MS = 30_000;
 const reports = new Map(Object.entries({ overview: overviewView(), senders: sendersView(), queries: queriesView() }));
 const VIEWS = [...reports.keys(), "query", "metrics", "rules", "cluster", "configuration"];
@@ -149,6 +150,7 @@ addEventListener("keydown", (event) => {
 });
 open();
 keep(look, NODES_PAUSE_MS);
+keep(countProblems, PROBLEMS_PAUSE_MS);
 keep(async () => reports.get(shown)?.refresh(), NODES_PAUSE_MS);
 keep(() => (shown === "rules" ? rules.show() : Promise.resolve()), NODES_PAUSE_MS);
 keep(() => (shown === "cluster" ? nodes.showBlocks() : Promise.resolve()), BLOCKS_PAUSE_MS);

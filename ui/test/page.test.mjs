@@ -657,7 +657,7 @@ test("a refused sender is in the overview and among the senders, as text", async
 });
 
 test("a running query is shown as text, and can be canceled", async () => {
-  const query = `quantile_over_time(0.5, vector(time())[3d:1s]) # ${MARKUP}`;
+  const query = `stddev_over_time(vector(time())[20d:1s]) # ${MARKUP}`;
   const running = fetch(`${node}/api/v1/query_range?${new URLSearchParams({ query, start: 1e6, end: 1e6 + 1e4, step: 1 })}`, {
     headers: { "X-Dashboard-Uid": MARKUP },
   });

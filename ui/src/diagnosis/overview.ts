@@ -1,4 +1,5 @@
-import { h, svg } from "../lib/dom";
+import { ask } from "../lib/api";
+import { byId, h, put, svg } from "../lib/dom";
 import { bytes, clock, elapsed, roughly, short, time } from "../lib/format";
 import { Colors } from "../query/colors";
 import { advice, ReportView } from "./report";
@@ -30,7 +31,19 @@ const UNITS = { count: (value: number) => short(value, 3), seconds: elapsed, byt
 
 export const overviewView = (): ReportView<Overview> => new ReportView(() => "cluster/overview", draw);
 
+/** Points to the overview from the other views. A user who may not see it gets no hint. */
+export async function countProblems(): Promise<void> {
+  showCount((await ask<Overview>("cluster/overview").catch(() => null))?.problems ?? []);
+}
+
+function showCount(problems: Problem[]): void {
+  const badge = byId("problems");
+  badge.className = problems.some((each) => each.critical) ? "bad" : "warning";
+  put(badge, problems.length > 0 && ` (${problems.length})`);
+}
+
 function draw({ problems, graphs, disks, facts, events }: Overview): HTMLElement[] {
+  showCount(problems);
   const space = Object.entries(disks).map(([node, disk]) => [
     `Disk of ${node}`,
     `${bytes(disk.freeBytes)} of ${bytes(disk.sizeBytes)} free${disk.daysLeft === null ? "" : `, full in ${roughly(disk.daysLeft * 86_400)}`}`,

@@ -54,4 +54,4 @@ export class ReportView<T extends { silentNodes: string[] }> {
 export const advice = (text: string): HTMLElement =>
   h("p", { class: "quiet" }, ...text.split("`").map((part, place) => (place % 2 ? h("code", {}, part) : part)));
 
-export const callerText = ({ user, address }: Caller): string => (user ? `${user} at ${address}` : address);
+export const callerText = ({ user, address }: Caller): string => (user ? `user ${user} at ${address}` : address);

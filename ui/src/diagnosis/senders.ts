@@ -17,6 +17,7 @@ interface Sender {
   protocol: string;
   samplesPerSecond: number;
   dropped: number;
+  newSeries: number;
   lagMs: number | null;
   seenAgoMs: number;
   refusals: Refused[];
@@ -48,10 +49,11 @@ function draw({ senders, omitted }: Senders): HTMLElement[] {
       Sender: ({ caller }) =>
         h("div", { class: "who" }, h("b", {}, callerText(caller)), h("p", { class: "quiet" }, caller.agent)),
       Protocol: (each) => each.protocol,
-      "Samples/s": (each) => short(Number(each.samplesPerSecond.toFixed(2)), 3),
+      "Accepted/s": (each) => short(Number(each.samplesPerSecond.toFixed(2)), 3),
+      "New series": (each) => count(each.newSeries),
       Lag: ({ lagMs }) => (lagMs === null ? "" : `${elapsed(Math.abs(lagMs) / 1000)}${lagMs < 0 ? " ahead" : ""}`),
       "Last seen": (each) => `${elapsed(each.seenAgoMs / 1000)} ago`,
-      "Dropped by relabeling": (each) => (each.dropped ? count(each.dropped) : ""),
+      Dropped: (each) => (each.dropped ? count(each.dropped) : ""),
       Refused: (each) => h("div", {}, ...each.refusals.map(refusal)),
     },
     "No such sender has written in the last day.",

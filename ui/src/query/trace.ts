@@ -18,11 +18,11 @@ export async function trace(parameters: Record<string, string | number>): Promis
   parts.sort((a, b) => b.findingNanos + b.decodingNanos - a.findingNanos - a.decodingNanos);
   return h(
     "div",
-    {},
+    { class: "trace" },
     h(
       "p",
       { class: "quiet" },
-      `${took(totalNanos)} and ${bytes(memoryBytes)} without the cache, of which ${took(waitingNanos)} went to waiting for the log and a turn. What the table lacks is computing.`,
+      `Run again without the cache, it took ${took(totalNanos)} and ${bytes(memoryBytes)} on the node: ${took(waitingNanos)} before it could start, the reading below, and the rest for computing.`,
     ),
     listing(
       parts,

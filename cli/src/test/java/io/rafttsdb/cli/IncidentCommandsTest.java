@@ -77,10 +77,10 @@ final class IncidentCommandsTest {
     assertThat(cluster.ran("senders"))
         .contains(
             "(fast): too new, 3 samples",
-            " is after 20",
+            " is after the limit of 20",
             "ahead",
             "(mixed): too old, 3 samples",
-            " is before 20",
+            " is before the limit of 20",
             "(mixed): invalid, 3 samples",
             "(mixed): conflicting, 3 samples",
             "(lost): malformed, 3 requests")
@@ -99,7 +99,7 @@ final class IncidentCommandsTest {
     long now = System.currentTimeMillis() / 1000;
     String query =
         ClusterOptions.escaped(
-            "sum(quantile_over_time(0.5, last_over_time(steady[9d])[2d:1s])) # " + ESCAPE);
+            "sum(stddev_over_time(last_over_time(steady[9d])[2d:1s])) # " + ESCAPE);
     FutureTask<HttpResponse<String>> running =
         new FutureTask<>(() ->
             cluster.nodes.get(
@@ -144,6 +144,13 @@ final class IncidentCommandsTest {
         .untilAsserted(() ->
             assertThat(cluster.run("overview").out())
                 .contains("Over 80 %", "clicks (850)", "max_global_series_per_user has changed"));
+    assertThat(cluster.ran("senders", "--search=Java")).containsPattern("text .* 8[5-9]\\d ");
+    cluster.ran("settings", "max_global_series_per_metric=1000");
+    cluster.write("steady", 20);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(
+            () -> cluster.run("overview").out().contains("80 % of max_global_series_per_metric"));
     cluster.ran("import", cluster.text("clicks", 0, 3));
     assertThat(cluster.failed("delete", "clicks"))
         .contains("851 series of 1 metric", "--yes")
@@ -157,6 +164,8 @@ final class IncidentCommandsTest {
                 "delete", "clicks", "--yes", "--free-disk", "--start", "" + ImportCluster.time(1)))
         .contains("Memory is free");
     assertThat(cluster.values("clicks")).containsExactly("0");
+    assertThat(cluster.run("overview").out()).contains("clicks, deleted");
+    assertThat(cluster.ran("delete", "absent", "--free-disk")).contains("rewritten");
     cluster.write("steady", 20);
     await()
         .atMost(NodesInProcess.LIMIT)
@@ -181,7 +190,7 @@ final class IncidentCommandsTest {
         .contains("n2 does not answer")
         .doesNotContain("n0/");
     try (ZipFile zip = new ZipFile(report.toFile())) {
-      assertThat(zip.size()).isEqualTo(8);
+      assertThat(zip.size()).isGreaterThanOrEqualTo(10);
       assertThat(zip.getInputStream(zip.getEntry("n0/vitals.json")))
           .asString(UTF_8)
           .contains("retention_time");

@@ -7,9 +7,11 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.TextTable;
 import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
 import io.rafttsdb.node.diagnosis.Overview;
+import io.rafttsdb.promql.ast.Quoting;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -33,7 +35,12 @@ public final class OverviewCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
-  record Largest(List<Counted> seriesCountByMetricName, List<Counted> labelValueCountByLabelName) {}
+  record Head(long minTime) {}
+
+  record Largest(
+      Head headStats,
+      List<Counted> seriesCountByMetricName,
+      List<Counted> labelValueCountByLabelName) {}
 
   record Counted(String name, long value) {}
 
@@ -123,8 +130,24 @@ public final class OverviewCommand implements Callable<Integer> {
               .with("limit", 3)
               .within(Duration.ofSeconds(10))
               .data(Largest.class);
-      cluster.say(
-          "Metrics with the most series in the Head: " + listed(largest.seriesCountByMetricName));
+      List<Counted> metrics = new ArrayList<>();
+      for (Counted each : largest.seriesCountByMetricName) {
+        boolean isDeleted =
+            cluster
+                    .request("GET", "/api/v1/labels")
+                    .with("match[]", "{__name__=" + Quoting.quote(each.name) + "}")
+                    .with("start", largest.headStats.minTime / 1000)
+                    .with("consistency", "stale")
+                    .within(Duration.ofSeconds(10))
+                    .data(String[].class)
+                    .length
+                == 0;
+        metrics.add(
+            isDeleted
+                ? new Counted(each.name + ", deleted but still in memory", each.value)
+                : each);
+      }
+      cluster.say("Metrics with the most series in the Head: " + listed(metrics));
       cluster.say("Labels with the most values: " + listed(largest.labelValueCountByLabelName));
     } catch (IOException e) {
       cluster.say("The largest metrics are unknown: the node " + CommandErrors.text(e));

@@ -104,7 +104,10 @@ public final class QueriesCommand implements Callable<Integer> {
 
   private static List<String> row(QueryReport.Asked asked, String... first) {
     String from =
-        Stream.of(asked.grafanaUser(), asked.caller().user(), asked.caller().address())
+        Stream.of(
+                asked.grafanaUser().isEmpty() ? "" : asked.grafanaUser() + " in Grafana",
+                asked.caller().user(),
+                asked.caller().address())
             .filter(each -> !each.isEmpty())
             .collect(Collectors.joining(", "));
     return Stream.concat(

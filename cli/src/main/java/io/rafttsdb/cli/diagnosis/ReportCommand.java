@@ -9,11 +9,12 @@ import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.diagnosis.BugReportEndpoints;
+import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -50,9 +51,19 @@ public final class ReportCommand implements Callable<Integer> {
         vitals.json                the cluster's settings, and its problems, events and last hour
         metrics.txt                its own metrics
         threads.txt, log.txt       its platform threads, and its last 1,000 log lines
+      senders.json, queries.json and largest.json have the cluster's senders, costliest queries and largest metrics.
       It has no secrets, keys or stored samples. It does have host names, addresses, paths and user names,
-      and the logs may quote queries and labels. Read it before you pass it on.
+      and quotes queries and labels. Read it before you pass it on.
       """;
+
+  private static final Map<String, String> OF_CLUSTER =
+      Map.of(
+          "senders.json",
+          DiagnosisEndpoints.SENDERS,
+          "queries.json",
+          DiagnosisEndpoints.QUERIES,
+          "largest.json",
+          "/api/v1/status/tsdb");
 
   private static final Pattern URL_CREDENTIALS = Pattern.compile("://[^/\\s\"]*@");
 
@@ -86,6 +97,9 @@ public final class ReportCommand implements Callable<Integer> {
         progress.step(node);
         collect(node, node.equals(status.node()), zip);
       }
+      for (var each : OF_CLUSTER.entrySet()) {
+        fetch(each.getKey(), List.of(cluster.request("GET", each.getValue())), zip);
+      }
       missing.forEach((why, files) ->
           contents
               .append("Missing: ")
@@ -104,30 +118,34 @@ public final class ReportCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     for (Map.Entry<String, String> file : new TreeMap<>(BugReportEndpoints.FILES).entrySet()) {
       String name = node.replaceAll("[^\\w-]", "_") + "/" + file.getKey();
+      ClusterOptions.Request relayed =
+          cluster
+              .request("GET", BugReportEndpoints.PATH)
+              .with("node", node)
+              .with("file", file.getKey());
+      // The node that is asked may have no cluster, or an earlier release.
+      fetch(
+          name,
+          isAsked ? List.of(relayed, cluster.request("GET", file.getValue())) : List.of(relayed),
+          zip);
+    }
+  }
+
+  private void fetch(String name, List<ClusterOptions.Request> ways, ZipOutputStream zip)
+      throws IOException, InterruptedException {
+    String why = "";
+    for (ClusterOptions.Request way : ways) {
       String text;
       try {
-        HttpResponse<String> answer =
-            cluster
-                .request("GET", BugReportEndpoints.PATH)
-                .with("node", node)
-                .with("file", file.getKey())
-                .send();
-        if (isAsked && answer.statusCode() != 200) {
-          answer =
-              cluster
-                  .request("GET", file.getValue())
-                  .send(); // it has no cluster, or an earlier release
-        }
-        if (answer.statusCode() != 200) {
-          throw new IOException(ClusterOptions.readable(answer.statusCode(), answer.body()));
-        }
-        text = answer.body();
+        text = way.within(Duration.ofSeconds(20)).text();
       } catch (IOException e) {
-        missing.computeIfAbsent(CommandErrors.text(e), _ -> new ArrayList<>()).add(name);
+        why = CommandErrors.text(e);
         continue;
       }
       add(zip, name, text);
+      return;
     }
+    missing.computeIfAbsent(why, _ -> new ArrayList<>()).add(name);
   }
 
   private static void add(ZipOutputStream zip, String name, String text) throws IOException {

@@ -46,6 +46,11 @@ public final class SendersCommand implements Callable<Integer> {
   }
 
   private void print(SenderReport report) {
+    if (report.senders().isEmpty()) {
+      cluster.say("No such sender has written in the last day.");
+      Shown.silentNodes(report.silentNodes(), cluster);
+      return;
+    }
     TextTable table =
         new TextTable(
             List.of(
@@ -53,7 +58,8 @@ public final class SendersCommand implements Callable<Integer> {
                 "ADDRESS",
                 "AGENT",
                 "PROTOCOL",
-                "SAMPLES/S",
+                "ACCEPTED/S",
+                "NEW SERIES",
                 "LAG",
                 "LAST SEEN",
                 "DROPPED",
@@ -67,6 +73,7 @@ public final class SendersCommand implements Callable<Integer> {
               Shown.orDash(each.caller().agent()),
               each.protocol(),
               String.format(Locale.ROOT, "%.1f", each.samplesPerSecond()),
+              Long.toString(each.newSeries()),
               lagMs == null ? "-" : Shown.time(Math.abs(lagMs / 1e3)) + (lagMs < 0 ? " ahead" : ""),
               Shown.time(each.seenAgoMs() / 1e3) + " ago",
               Long.toString(each.dropped()),

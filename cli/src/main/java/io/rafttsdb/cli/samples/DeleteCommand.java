@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class DeleteCommand implements Callable<Integer> {
 
-  private static final int COUNTED_MAX = 10_000;
+  private static final int COUNTED_MAX = 50_000;
   private static final int SHOWN_MAX = 5;
   private static final Duration PRECISION = Duration.ofMinutes(1);
 
@@ -87,11 +87,16 @@ public final class DeleteCommand implements Callable<Integer> {
     // The preview uses only routes that read: release 0.2.0 would ignore a dry_run, and delete.
     try (HttpClient client = cluster.client()) {
       if (!preview(client)) {
+        if (freesDisk && !isDryRun) {
+          cluster.say("No series matches, so only earlier deletes are carried out.");
+          return freeDisk();
+        }
         cluster.say("not done: no series matches");
         return ExitCode.NOT_DONE;
       }
     }
     if (isDryRun) {
+      cluster.say("Nothing was deleted.");
       return ExitCode.OK;
     }
     if (!isConfirmed
@@ -104,17 +109,21 @@ public final class DeleteCommand implements Callable<Integer> {
     cluster.say(
         "Memory is free once the Head has been cut past their last sample: by default within five hours.");
     if (freesDisk) {
-      try (Progress _ = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-        send(
-            cluster
-                .request("POST", "/api/v1/admin/tsdb/clean_tombstones")
-                .within(Duration.ofDays(1)));
-      }
+      return freeDisk();
     }
     cluster.say(
-        freesDisk
-            ? "The blocks have been rewritten without them."
-            : "Disk space is free once their blocks are next compacted or expire.");
+        "Disk space is free once their blocks are next compacted or expire. To free it now, run this again with --free-disk.");
+    return ExitCode.OK;
+  }
+
+  private int freeDisk() throws IOException, InterruptedException {
+    try (Progress _ = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
+      send(
+          cluster
+              .request("POST", "/api/v1/admin/tsdb/clean_tombstones")
+              .within(Duration.ofDays(1)));
+    }
+    cluster.say("The blocks have been rewritten without their deleted samples.");
     return ExitCode.OK;
   }
 

@@ -20,6 +20,7 @@ final class Checkup {
   private static final long GROWTH_SERIES_MIN = 10_000;
   private static final int SENDERS_MAX = 3;
   private static final double SLOW_SECONDS = 10;
+  private static final long HEAVY_SAMPLES = 500_000_000;
   private static final Duration RECENT = Duration.ofMinutes(5);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(14);
   private static final String CUT_SERIES =
@@ -55,7 +56,8 @@ final class Checkup {
           "A majority of the nodes must run and reach each other. If they do, read its log.",
           "cluster");
     }
-    String room = "Remove what else fills it, enlarge it, or lower the retention.";
+    String room =
+        "If the other nodes' disks are steady, look for other files on it. Otherwise enlarge it, or lower the retention.";
     if (gauges.value("disk_low") > 0) {
       alarm("The disk of " + node + " is down to its reserve", room, "cluster");
     } else if (disk.daysLeft() != null && disk.daysLeft() < DISK_DAYS_MIN) {
@@ -64,8 +66,8 @@ final class Checkup {
               disk.daysLeft() < 1,
               "The disk of "
                   + node
-                  + " is filling, and will be full within "
-                  + (disk.daysLeft() < 1 ? "a day" : "a week"),
+                  + " is filling, and will be full in about "
+                  + roughly(disk.daysLeft()),
               room,
               "cluster"));
     }
@@ -75,6 +77,13 @@ final class Checkup {
           "Check its time synchronization.",
           "cluster");
     }
+  }
+
+  private static String roughly(double days) {
+    long minutes = Math.max(2, Math.round(days * 24 * 60));
+    return days >= 2
+        ? Math.round(days) + " days"
+        : minutes >= 120 ? minutes / 60 + " hours" : minutes + " minutes";
   }
 
   /** Of damaged or missing blocks, and of replicas that differ. */
@@ -113,8 +122,8 @@ final class Checkup {
     if (fewest > 0
         && points.getLast().series() - fewest > Math.max(GROWTH_SERIES_MIN, fewest / 2)) {
       warn(
-          "The series have grown by more than half within an hour",
-          "New senders may explain that. " + CUT_SERIES,
+          "The series in memory, deleted ones included, have grown by more than half within an hour",
+          "`raft-tsdb senders` shows who brings new series. " + CUT_SERIES,
           "metrics");
     }
   }
@@ -140,7 +149,8 @@ final class Checkup {
         report.running().stream().anyMatch(run -> run.seconds() > SLOW_SECONDS)
             || report.costliest().stream()
                 .anyMatch(cost ->
-                    cost.seconds() / cost.runs() > SLOW_SECONDS
+                    (cost.seconds() / cost.runs() > SLOW_SECONDS
+                            || cost.samplesMax() > HEAVY_SAMPLES)
                         && nowMs - cost.lastMs() < RECENT.toMillis());
     boolean isBusy =
         points.reversed().stream()
@@ -151,7 +161,7 @@ final class Checkup {
             > NodeVitals.STEP.toSeconds() * Runtime.getRuntime().availableProcessors() / 2.0;
     if (isAnySlow || isBusy) {
       warn(
-          "Queries are slow, or keep a node busy",
+          "Queries are slow, read very many samples, or keep a node busy",
           "`raft-tsdb queries` shows an administrator whose they are, and cancels one.",
           "queries");
     }

@@ -47,7 +47,7 @@ public record Caller(String user, String label, String address, String agent) {
 
   @Override
   public String toString() {
-    return (user.isEmpty() ? "" : user + " at ")
+    return (user.isEmpty() ? "" : "user " + user + " at ")
         + address
         + (agent.isEmpty() ? "" : " (" + agent + ")");
   }

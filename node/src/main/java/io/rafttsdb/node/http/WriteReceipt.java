@@ -23,6 +23,7 @@ public final class WriteReceipt {
   private final Map<RefusalReason, Refused> refused = new TreeMap<>();
   private long newestMs = NO_TIME;
   private long dropped;
+  private long newSeries;
 
   public record Refused(long count, String example) {}
 
@@ -44,7 +45,16 @@ public final class WriteReceipt {
     newestMs = Math.max(newestMs, timestampMs);
   }
 
-  /** By relabeling. */
+  /** Series that the Head did not know, whether or not it took them. */
+  public void introduce(long series) {
+    newSeries += series;
+  }
+
+  public long newSeries() {
+    return newSeries;
+  }
+
+  /** By relabeling, or as an HA pair's duplicates. */
   public void drop(long samples) {
     dropped += samples;
   }
@@ -53,6 +63,7 @@ public final class WriteReceipt {
     other.refused.forEach((reason, each) -> refuse(reason, each.count, each.example));
     saw(other.newestMs);
     drop(other.dropped);
+    introduce(other.newSeries);
   }
 
   public Map<RefusalReason, Refused> refused() {
@@ -68,11 +79,11 @@ public final class WriteReceipt {
   }
 
   /**
-   * The newest timestamp, then {@code ,REASON:COUNT:EXAMPLE} for each reason, with the example in
-   * Base64.
+   * The newest timestamp, a comma and the new series, then {@code ,REASON:COUNT:EXAMPLE} for each
+   * reason, with the example in Base64.
    */
   public String toHeader() {
-    StringBuilder text = new StringBuilder().append(newestMs);
+    StringBuilder text = new StringBuilder().append(newestMs).append(',').append(newSeries);
     refused.forEach((reason, each) -> {
       text.append(',').append(reason.name()).append(':').append(each.count).append(':');
       text.append(
@@ -87,7 +98,8 @@ public final class WriteReceipt {
     String[] parts = header.split("[,:]", -1);
     try {
       saw(Long.parseLong(parts[0]));
-      for (int i = 1; i + 2 < parts.length; i += 3) {
+      introduce(parts.length > 1 ? Long.parseLong(parts[1]) : 0);
+      for (int i = 2; i + 2 < parts.length; i += 3) {
         refuse(
             RefusalReason.valueOf(parts[i]),
             Long.parseLong(parts[i + 1]),

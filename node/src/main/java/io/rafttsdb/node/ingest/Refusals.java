@@ -225,6 +225,9 @@ public final class Refusals {
     if (batch.sampleCount() > 0) {
       receipt.saw(batch.timestampMs(batch.sampleCount() - 1));
     }
+    for (int row = 0; row < batch.rowCount(); row++) {
+      receipt.introduce(batch.ref(row) == SampleBatch.NO_REF ? 1 : 0);
+    }
     for (AppendResult.Refused each : own) {
       RefusalReason reason = reasonOf(each);
       receipt.refuse(reason, 1, receipt.has(reason) ? "" : example(each, batch, storage));
@@ -257,7 +260,8 @@ public final class Refusals {
       AppendResult.Refused refused, SampleBatch batch, ShardReader storage) {
     String bound =
         reasonOf(refused) == RefusalReason.TOO_OLD
-            ? " is before " + Instant.ofEpochMilli(storage.admission().tooOldBeforeMs())
+            ? " is before the limit of "
+                + Instant.ofEpochMilli(storage.admission().tooOldBeforeMs())
             : "";
     return Instant.ofEpochMilli(batch.timestampMs(refused.sample()))
         + bound

@@ -695,7 +695,7 @@ final class RequestDecoder {
           receipt.has(RefusalReason.TOO_NEW)
               ? ""
               : Instant.ofEpochMilli(timestampMs)
-                  + " is after "
+                  + " is after the limit of "
                   + Instant.ofEpochMilli(context.maxMs)
                   + ": "
                   + labelsText());

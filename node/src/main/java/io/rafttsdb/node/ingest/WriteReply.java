@@ -118,6 +118,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written, boo
     if (refusals.isEmpty() && http.status() >= 400) {
       receipt.refuse(RefusalReason.ofStatus(http.status()), 1, text());
     }
+    receipt.drop(refusals.duplicates());
     client.wrote(http.status() >= 500 ? 0 : written.samples + written.histograms, receipt);
     return this;
   }

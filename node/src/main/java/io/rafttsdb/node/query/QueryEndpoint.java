@@ -92,9 +92,7 @@ record QueryEndpoint(
     int limit = parameters.limit();
     long startMs = parameters.timeMs("start");
     long endMs = parameters.timeMs("end");
-    if (endMs < startMs) {
-      throw ApiError.badParameter("end", "end timestamp must not be before start time");
-    }
+
     return answer(parameters, limit, startMs, endMs, stepMs(parameters, startMs, endMs));
   }
 
@@ -142,6 +140,9 @@ record QueryEndpoint(
   }
 
   private static long stepMs(ReadParameters parameters, long startMs, long endMs) throws ApiError {
+    if (endMs < startMs) {
+      throw ApiError.badParameter("end", "end timestamp must not be before start time");
+    }
     Duration step = parameters.duration("step");
     if (!step.isPositive()) {
       throw ApiError.badParameter(

@@ -277,7 +277,7 @@ public final class Reads {
     try {
       HttpReply reply = acrossEngines(deadline, read);
       hasFailed = false;
-      return reply;
+      return kind == Kind.REMOTE_READ ? listedWhileSent(reply, request) : reply;
     } catch (ApiError | InterruptedException | RuntimeException e) {
       if (run.isCanceled()) {
         throw new ApiError(
@@ -288,6 +288,30 @@ public final class Reads {
     } finally {
       run.end(hasFailed);
     }
+  }
+
+  /** A stream does its work while it is sent. */
+  private HttpReply listedWhileSent(HttpReply reply, HttpRequest request) {
+    if (!(reply.body() instanceof HttpReply.Streamed(HttpReply.BodyWriter writer))) {
+      return reply;
+    }
+    HttpReply.BodyWriter listed =
+        out -> {
+          QueryCosts.Run run = queries.begin(QueryReport.Asked.of(request));
+          boolean hasFailed = true;
+          try {
+            writer.writeTo(out);
+            hasFailed = false;
+          } finally {
+            run.end(hasFailed);
+          }
+        };
+    return new HttpReply(
+        reply.status(),
+        reply.contentType(),
+        reply.headers(),
+        new HttpReply.Streamed(listed),
+        reply.afterwards());
   }
 
   private HttpReply acrossEngines(Deadline deadline, Task read)

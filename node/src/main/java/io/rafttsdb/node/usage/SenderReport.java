@@ -33,6 +33,7 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
       double samplesPerSecond,
       long samples,
       long dropped,
+      long newSeries,
       @Nullable Long lagMs,
       long seenAgoMs,
       List<Refused> refusals) {
@@ -52,6 +53,7 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
           samplesPerSecond + other.samplesPerSecond,
           samples + other.samples,
           dropped + other.dropped,
+          newSeries + other.newSeries,
           later.lagMs,
           later.seenAgoMs,
           List.copyOf(all.values()));

@@ -71,6 +71,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     long lastMs;
     long samples;
     long dropped;
+    long newSeries;
     double decayed;
     @Nullable Long lagMs;
 
@@ -143,6 +144,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     long accepted = Math.max(0, write.samples() - receipt.dropped());
     sender.decayed = sender.decayedAt(nowMs) + (double) accepted;
     sender.lastMs = nowMs;
+    sender.newSeries += receipt.newSeries();
     sender.samples += accepted;
     sender.dropped += receipt.dropped();
     if (receipt.newestMs() != WriteReceipt.NO_TIME) {
@@ -206,6 +208,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
         counts.perSecond(nowMs),
         counts.samples,
         counts.dropped,
+        counts.newSeries,
         counts.lagMs,
         Math.max(0, nowMs - counts.lastMs),
         refusals);
@@ -252,7 +255,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
         samples);
     sink.counter(
         "raft_tsdb_received_samples_dropped_total",
-        "Samples sent to this node that relabeling dropped.",
+        "Samples sent to this node that were dropped by relabeling, or as an HA pair's duplicates.",
         dropped);
     refused.forEach((reason, count) -> {
       if (reason.isOfRequests()) {

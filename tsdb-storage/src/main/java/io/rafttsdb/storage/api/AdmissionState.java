@@ -5,7 +5,6 @@ package io.rafttsdb.storage.api;
  *
  * @param tooOldBeforeMs the bound of the last sample that was too old
  * @param deletedSeries those in the Head that count towards no limit
- * @param largestMetric its series; 0 without a limit per metric, and from a cut until the next new
- *     series
+ * @param largestMetric its series; 0 without a limit per metric
  */
 public record AdmissionState(long tooOldBeforeMs, long deletedSeries, long largestMetric) {}

@@ -36,6 +36,7 @@ final class SeriesLimits {
   // For other threads to show; apply decides nothing by them.
   volatile long shownDeleted;
   volatile long shownLargest;
+  private boolean isLargestOutdated = true;
 
   SeriesLimits(
       SeriesTable table,
@@ -54,10 +55,12 @@ final class SeriesLimits {
     boolean isActive = hasLimit && clusterVersion.getAsInt() >= ClusterVersions.RECOVERY;
     if (isActive && deleted.refresh() && deleted.count() > 0) {
       byMetric = null;
+      isLargestOutdated = true;
     }
     shownDeleted = deleted.count();
-    if (byMetric == null) {
-      shownLargest = 0;
+    if (isLargestOutdated && settings.seriesOfMetricMax() > 0) {
+      isLargestOutdated = false;
+      shownLargest = count().values().stream().max(Integer::compare).orElse(0);
     }
   }
 
@@ -93,7 +96,6 @@ final class SeriesLimits {
       counts = count();
       byMetric = counts;
       counted = present;
-      shownLargest = counts.values().stream().max(Integer::compare).orElse(0);
     }
     int known = counts.getOrDefault(labels.metricName(), 0);
     if (known >= shareOf(settings.seriesOfMetricMax(), settings)) {
@@ -131,6 +133,7 @@ final class SeriesLimits {
   /** Discards the counts, after a cut of the Head or a change of the limits. */
   void changed() {
     byMetric = null;
+    isLargestOutdated = true;
     deleted.invalidate();
   }
 
@@ -138,6 +141,7 @@ final class SeriesLimits {
   void samplesRemoved() {
     if (deleted.count() > 0) {
       byMetric = null;
+      isLargestOutdated = true;
     }
     deleted.invalidate();
   }
