@@ -44,10 +44,6 @@ final class ReleasedExchangesTest {
           "members/{name}/status",
           "members/{name}/verify/{step}");
 
-  /** Routes that no release has had yet. */
-  private static final Set<String> UNRELEASED =
-      Set.of("overview", "senders", "queries", "queries/cancel");
-
   private final Map<String, String> variables = new HashMap<>();
 
   /** A paragraph of the script. */
@@ -106,7 +102,7 @@ final class ReleasedExchangesTest {
   private static void assertCover(List<Exchange> exchanges, Set<String> routes) {
     for (String route : routes) {
       String[] parts = route.split(" /api/v1/cluster/", 2);
-      if (parts.length == 2 && !OF_CLIENTS.contains(parts[1]) && !UNRELEASED.contains(parts[1])) {
+      if (parts.length == 2 && !OF_CLIENTS.contains(parts[1])) {
         String pattern = route.replaceAll("\\{.*?}", "[^/]+") + "(\\?.*)?";
         assertThat(exchanges)
             .withFailMessage("add %s to %s, or to the routes of clients", route, SCRIPT)

@@ -95,6 +95,10 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     this.next = next;
     this.instruments = instruments;
     this.clock = clock;
+    // increase() would miss the first refusals of a counter that did not start at zero.
+    for (RefusalReason reason : RefusalReason.values()) {
+      refused.put(reason, 0L);
+    }
   }
 
   public static Counter requests(Instruments instruments, int status) {

@@ -47,7 +47,9 @@ final class UsageLimitsTest {
     assertThat(report.senders().getFirst().samples()).isEqualTo(MANY / 500);
     assertThat(JsonRecords.toLine(report)).hasSizeLessThan(200_000);
     assertThat(senders.refusedBeforeLog()).isEqualTo(MANY);
-    assertThat(metrics(senders, instruments)).flatMap(MetricFamily::points).hasSizeLessThan(10);
+    assertThat(metrics(senders, instruments))
+        .flatMap(MetricFamily::points)
+        .hasSizeLessThan(10 + RefusalReason.values().length);
   }
 
   @Test
