@@ -117,10 +117,47 @@ final class ForeignImportTest {
     assertThat(cluster.failed("import", "" + bucket, "--label=replica="))
         .contains("can't be read", "1 imported");
     Files.write(late.resolve("index"), index);
-    assertThat(cluster.failed("import", "" + late, "--label=replica="))
-        .contains("would go between them");
+    cluster.ran("import", "" + late, "--label=replica=");
     cluster.ran("import", "" + bucket, "--label=replica=");
     assertThat(cluster.values("resumed")).containsExactly("1", "31", "60", "91", "121");
+  }
+
+  @Test
+  void eachSeriesKeepsTheReplicaThatItHasAlsoAgainstADeduplicatedBlock() throws Exception {
+    cluster.ran("import", "" + block(bucket, "", "owned:1", 0, 30, 60));
+    cluster.ran("import", "" + block(bucket, "", "owned:2", 31, 61, 91));
+    Path compacted = block(bucket, "", "owned:1 owned:2", 1, 31, 61, 91);
+    cluster.ran("import", "" + compacted, "--label=replica=");
+    assertThat(cluster.ran("import", "" + compacted, "--label=replica=")).contains("1 present");
+    assertThat(cluster.values("owned{cluster='1'}")).containsExactly("0", "30", "60", "91");
+    assertThat(cluster.values("owned{cluster='2'}")).containsExactly("1", "31", "61", "91");
+  }
+
+  @Test
+  void aReplicaDoesNotGoBetweenSamplesOfTheHead() throws Exception {
+    cluster.write("live", 1);
+    int now = (int) ((System.currentTimeMillis() - START_MS) / 1000);
+    block(bucket, "'labels': {'replica': 'b', 'i': '0'}", "live", now - 121, now - 1);
+    assertThat(cluster.ran("import", "" + bucket, "--label=replica="))
+        .contains("ha_replica_label=replica");
+    assertThat(cluster.values("live")).containsExactly("" + (now - 121), "0");
+  }
+
+  @Test
+  void nothingIsLostWhereOneReplicasBlocksMeet() throws Exception {
+    for (int[] seconds : new int[][] {{0}, {15}, {30, 45}, {60}}) {
+      block(bucket, "'labels': {'replica': 'a'}", "meeting", seconds);
+    }
+    cluster.ran("import", "" + bucket, "--label=replica=");
+    assertThat(cluster.values("meeting")).containsExactly("0", "15", "30", "45", "60");
+  }
+
+  @Test
+  void overlappingBlocksOfOneReplicaAreImportedWhole() throws Exception {
+    block(bucket, "'labels': {'replica': 'a'}", "backlog", 0, 30, 60);
+    block(bucket, "'labels': {'replica': 'a'}", "backlog", 15, 45);
+    cluster.ran("import", "" + bucket, "--label=replica=");
+    assertThat(cluster.values("backlog")).containsExactly("0", "15", "30", "45", "60");
   }
 
   @Test

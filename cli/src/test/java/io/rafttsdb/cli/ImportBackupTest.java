@@ -319,7 +319,7 @@ final class ImportBackupTest {
   }
 
   private static AdminAnswer.Uploaded leftover(String file, long size) {
-    return new AdminAnswer.Uploaded(false, Map.of(file, size), false, false);
+    return new AdminAnswer.Uploaded(false, Map.of(file, size), false, false, false);
   }
 
   @Test

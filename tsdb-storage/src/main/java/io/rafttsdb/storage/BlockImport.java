@@ -20,6 +20,7 @@ import io.rafttsdb.storage.shard.ForeignBlock;
 import io.rafttsdb.storage.shard.HeadConflicts;
 import io.rafttsdb.storage.shard.ImportNames;
 import io.rafttsdb.storage.shard.MissingSamples;
+import io.rafttsdb.storage.shard.SamplesForGaps;
 import io.rafttsdb.storage.shard.StoredParts;
 import io.rafttsdb.storage.shard.part.BlockSplitter;
 import java.io.IOException;
@@ -55,6 +56,7 @@ public final class BlockImport implements AutoCloseable {
   private final Map<Ulid, ShardDirectory> held = new HashMap<>();
   private final Map<Integer, List<Ulid>> notCompared = new HashMap<>();
   private final Map<Integer, Set<ManifestPart>> reliedOn = new HashMap<>();
+  private boolean fillsOnlyGaps;
 
   private BlockImport(ForeignBlock foreign, List<ShardDirectory> shards) {
     this.foreign = foreign;
@@ -109,6 +111,11 @@ public final class BlockImport implements AutoCloseable {
         .filter(blocks -> !blocks.isEmpty())
         .findFirst()
         .orElse(List.of());
+  }
+
+  /** For a block of one server of an HA pair; see {@link SamplesForGaps}. */
+  public void fillOnlyGaps() {
+    fillsOnlyGaps = true;
   }
 
   public long endMs() {
@@ -254,11 +261,33 @@ public final class BlockImport implements AutoCloseable {
       notCompared.put(shard, stored.unreadable());
       MissingSamples missing =
           MissingSamples.find(
-              foreign.part(shard), meta, stored.readers(), head, blockRangeMs, foreign.scratch());
+              fillsOnlyGaps ? gapsOf(shard) : foreign.part(shard),
+              meta,
+              stored.readers(),
+              head,
+              blockRangeMs,
+              foreign.scratch());
       if (missing.overlapsStored()) {
         relyOn(shard, stored.readable());
       }
       return missing;
+    }
+  }
+
+  private SamplesForGaps gapsOf(int shard) throws IOException, InterruptedException {
+    ShardDirectory directory = shards.get(shard);
+    long fromMs = foreign.meta().minMs() - SamplesForGaps.CONTEXT_MS;
+    long endMs = foreign.endMs() + SamplesForGaps.CONTEXT_MS;
+    long cutUpToMs = directory.state.published().cutUpToMs();
+    HeadConflicts head = new HeadConflicts(directory.state.published(), fromMs, endMs);
+    try (StoredParts stored = StoredParts.open(directory.state, directory.store, fromMs, endMs)) {
+      SamplesForGaps gaps = new SamplesForGaps(foreign.part(shard), foreign.scratch());
+      gaps.compare(foreign.meta(), stored.readers(), head);
+      // What was cut off meanwhile would look like a gap.
+      if (endMs > cutUpToMs && cutUpToMs != directory.state.published().cutUpToMs()) {
+        throw new IOException("the Head was cut during the comparison; run the import again");
+      }
+      return gaps;
     }
   }
 

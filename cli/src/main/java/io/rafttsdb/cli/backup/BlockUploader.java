@@ -6,6 +6,7 @@ import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.ClusterOptions.Request;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.AdminAnswer;
+import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Sha256;
@@ -123,6 +124,10 @@ public record BlockUploader(ClusterOptions cluster, Progress progress) {
           "runs an older release, which would drop the labels "
               + labels
               + " and so merge distinct series: upgrade the cluster first");
+    }
+    if (!there.fillsGaps() && ThanosMeta.read(block).fillsOnlyGaps()) {
+      progress.say(
+          "warning: this node runs an older release. Where it has another replica's samples of this time, it will keep both");
     }
     progress.step("sending " + name);
     Map<String, Long> sizes = resumable(there, block);

@@ -112,10 +112,15 @@ record DirectoryImport(
             .filter(block -> block.isMarked() || block.end().isAfter(losses.keptFrom()))
             .toList();
     ImportPlan plan = new ImportPlan(kept, options.labels);
-    List<Step> steps = new ArrayList<>(plan.steps());
+    List<Step> steps = plan.steps();
     if (backup != null) {
       List<Path> order = backup.description().blocks().stream().map(supply::pathOf).toList();
-      steps.sort(Comparator.comparingInt(step -> order.indexOf(step.first().path())));
+      steps =
+          steps.stream()
+              .flatMap(step -> step.blocks().stream())
+              .sorted(Comparator.comparingInt(block -> order.indexOf(block.path())))
+              .map(Step::new)
+              .toList();
     } else if (!explain(plan)) {
       return false;
     }
@@ -214,8 +219,11 @@ record DirectoryImport(
   }
 
   /** Prints the plan, and returns whether to follow it. */
-  private boolean explain(ImportPlan plan) {
+  private boolean explain(ImportPlan plan) throws IOException, InterruptedException {
     plan.summary().forEach(cluster::say);
+    if (plan.steps().stream().anyMatch(Step::fillsOnlyGaps)) {
+      explainReplicas();
+    }
     List<String> merges = plan.merges();
     merges.forEach(cluster::say);
     if (!merges.isEmpty() && !losses.acceptsLoss()) {
@@ -227,12 +235,31 @@ record DirectoryImport(
     return true;
   }
 
+  private void explainReplicas() throws IOException, InterruptedException {
+    cluster.say(
+        "plan: where the cluster has samples of a series already, only their gaps are filled");
+    if (!options.labels.removes(cluster.settings().getOrDefault("ha_replica_label", ""))) {
+      String label =
+          options.labels.extra().keySet().stream()
+              .filter(options.labels::removes)
+              .findFirst()
+              .orElseThrow();
+      cluster.say(
+          "warning: if live samples have the label "
+              + label
+              + ", they keep it, and sums count them beside this history. To deduplicate by it: "
+              + ProgramName.calledAs()
+              + " settings ha_replica_label="
+              + label);
+    }
+  }
+
   /** Returns how many it has counted as refused. */
   private int reportLeftOut(ImportPlan plan, BlockUploader.Totals totals, Progress progress) {
     int refused = 0;
     for (ImportPlan.LeftOut each : plan.leftOut()) {
       SourceBlock block = each.block();
-      String name = "block " + new Step(List.of(List.of(block))) + ": ";
+      String name = "block " + new Step(block) + ": ";
       String rest =
           each.uncovered().isEmpty()
               ? "Other blocks cover its time"

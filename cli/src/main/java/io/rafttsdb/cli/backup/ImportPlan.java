@@ -33,10 +33,14 @@ final class ImportPlan {
     }
   }
 
-  /** One block, or the overlapping blocks of several replicas, of which the first is preferred. */
-  record Step(List<List<SourceBlock>> replicas, Instant start, Instant end) {
+  /** One block, or the overlapping blocks of replicas, of which the first is preferred. */
+  record Step(List<List<SourceBlock>> replicas, Instant start, Instant end, boolean fillsOnlyGaps) {
     Step(List<List<SourceBlock>> replicas) {
-      this(replicas, startOf(all(replicas)), endOf(all(replicas)));
+      this(replicas, startOf(all(replicas)), endOf(all(replicas)), true);
+    }
+
+    Step(SourceBlock block) {
+      this(List.of(List.of(block)), block.start(), block.end(), false);
     }
 
     private static List<SourceBlock> all(List<List<SourceBlock>> replicas) {
@@ -102,10 +106,11 @@ final class ImportPlan {
     for (Origin origin : byOrigin.keySet()) {
       for (List<SourceBlock> run : overlappingRuns(taken(origin))) {
         Collection<List<SourceBlock>> replicas = byServer(run).values();
-        if (replicas.size() > 1) {
+        // Sent one by one, even the blocks of one replica would only fill each other's gaps.
+        if (options.joinsReplicas(run)) {
           steps.add(new Step(List.copyOf(replicas)));
         } else {
-          run.forEach(block -> steps.add(new Step(List.of(List.of(block)))));
+          run.forEach(block -> steps.add(new Step(block)));
         }
       }
     }

@@ -2,6 +2,7 @@ package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.storage.api.BlockLabels;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,15 @@ record LabelOptions(
 
   boolean isEmpty() {
     return external.isEmpty() && extra.isEmpty() && tenantLabel == null;
+  }
+
+  /** Judges by the label's name too, since a snapshot or a deduplicated block does not have it. */
+  boolean joinsReplicas(List<SourceBlock> blocks) {
+    return extra.keySet().stream()
+        .filter(this::removes)
+        .anyMatch(name ->
+            name.contains("replica")
+                || blocks.stream().anyMatch(block -> block.server().has(name)));
   }
 
   boolean removes(String label) {

@@ -7,7 +7,6 @@ import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Progress;
-import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardFiles;
@@ -18,7 +17,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** Turns one step of an {@link ImportPlan} into a block that nodes take, and sends it. */
 record StepImport(
@@ -37,7 +38,7 @@ record StepImport(
     try (TemporaryDirectory work = new TemporaryDirectory(options.scratch())) {
       if (paths.size() == 1
           && !options.isDryRun()
-          && sender.isKnown(withExternalLabels(paths.getFirst(), labels, work), labels)) {
+          && sender.isKnown(withExternalLabels(step, paths.getFirst(), work), labels)) {
         if (merges.matters(step)) {
           supply.holdIndex(paths.getFirst(), sender.progress());
           var _ = checkLabels(step, paths.getFirst());
@@ -46,7 +47,7 @@ record StepImport(
         return new Outcome("present", 0);
       }
       supply.hold(paths, sender.progress());
-      List<List<InspectedBlock>> replicas = inOrder(step, inspect(step));
+      List<List<InspectedBlock>> replicas = inspect(step);
       Optional<Path> block = Optional.of(paths.getFirst());
       if (paths.size() > 1 || !replicas.getFirst().getFirst().isSound()) {
         if (options.isDryRun()) {
@@ -82,7 +83,7 @@ record StepImport(
     }
   }
 
-  /** A block that can't be opened is a loss, but does not cost the other replicas. */
+  /** A block that can't be opened is a loss, but does not cost the others. */
   private List<List<InspectedBlock>> inspect(Step step) throws IOException {
     List<List<InspectedBlock>> replicas = new ArrayList<>();
     for (List<SourceBlock> replica : step.replicas()) {
@@ -91,7 +92,7 @@ record StepImport(
         try {
           replicas.getLast().add(inspect(block));
         } catch (ClusterOptions.Refused e) {
-          if (step.replicas().size() == 1) {
+          if (step.blocks().size() == 1) {
             throw e;
           }
           losses.lose(
@@ -105,24 +106,6 @@ record StepImport(
       throw new ClusterOptions.Refused("none of its blocks can be read");
     }
     return replicas;
-  }
-
-  private List<List<InspectedBlock>> inOrder(Step step, List<List<InspectedBlock>> replicas)
-      throws IOException, InterruptedException {
-    if (step.blocks().stream()
-        .allMatch(block ->
-            ImportPlan.without(block.server(), options.labels()::removes).equals(block.server()))) {
-      return replicas;
-    }
-    try (RaftTsdbClient client = sender.cluster().connect()) {
-      Optional<List<List<InspectedBlock>>> ordered =
-          new ReplicaChoice(client, step.first().labels()).order(replicas);
-      if (ordered.isEmpty() && !losses.acceptsLoss()) {
-        throw new ClusterOptions.Refused(
-            "the cluster has another replica's samples of this time, and these would go between them. Import all replicas together, or delete those samples first");
-      }
-      return ordered.orElse(replicas);
-    }
   }
 
   private InspectedBlock inspect(SourceBlock block) throws IOException {
@@ -140,6 +123,13 @@ record StepImport(
               + block.name()
               + " has series whose chunks overlap. Their samples are put in order, and the first of equal times is kept: "
               + found.overlapping());
+    }
+    if (!found.ofReplicas().isEmpty()) {
+      progress.say(
+          "warning: series of block "
+              + block.name()
+              + " have a replica label of their own. They are not deduplicated, so sums count each replica: "
+              + found.ofReplicas());
     }
     if (!found.unreadable().isEmpty()) {
       losses.lose(
@@ -170,7 +160,7 @@ record StepImport(
       }
       return options.isDryRun()
           ? NOT_SENT
-          : losses.sendCounting(sender, withExternalLabels(block, labels, work), span, labels);
+          : losses.sendCounting(sender, withExternalLabels(step, block, work), span, labels);
     }
   }
 
@@ -183,9 +173,13 @@ record StepImport(
   }
 
   /** Nodes take external labels from meta.json, so the block is sent with one that has them. */
-  private static Path withExternalLabels(Path block, BlockLabels labels, TemporaryDirectory work)
+  private static Path withExternalLabels(Step step, Path block, TemporaryDirectory work)
       throws IOException {
-    if (BlockLabels.of(ThanosMeta.read(block).labels(), labels.extra()).equals(labels)) {
+    BlockLabels labels = step.first().labels();
+    Map<String, String> external = new TreeMap<>(labels.external());
+    if (step.fillsOnlyGaps()) {
+      external.put(ThanosMeta.ONLY_GAPS, "true");
+    } else if (BlockLabels.of(ThanosMeta.read(block).labels(), labels.extra()).equals(labels)) {
       return block;
     }
     Path linked = work.directory(String.valueOf(block.getFileName()));
@@ -197,7 +191,7 @@ record StepImport(
     JsonObject meta = JsonObject.parse(Files.readAllBytes(block.resolve(SourceBlock.META)));
     Files.write(
         linked.resolve(SourceBlock.META),
-        meta.with("thanos", new JsonObject().with("labels", labels.external())).toBytes());
+        meta.with("thanos", new JsonObject().with("labels", external)).toBytes());
     return linked;
   }
 }

@@ -26,12 +26,16 @@ public record AdminAnswer(String status, Object data) {
 
   public record FileSizes(Map<String, Long> files) {}
 
-  /** The last two tell that this node will not drop a block's labels, or mix up two uploads. */
+  /**
+   * The last three tell that this node will not drop a block's labels, mix up two uploads, or
+   * interleave an HA pair.
+   */
   public record Uploaded(
       boolean known,
       Map<String, Long> files,
       @JsonRecords.MayBeAbsent boolean takesLabels,
-      @JsonRecords.MayBeAbsent boolean takesContent) {}
+      @JsonRecords.MayBeAbsent boolean takesContent,
+      @JsonRecords.MayBeAbsent boolean fillsGaps) {}
 
   public record Received(long size) {}
 

@@ -327,7 +327,7 @@ public final class BackupEndpoints {
     var _ = shards();
     try {
       boolean isKnown = imports.isKnown(upload.block());
-      return success(new AdminAnswer.Uploaded(isKnown, uploads.sizes(upload), true, true));
+      return success(new AdminAnswer.Uploaded(isKnown, uploads.sizes(upload), true, true, true));
     } catch (IOException e) {
       throw new ApiError(
           ApiError.Type.INTERNAL, "reading the uploaded files failed: " + FailureText.of(e));

@@ -96,6 +96,9 @@ final class ShardImport {
                 + ", which is in the future; check the source's clock");
       }
 
+      if (ThanosMeta.read(directory).fillsOnlyGaps()) {
+        foreign.fillOnlyGaps();
+      }
       Map<HeldShard, Staged> stagedByShard = stage(shards, foreign, checksSize);
       enter(stagedByShard, foreign);
       BlockMajority majority = new BlockMajority(peers, stager);

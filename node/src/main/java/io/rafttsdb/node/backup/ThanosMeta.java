@@ -26,11 +26,18 @@ import java.util.TreeMap;
 public record ThanosMeta(
     SortedMap<String, String> labels, Map<String, String> internal, Duration resolution) {
 
+  /** An internal label that the import command gives the block of an HA pair. */
+  public static final String ONLY_GAPS = "__only_gaps__";
+
   private static final JsonFactory JSON = new JsonFactory();
   private static final String INTERNAL = "__";
 
   public ThanosMeta {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+  }
+
+  public boolean fillsOnlyGaps() {
+    return internal.containsKey(ONLY_GAPS);
   }
 
   public boolean isDownsampled() {

@@ -1,14 +1,13 @@
 package io.rafttsdb.storage.api;
 
-import io.rafttsdb.storage.model.Labels;
 import java.nio.file.Path;
-import java.util.List;
 
 /**
  * What reading all of another system's block has found. Its samples are in [minMs, endMs).
  *
  * @param unreadable the series with a chunk or an index entry that can't be read
  * @param overlapping the series whose chunks overlap in time
+ * @param ofReplicas the series that name a server of an HA pair, as behind Thanos Receive
  */
 public record InspectedBlock(
     Path directory,
@@ -16,11 +15,7 @@ public record InspectedBlock(
     long endMs,
     SeriesTally unreadable,
     SeriesTally overlapping,
-    List<Scrapes> examples) {
-
-  /** The times of all floats of a series, without stale markers. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  public record Scrapes(Labels series, long[] timesMs) {}
+    SeriesTally ofReplicas) {
 
   /** Otherwise a node would refuse it. */
   public boolean isSound() {

@@ -28,6 +28,9 @@ public interface BlockReader {
   }
 
   /** A series with its chunks, in time order and never overlapping, and its deleted intervals. */
-  public record ChunkSeries(
-      Labels labels, List<? extends ChunkPointer> chunks, Intervals deleted) {}
+  public record ChunkSeries(Labels labels, List<? extends ChunkPointer> chunks, Intervals deleted) {
+    public ChunkSeries without(Intervals times) {
+      return new ChunkSeries(labels, chunks, deleted.with(times));
+    }
+  }
 }

@@ -6,16 +6,19 @@ import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
+import io.rafttsdb.storage.block.merge.ScrapeTimes;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.head.HeadSeriesView;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 
 /**
  * Finds the times at which the Head has other values than an import. An imported block outranks the
@@ -53,12 +56,20 @@ public final class HeadConflicts {
   }
 
   Overlap of(ChunkSeries imported) {
+    return read(imported.labels(), Overlap.NONE, inHead -> overlap(imported, inHead));
+  }
+
+  ScrapeTimes timesOf(Labels series) {
+    return read(series, ScrapeTimes.NONE, inHead -> ScrapeTimes.of(inHead.samples()));
+  }
+
+  private <T> T read(Labels series, T ifAbsent, Function<HeadSeriesView, T> reader) {
     if (!mayOverlap) {
-      return Overlap.NONE;
+      return ifAbsent;
     }
-    try (SelectedHeadSeries selected = head.selectOne(imported.labels(), minMs, maxMs)) {
+    try (SelectedHeadSeries selected = head.selectOne(series, minMs, maxMs)) {
       List<HeadSeriesView> found = selected.series().getFirst();
-      return found.isEmpty() ? Overlap.NONE : overlap(imported, found.getFirst());
+      return found.isEmpty() ? ifAbsent : reader.apply(found.getFirst());
     } catch (UnreadableChunks | QueryOvertaken | EngineClosed e) {
       throw new UncheckedIOException(
           new IOException("failed to compare the block with the Head: " + e.getMessage(), e));

@@ -141,9 +141,9 @@ public final class MissingSamples implements BlockReader, AutoCloseable {
     return ranges;
   }
 
-  /** Whether the shard has a sample at the time of any of the block's. */
+  /** Whether the shard has a sample at the time of, or in place of, any of the block's. */
   public boolean overlapsStored() {
-    return equal + conflicts > 0;
+    return equal + conflicts > 0 || (source instanceof SamplesForGaps gaps && gaps.leavesAnyOut());
   }
 
   /** Samples that can't be imported, because the shard has another value at their time. */
@@ -166,9 +166,7 @@ public final class MissingSamples implements BlockReader, AutoCloseable {
     Replay replay = new Replay(runs.read(0));
     return BlockReader.stream(source.series())
         .filter(_ -> replay.isNextIncomplete())
-        .map(each ->
-            new ChunkSeries(
-                each.labels(), each.chunks(), each.deleted().with(head.of(each).differing())))
+        .map(each -> each.without(head.of(each).differing()))
         .iterator();
   }
 

@@ -8,25 +8,19 @@ import io.rafttsdb.storage.api.SeriesTally;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
-import io.rafttsdb.storage.block.merge.ChunkCursor;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.SampleKind;
-import io.rafttsdb.storage.model.Samples;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class SoundSeries implements BlockReader {
-
-  private static final int EXAMPLES = 10;
 
   private final Block block;
   private final SeriesTally unreadable = new SeriesTally();
@@ -51,37 +43,12 @@ final class SoundSeries implements BlockReader {
   }
 
   InspectedBlock inspect() throws IOException {
-    Map<Integer, ChunkSeries> longest = new TreeMap<>();
-    long every = Math.max(1, block.meta().stats().series() / EXAMPLES);
-    long number = 0;
-    for (Iterator<ChunkSeries> all = series(); all.hasNext(); number++) {
-      ChunkSeries series = all.next();
-      int part = (int) Math.min(EXAMPLES - 1, number / every);
-      // The longest of each part, since a short-lived pod says little about the block's time.
-      longest.merge(
-          part, series, (one, other) -> other.chunks().size() > one.chunks().size() ? other : one);
-    }
-    return new InspectedBlock(
-        block.directory(),
-        minMs,
-        endMs,
-        unreadable,
-        overlapping,
-        longest.values().stream()
-            .map(SoundSeries::scrapesOf)
-            .filter(each -> each.timesMs().length > 1)
-            .toList());
-  }
-
-  private static InspectedBlock.Scrapes scrapesOf(ChunkSeries series) {
-    LongStream.Builder times = LongStream.builder();
-    for (SampleCursor samples = new ChunkCursor(series, Long.MIN_VALUE, Long.MAX_VALUE);
-        samples.next(); ) {
-      if (samples.kind() == SampleKind.FLOAT && samples.valueBits() != Samples.STALE) {
-        times.add(samples.timestampMs());
-      }
-    }
-    return new InspectedBlock.Scrapes(series.labels(), times.build().toArray());
+    SeriesTally ofReplicas = new SeriesTally();
+    BlockReader.stream(series())
+        .map(ChunkSeries::labels)
+        .filter(labels -> labels.has("prometheus_replica") || labels.has("__replica__"))
+        .forEach(ofReplicas::add);
+    return new InspectedBlock(block.directory(), minMs, endMs, unreadable, overlapping, ofReplicas);
   }
 
   @Override

@@ -1,0 +1,106 @@
+package io.rafttsdb.storage.shard;
+
+import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.Intervals.Interval;
+import io.rafttsdb.storage.block.merge.ScrapeTimes;
+import io.rafttsdb.storage.block.merge.SeriesMerge;
+import io.rafttsdb.storage.chunk.CorruptChunk;
+import io.rafttsdb.storage.file.Scratch;
+import io.rafttsdb.storage.file.Spool;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * A block of one server of an HA pair, without the samples whose time the shard covers already,
+ * from either server. Which one that is differs from series to series. Not thread-safe.
+ */
+public final class SamplesForGaps implements BlockReader {
+
+  /** Stored samples so far beyond the block tell whether its edges lie in a gap. */
+  public static final long CONTEXT_MS = Duration.ofMinutes(10).toMillis();
+
+  private final BlockReader source;
+
+  /**
+   * For each series, the number of intervals to leave out, then their bounds. The Head moves on, so
+   * they are found once.
+   */
+  private final Spool<Long> covered;
+
+  private boolean leavesAnyOut;
+
+  /** It can be read until the scratch space is closed. */
+  public SamplesForGaps(BlockReader source, Scratch scratch) throws IOException {
+    this.source = source;
+    this.covered = new Spool<>(scratch, Spool.NUMBERS);
+  }
+
+  /** Call it once, before reading. Blocks and Head must include the context. */
+  public void compare(BlockMeta meta, List<BlockReader> blocks, HeadConflicts head)
+      throws IOException, InterruptedException {
+    long fromMs = meta.minMs() - CONTEXT_MS;
+    long endMs = meta.endMs() + CONTEXT_MS;
+    try {
+      MissingSamples.StoredSeries stored = new MissingSamples.StoredSeries(blocks);
+      for (Iterator<ChunkSeries> all = source.series(); all.hasNext(); ) {
+        if (Thread.interrupted()) {
+          throw new InterruptedException("interrupted while looking for gaps");
+        }
+        ChunkSeries series = all.next();
+        ScrapeTimes own =
+            ScrapeTimes.of(SeriesMerge.cursor(stored.advanceTo(series.labels()), fromMs, endMs - 1))
+                .with(head.timesOf(series.labels()));
+        ScrapeTimes other =
+            own.hasValueIn(fromMs, endMs) ? ScrapeTimes.of(series) : ScrapeTimes.NONE;
+        // Two lone samples on both sides of the block's edge are most likely one replica's.
+        boolean canTell =
+            own.hasValueIn(meta.minMs(), meta.endMs()) || own.hasInterval() || other.hasInterval();
+        remember(canTell ? own.cover(other, fromMs, endMs) : List.of());
+      }
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (CorruptChunk e) {
+      throw new IOException("a chunk can't be decoded: " + e.getMessage(), e);
+    }
+    covered.endSequence();
+  }
+
+  private void remember(List<Interval> intervals) throws IOException {
+    leavesAnyOut |= !intervals.isEmpty();
+    covered.add((long) intervals.size());
+    for (Interval each : intervals) {
+      covered.add(each.minMs());
+      covered.add(each.maxMs());
+    }
+  }
+
+  public boolean leavesAnyOut() {
+    return leavesAnyOut;
+  }
+
+  @Override
+  public Iterator<String> symbols() throws IOException {
+    return source.symbols();
+  }
+
+  @Override
+  public Iterator<ChunkSeries> series() throws IOException {
+    Iterator<Long> numbers = covered.read(0);
+    return BlockReader.stream(source.series())
+        .map(series -> {
+          List<Interval> intervals = new ArrayList<>();
+          for (long left = numbers.next(); left > 0; left--) {
+            intervals.add(new Interval(numbers.next(), numbers.next()));
+          }
+          return series.without(Intervals.of(intervals));
+        })
+        .iterator();
+  }
+}
