@@ -145,11 +145,43 @@ final class ForeignImportTest {
 
   @Test
   void nothingIsLostWhereOneReplicasBlocksMeet() throws Exception {
-    for (int[] seconds : new int[][] {{0}, {15}, {30, 45}, {60}}) {
+    for (int[] seconds : new int[][] {{0}, {15}, {30, 45}, {50}}) {
       block(bucket, "'labels': {'replica': 'a'}", "meeting", seconds);
     }
     cluster.ran("import", "" + bucket, "--label=replica=");
-    assertThat(cluster.values("meeting")).containsExactly("0", "15", "30", "45", "60");
+    assertThat(cluster.values("meeting")).containsExactly("0", "15", "30", "45", "50");
+  }
+
+  @Test
+  void theClustersSettingNamesAReplicaLabelToo() throws Exception {
+    cluster.ran("settings", "ha_replica_label=ha");
+    cluster.ran("import", "" + block(bucket, "", "hourly", 3600, 7200), "--label=ha=");
+    cluster.ran("import", "" + block(bucket, "", "hourly", 1, 3601), "--label=ha=");
+    assertThat(cluster.values("hourly")).containsExactly("1", "3600", "7200");
+  }
+
+  @Test
+  void theShardsOfACompactorAreNotMerged() throws Exception {
+    block(bucket, "'labels': {'__compactor_shard_id__': '1_of_2'}", "sharded:1", 0, 30);
+    block(bucket, "'labels': {'__compactor_shard_id__': '2_of_2'}", "sharded:2", 0, 30);
+    assertThat(cluster.ran("import", "" + bucket, "--label=replica=")).contains("2 imported");
+  }
+
+  @Test
+  void aStoredStaleMarkerIsNoConflictWithAnotherReplica() throws Exception {
+    cluster.ran(
+        "import",
+        ""
+            + Files.write(
+                bucket.resolve("ended.jsonl"),
+                List.of(
+                    "{\"metric\":{\"__name__\":\"ended\"},\"values\":[0,null],\"timestamps\":["
+                        + START_MS
+                        + ","
+                        + (START_MS + 30_000)
+                        + "]}")));
+    assertThat(cluster.ran("import", "" + block(bucket, "", "ended", 0, 30), "--label=replica="))
+        .contains("1 present");
   }
 
   @Test

@@ -112,7 +112,8 @@ record DirectoryImport(
             .filter(block -> block.isMarked() || block.end().isAfter(losses.keptFrom()))
             .toList();
     ImportPlan plan = new ImportPlan(kept, options.labels);
-    List<Step> steps = plan.steps();
+    String haReplicaLabel = cluster.settings().getOrDefault("ha_replica_label", "");
+    List<Step> steps = plan.steps(haReplicaLabel);
     if (backup != null) {
       List<Path> order = backup.description().blocks().stream().map(supply::pathOf).toList();
       steps =
@@ -123,6 +124,8 @@ record DirectoryImport(
               .toList();
     } else if (!explain(plan)) {
       return false;
+    } else if (steps.stream().anyMatch(Step::fillsOnlyGaps)) {
+      explainReplicas(haReplicaLabel);
     }
     List<Span> spans = new ArrayList<>();
     for (Step step : steps) {
@@ -219,11 +222,9 @@ record DirectoryImport(
   }
 
   /** Prints the plan, and returns whether to follow it. */
-  private boolean explain(ImportPlan plan) throws IOException, InterruptedException {
+  private boolean explain(ImportPlan plan) {
     plan.summary().forEach(cluster::say);
-    if (plan.steps().stream().anyMatch(Step::fillsOnlyGaps)) {
-      explainReplicas();
-    }
+
     List<String> merges = plan.merges();
     merges.forEach(cluster::say);
     if (!merges.isEmpty() && !losses.acceptsLoss()) {
@@ -235,10 +236,10 @@ record DirectoryImport(
     return true;
   }
 
-  private void explainReplicas() throws IOException, InterruptedException {
+  private void explainReplicas(String haReplicaLabel) {
     cluster.say(
         "plan: where the cluster has samples of a series already, only their gaps are filled");
-    if (!options.labels.removes(cluster.settings().getOrDefault("ha_replica_label", ""))) {
+    if (!options.labels.removes(haReplicaLabel)) {
       String label =
           options.labels.extra().keySet().stream()
               .filter(options.labels::removes)

@@ -101,21 +101,35 @@ final class ImportPlan {
   }
 
   /** Oldest first. */
-  List<Step> steps() {
+  List<Step> steps(String haReplicaLabel) {
     List<Step> steps = new ArrayList<>();
     for (Origin origin : byOrigin.keySet()) {
-      for (List<SourceBlock> run : overlappingRuns(taken(origin))) {
-        Collection<List<SourceBlock>> replicas = byServer(run).values();
+      List<SourceBlock> blocks = taken(origin);
+      if (byServer(blocks).size() > 1 || options.removesReplicaLabel(haReplicaLabel)) {
         // Sent one by one, even the blocks of one replica would only fill each other's gaps.
-        if (options.joinsReplicas(run)) {
-          steps.add(new Step(List.copyOf(replicas)));
-        } else {
-          run.forEach(block -> steps.add(new Step(block)));
-        }
+        overlappingRuns(blocks).stream()
+            .flatMap(run -> disjointParts(run).stream())
+            .forEach(part -> steps.add(new Step(List.copyOf(byServer(part).values()))));
+      } else {
+        blocks.forEach(block -> steps.add(new Step(block)));
       }
     }
     steps.sort(Comparator.comparing(Step::start));
     return steps;
+  }
+
+  /** Mimir's compactor divides series into shards such as 3_of_16. */
+  private static Collection<List<SourceBlock>> disjointParts(List<SourceBlock> run) {
+    Map<String, List<SourceBlock>> byShard =
+        run.stream()
+            .collect(
+                Collectors.groupingBy(
+                    block -> block.thanos().internal().getOrDefault("__compactor_shard_id__", ""),
+                    TreeMap::new,
+                    Collectors.toList()));
+    long divisions =
+        byShard.keySet().stream().map(id -> id.substring(id.indexOf('_') + 1)).distinct().count();
+    return divisions == 1 ? byShard.values() : List.of(run);
   }
 
   private static Map<Labels, List<SourceBlock>> byServer(List<SourceBlock> blocks) {

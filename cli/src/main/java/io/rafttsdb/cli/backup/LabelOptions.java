@@ -2,7 +2,6 @@ package io.rafttsdb.cli.backup;
 
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.storage.api.BlockLabels;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -15,13 +14,10 @@ record LabelOptions(
     return external.isEmpty() && extra.isEmpty() && tenantLabel == null;
   }
 
-  /** Judges by the label's name too, since a snapshot or a deduplicated block does not have it. */
-  boolean joinsReplicas(List<SourceBlock> blocks) {
-    return extra.keySet().stream()
-        .filter(this::removes)
-        .anyMatch(name ->
-            name.contains("replica")
-                || blocks.stream().anyMatch(block -> block.server().has(name)));
+  /** Judges by name, since a snapshot or a deduplicated block does not have the label. */
+  boolean removesReplicaLabel(String ofCluster) {
+    return removes(ofCluster)
+        || extra.keySet().stream().anyMatch(name -> removes(name) && name.contains("replica"));
   }
 
   boolean removes(String label) {

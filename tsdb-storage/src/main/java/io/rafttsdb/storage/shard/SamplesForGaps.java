@@ -26,6 +26,9 @@ public final class SamplesForGaps implements BlockReader {
   /** Stored samples so far beyond the block tell whether its edges lie in a gap. */
   public static final long CONTEXT_MS = Duration.ofMinutes(10).toMillis();
 
+  /** Stored samples further from the block were surely scraped before or after all of its own. */
+  private static final long EDGE_MS = 2_000;
+
   private final BlockReader source;
 
   /**
@@ -57,12 +60,10 @@ public final class SamplesForGaps implements BlockReader {
         ScrapeTimes own =
             ScrapeTimes.of(SeriesMerge.cursor(stored.advanceTo(series.labels()), fromMs, endMs - 1))
                 .with(head.timesOf(series.labels()));
-        ScrapeTimes other =
-            own.hasValueIn(fromMs, endMs) ? ScrapeTimes.of(series) : ScrapeTimes.NONE;
-        // Two lone samples on both sides of the block's edge are most likely one replica's.
-        boolean canTell =
-            own.hasValueIn(meta.minMs(), meta.endMs()) || own.hasInterval() || other.hasInterval();
-        remember(canTell ? own.cover(other, fromMs, endMs) : List.of());
+        remember(
+            own.hasValueIn(meta.minMs() - EDGE_MS, meta.endMs() + EDGE_MS)
+                ? covered(ScrapeTimes.of(series), own, meta)
+                : List.of());
       }
     } catch (UncheckedIOException e) {
       throw e.getCause();
@@ -70,6 +71,13 @@ public final class SamplesForGaps implements BlockReader {
       throw new IOException("a chunk can't be decoded: " + e.getMessage(), e);
     }
     covered.endSequence();
+  }
+
+  private static List<Interval> covered(ScrapeTimes imported, ScrapeTimes own, BlockMeta meta) {
+    // Two lone samples on both sides of the block's edge are most likely one replica's.
+    boolean canTell =
+        own.hasValueIn(meta.minMs(), meta.endMs()) || own.hasInterval() || imported.hasInterval();
+    return canTell ? own.coverAsStored(imported) : List.of();
   }
 
   private void remember(List<Interval> intervals) throws IOException {

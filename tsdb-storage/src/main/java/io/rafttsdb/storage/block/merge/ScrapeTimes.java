@@ -83,7 +83,7 @@ public final class ScrapeTimes {
    * The runs of the other's samples that lie in no gap of these. Beyond [minMs, endMs), these may
    * go on.
    */
-  public List<Interval> cover(ScrapeTimes other, long minMs, long endMs) {
+  List<Interval> cover(ScrapeTimes other, long minMs, long endMs) {
     List<Interval> covered = new ArrayList<>();
     boolean wasInGap = true;
     for (long timeMs : union(other.values, other.markers)) {
@@ -93,6 +93,18 @@ public final class ScrapeTimes {
       }
       wasInGap = isInGap;
     }
+    return covered;
+  }
+
+  /**
+   * As {@link #cover}, if these are all samples nearby, and their stale markers can't be taken
+   * back.
+   */
+  public List<Interval> coverAsStored(ScrapeTimes other) {
+    List<Interval> covered = cover(other, Long.MIN_VALUE / 2, Long.MAX_VALUE / 2);
+    LongStream.of(markers)
+        .filter(timeMs -> other.hasValueIn(timeMs, timeMs + 1))
+        .forEach(timeMs -> covered.add(new Interval(timeMs, timeMs)));
     return covered;
   }
 
