@@ -15,6 +15,7 @@ RaftTsdbMoveStuck: { raft_tsdb_placement_move_stalled_seconds: 0+30x32 }
 RaftTsdbSplitPausesWrites: { raft_tsdb_split_pause_seconds: 0+30x6 }
 RaftTsdbWritesTurnedAway: { 'raft_tsdb_write_requests_total{status="503"}': 1+6x14 }
 RaftTsdbSamplesRefused: { 'raft_tsdb_samples_refused_total{shard="0"}': 0+1x34 }
+RaftTsdbSeriesLimitNear: { raft_tsdb_series_limit_used: 90x12, raft_tsdb_series_limit: 100x12 }
 RaftTsdbCertificateEnds: { raft_tsdb_certificate_expiry_timestamp_seconds: 86400x2 }
 RaftTsdbSecurityReloadFails: { 'raft_tsdb_security_reload_failing{files="users"}': 0 1x6 }
 RaftTsdbSecurityFilesDiffer: { 'raft_tsdb_security_checksum{files="users"}': 7x12, 'raft_tsdb_security_checksum{files="users",instance="b"}': 8x12 }

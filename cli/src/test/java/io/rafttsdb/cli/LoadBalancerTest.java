@@ -79,6 +79,11 @@ final class LoadBalancerTest {
         .until(() ->
             IntStream.range(0, size)
                 .allMatch(node -> nodes.shards(node).clusterVersion() == ClusterVersions.KNOWN));
+    for (int node : IntStream.range(0, size).toArray()) {
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> nodes.get(node, "/-/ready").statusCode() == 200);
+    }
     return nodes;
   }
 
@@ -93,6 +98,12 @@ final class LoadBalancerTest {
     assertThat(run("export fresh")).contains("21.5");
     run("bench --series 5 --duration 1s");
     assertThat(run("settings retention_time=30d")).contains("30d");
+    assertThat(run("senders")).contains("127.0.0.1");
+    assertThat(run("queries")).contains("old[3d]");
+    assertThat(attempt("overview").out()).contains("n0", "n3");
+    run("report --to DIR/report.zip");
+    run("delete fresh --yes");
+    assertThat(run("export fresh")).doesNotContain("21.5");
     run("ha");
     run("ha prefer b --for 0s");
     run("drop-block");

@@ -96,7 +96,7 @@ final class RaftTsdbTest {
             .start();
     String out = new String(bash.getInputStream().readAllBytes(), UTF_8);
     assertThat(bash.waitFor()).as(out).isZero();
-    assertThat(out.lines().map(String::strip)).containsExactly("query", "--step");
+    assertThat(out.lines().map(String::strip)).containsExactly("queries query", "--step");
   }
 
   /** Nobody finds an error above the help of all options; and a mistake is no defect. */

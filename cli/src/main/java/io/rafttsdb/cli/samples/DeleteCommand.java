@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         "Deletes the samples of the series that match a selector, after showing them and asking. All nodes need admin-api = true (--web.enable-admin-api).",
     footer = {
       "  raft-tsdb delete 'requests_total{session!=\"\"}'",
-      "  raft-tsdb delete room_celsius --start '2h ago' --end '1h ago'"
+      "  raft-tsdb delete room_celsius --start yesterday"
     },
     exitCodeList = {
       "0:the samples were deleted, or only shown",

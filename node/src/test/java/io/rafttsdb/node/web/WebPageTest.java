@@ -100,7 +100,8 @@ final class WebPageTest {
         HttpClient client = HttpClient.newHttpClient()) {
       URI targets = URI.create("http://127.0.0.1:" + server.address().getPort() + "/targets");
       assertThat(send(client, browser(targets)).body())
-          .contains("  - url: https://HOST:PORT/api/v1/write\n    basic_auth:", "ca_file:")
+          .contains(
+              "  - url: https://HOST:PORT/api/v1/write\n", "true\n    basic_auth:", "ca_file:")
           .doesNotContain("http://");
     }
   }
