@@ -1,9 +1,9 @@
 package io.rafttsdb.node.api;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -90,8 +90,8 @@ public record ReadToken(UUID clusterId, SortedMap<Integer, Long> indexes) {
 
   @Override
   public String toString() {
-    List<String> pairs = new ArrayList<>();
-    indexes.forEach((shard, index) -> pairs.add(shard + ":" + index));
-    return clusterId + ";" + String.join(",", pairs);
+    StringJoiner text = new StringJoiner(",", clusterId + ";", "");
+    indexes.forEach((shard, index) -> text.add(shard + ":" + index));
+    return text.toString();
   }
 }

@@ -95,6 +95,9 @@ public record HttpReply(
   }
 
   public HttpReply withHeaders(Map<String, String> others) {
+    if (headers.isEmpty()) {
+      return new HttpReply(status, contentType, others, body, afterwards);
+    }
     Map<String, String> more = new LinkedHashMap<>(headers);
     more.putAll(others);
     return new HttpReply(status, contentType, more, body, afterwards);

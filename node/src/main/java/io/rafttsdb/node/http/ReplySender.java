@@ -61,6 +61,9 @@ final class ReplySender {
   }
 
   private static boolean acceptsGzip(String accepted) {
+    if (accepted.isEmpty()) {
+      return false;
+    }
     for (String coding : accepted.toLowerCase(Locale.ROOT).split(",", -1)) {
       String[] parts = coding.trim().split(";", 2);
       if (parts[0].trim().equals("gzip")) {

@@ -95,7 +95,7 @@ public final class WriteReceipt {
   }
 
   public void addHeader(String header) {
-    String[] parts = header.split("[,:]", -1);
+    String[] parts = header.replace(':', ',').split(",", -1); // needs no regular expression
     try {
       saw(Long.parseLong(parts[0]));
       introduce(parts.length > 1 ? Long.parseLong(parts[1]) : 0);

@@ -225,9 +225,7 @@ public final class Refusals {
     if (batch.sampleCount() > 0) {
       receipt.saw(batch.timestampMs(batch.sampleCount() - 1));
     }
-    for (int row = 0; row < batch.rowCount(); row++) {
-      receipt.introduce(batch.ref(row) == SampleBatch.NO_REF ? 1 : 0);
-    }
+    receipt.introduce(rowsWithLabels(batch));
     for (AppendResult.Refused each : own) {
       RefusalReason reason = reasonOf(each);
       receipt.refuse(reason, 1, receipt.has(reason) ? "" : example(each, batch, storage));
@@ -267,6 +265,14 @@ public final class Refusals {
         + bound
         + ": "
         + seriesOf(refused, batch, storage);
+  }
+
+  private static int rowsWithLabels(SampleBatch batch) {
+    int count = 0;
+    for (int row = 0; row < batch.rowCount(); row++) {
+      count += batch.ref(row) == SampleBatch.NO_REF ? 1 : 0;
+    }
+    return count;
   }
 
   void addAll(Refusals slice) {

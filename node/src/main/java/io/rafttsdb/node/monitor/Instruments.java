@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
@@ -34,7 +34,7 @@ public final class Instruments implements MetricSource {
 
   private record Instrument(String name, String help, List<String> labels, Metric metric) {}
 
-  private final Map<String, Instrument> instruments = new ConcurrentSkipListMap<>();
+  private final Map<String, Instrument> instruments = new ConcurrentHashMap<>();
 
   /** The counter with this name and these labels, given as alternating names and values. */
   public Counter counter(String name, String help, String... labels) {
@@ -87,7 +87,7 @@ public final class Instruments implements MetricSource {
 
   @Override
   public void collect(MetricSink sink) {
-    for (Instrument each : instruments.values()) {
+    for (Instrument each : new TreeMap<>(instruments).values()) {
       String[] labels = each.labels.toArray(String[]::new);
       switch (each.metric) {
         case Counter counter -> sink.counter(each.name, each.help, counter.getCount(), labels);
