@@ -4,31 +4,31 @@ import java.time.Duration;
 
 /**
  * Decides whether an entry waits for more requests. Most of an entry's cost does not depend on its
- * size, so small requests are much cheaper together.
+ * size, so requests are much cheaper together.
  *
  * <p>Waiting is right only if senders keep sending meanwhile, as independent agents do. Senders
  * that wait for their answers fall silent instead, and would be slowed down. So a wait earns credit
- * for requests in its second half, and loses credit otherwise. Without credit nothing waits, except
- * in a trial after a growing pause.
+ * for requests in its last third, and loses credit for those in its first third, or if nobody joins
+ * it. Without credit nothing waits, except in a trial after a growing pause.
  *
  * <p>Times are those of System.nanoTime. Not thread-safe.
  */
 final class GroupCommit {
 
-  // With these weights credit grows if more than two requests arrive per wait, and the second half
-  // has more than half as many as the first.
+  // Credit grows if the last third has more than half as many requests as the first.
   private static final int PER_LATE_REQUEST = 2;
   private static final int PER_EARLY_REQUEST = -1;
-  private static final int PER_WAIT = -1;
-  private static final int PER_WAIT_ALONE = -6;
+  private static final int PER_EARLIER_VAIN_WAIT = -3;
 
-  private static final int TRIAL_CREDIT = 6;
+  /** Granted once a trial's first wait was joined. A lone sender's trial ends with that wait. */
+  private static final int TRIAL_CREDIT = 8;
 
   /** Outlasts the gaps between random arrivals. */
   private static final int CREDIT_MAX = 40;
 
-  /** A trial starts when so many requests have arrived within the time of one wait. */
+  // A trial starts when requests arrive faster than one a wait.
   private static final int TRIAL_REQUESTS = 4;
+  private static final int TRIAL_WAITS = TRIAL_REQUESTS - 1;
 
   // The pause before a trial, in multiples of the longest wait.
   private static final int PAUSE_MIN = 10;
@@ -37,6 +37,9 @@ final class GroupCommit {
 
   private final long waitNanos;
   private int credit;
+  private boolean isTrying;
+  private int vainWaits; // in a row
+
   private int pause = PAUSE_MIN;
   private long trialNanos;
   private long countedSinceNanos;
@@ -51,23 +54,42 @@ final class GroupCommit {
 
   /** Notes a request that may wait, and returns for how long if it begins an entry. */
   long arrived(long nowNanos) {
-    if (nowNanos - countedSinceNanos >= waitNanos) {
+    if (nowNanos - countedSinceNanos >= TRIAL_WAITS * waitNanos) {
       countedSinceNanos = nowNanos;
       counted = 0;
     }
     if (++counted >= TRIAL_REQUESTS && credit <= 0 && nowNanos - trialNanos >= 0) {
-      credit = TRIAL_CREDIT;
+      isTrying = true;
     }
-    return credit > 0 ? waitNanos : 0;
+    return isTrying || credit > 0 ? waitNanos : 0;
+  }
+
+  /**
+   * Notes how long an entry took while many requests were waiting. In an overload independent
+   * senders fall silent too, so a long pause would outlast it, or keep it going.
+   */
+  void crowded(long entryNanos, long nowNanos) {
+    if (entryNanos > waitNanos && pause > PAUSE_MIN) {
+      pause = PAUSE_MIN;
+      trialNanos = nowNanos + Math.min(trialNanos - nowNanos, pause * waitNanos);
+    }
   }
 
   /** Learns from a wait, given when its requests arrived, beginning with the one that began it. */
   void waited(long[] arrivalNanos, long endNanos) {
-    long middleNanos = arrivalNanos[0] + (endNanos - arrivalNanos[0]) / 2;
-    boolean wasInVain = arrivalNanos.length == 1 && endNanos - arrivalNanos[0] >= waitNanos;
-    credit += wasInVain ? PER_WAIT_ALONE : PER_WAIT;
+    long thirdNanos = (endNanos - arrivalNanos[0]) / 3;
+    if (arrivalNanos.length > 1) {
+      vainWaits = 0;
+      credit = isTrying ? TRIAL_CREDIT : credit;
+    } else if (endNanos - arrivalNanos[0] >= waitNanos) {
+      credit += PER_EARLIER_VAIN_WAIT * vainWaits++; // a single one may be chance
+    } else {
+      return; // an urgent request has cut it short
+    }
+    isTrying = false;
     for (int i = 1; i < arrivalNanos.length; i++) {
-      credit += arrivalNanos[i] - middleNanos > 0 ? PER_LATE_REQUEST : PER_EARLY_REQUEST;
+      credit += arrivalNanos[i] - arrivalNanos[0] < thirdNanos ? PER_EARLY_REQUEST : 0;
+      credit += endNanos - arrivalNanos[i] < thirdNanos ? PER_LATE_REQUEST : 0;
     }
     if (credit >= CREDIT_MAX) {
       credit = CREDIT_MAX;

@@ -138,13 +138,15 @@ final class WriteBatcher implements AutoCloseable {
     long now = System.nanoTime();
     pending.arrivalNanos = now;
     long waitNanos = urgency == Urgency.MAY_WAIT ? groupCommit.arrived(now) : 0;
-    boolean mayWait = waitNanos > 0 && !pending.isTooLate(now + 2 * waitNanos);
+    boolean mayWait =
+        waitNanos > 0
+            && queuedBytes + pending.joinedBytes() < ENTRY_BYTES
+            && !pending.isTooLate(now + 2 * waitNanos);
     boolean beginsHold = mayWait && queue.isEmpty();
     if (beginsHold) {
       isHolding = true;
       holdEndNanos = now + waitNanos;
-    } else if (isHolding
-        && (!mayWait || queue.size() >= HELD_REQUESTS_MAX || queuedBytes >= ENTRY_BYTES)) {
+    } else if (isHolding && (!mayWait || queue.size() >= HELD_REQUESTS_MAX)) {
       endHold(now);
     }
     queue.add(pending);
@@ -252,6 +254,10 @@ final class WriteBatcher implements AutoCloseable {
       List<PendingAppend> joined, RaftEntry entry, @Nullable ReplicaFailure failure) {
     lock.lock();
     try {
+      if (requestsInFlight + queue.size() > IMMEDIATE_MAX) {
+        long now = System.nanoTime();
+        groupCommit.crowded(now - entry.madeNanos, now);
+      }
       inFlight--;
       requestsInFlight -= joined.size();
       for (PendingAppend request : joined) {
@@ -333,6 +339,7 @@ final class WriteBatcher implements AutoCloseable {
    * own result. The batches and bytes belong to it until it is applied.
    */
   static final class RaftEntry implements Message {
+    private final long madeNanos = System.nanoTime();
     private volatile ByteString content;
     private final @Nullable LogCommand command;
     private volatile boolean appended;

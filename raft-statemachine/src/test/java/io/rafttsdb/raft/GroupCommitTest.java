@@ -78,7 +78,7 @@ class GroupCommitTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {100, 300, 1000})
+  @ValueSource(ints = {28, 40, 56, 100, 300, 1000})
   void independentSendersGetAboutOneEntryPerWait(int rate) {
     int waits = (int) (RUN / WAIT.toNanos());
     assertThat(new Leader(WAIT).independent(around(1e3 / rate)).entries()).isLessThan(waits + 100);
@@ -107,9 +107,21 @@ class GroupCommitTest {
 
   @Test
   void nothingWaitsIfRequestsAreRareOrTheWaitIsZero() {
-    Counts rare = new Leader(WAIT).independent(() -> 40 * MS);
+    Counts rare = new Leader(WAIT).independent(() -> 60 * MS);
     assertThat(rare.entries()).isEqualTo(rare.requests());
     Counts off = new Leader(Duration.ZERO).independent(around(1));
     assertThat(off.entries()).isEqualTo(off.requests());
+  }
+
+  @Test
+  void waitingResumesStraightAfterAnOverload() {
+    GroupCommit policy = new GroupCommit(WAIT, 0);
+    for (int i = 0; i < 5; i++) {
+      policy.waited(new long[] {0}, WAIT.toNanos());
+    }
+    assertThat(LongStream.range(1000, 1010).map(ms -> policy.arrived(ms * MS))).containsOnly(0L);
+    policy.crowded(1000 * MS, 1010 * MS);
+    assertThat(LongStream.range(2000, 2010).map(ms -> policy.arrived(ms * MS)))
+        .endsWith(WAIT.toNanos());
   }
 }

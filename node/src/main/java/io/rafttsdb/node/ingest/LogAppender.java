@@ -13,6 +13,7 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.Urgency;
 import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
@@ -45,6 +46,10 @@ final class LogAppender {
 
   /** Reserved per byte of a message before it is decoded; more is charged as needed. */
   private static final int DECODING_FACTOR = 2;
+
+  // A request with so many samples of this age comes from a sender that is catching up.
+  private static final int BACKLOG_SAMPLES = 400;
+  private static final Duration BACKLOG_AGE = Duration.ofMinutes(1);
 
   private static final AppendResult NOTHING_APPENDED = new AppendResult.Applied(0, 0, 0, List.of());
 
@@ -296,7 +301,7 @@ final class LogAppender {
   }
 
   /** Releases the attempt when its entry has an outcome, which may be after this has timed out. */
-  private static AppendResult append(Attempt attempt, Write write)
+  private AppendResult append(Attempt attempt, Write write)
       throws ReplicaFailure, TimeoutException, InterruptedException {
     SampleBatch batch = attempt.slice.batch();
     if (batch.isEmpty()) {
@@ -308,7 +313,11 @@ final class LogAppender {
     }
     CompletableFuture<AppendResult> result = null;
     try {
-      result = write.replica.append(batch, write.body.urgency(), write.deadlineNanos);
+      result =
+          write.replica.append(
+              batch,
+              isOfBacklog(batch) ? Urgency.AT_ONCE : write.body.urgency(),
+              write.deadlineNanos);
       return ReplicaFailure.await(result, GRACE.plusNanos(write.deadlineNanos - System.nanoTime()));
     } catch (TimeoutException e) {
       throw new TimeoutException(
@@ -321,6 +330,12 @@ final class LogAppender {
         var _ = result.whenComplete((_, _) -> attempt.release());
       }
     }
+  }
+
+  /** Such a sender waits for each answer, even if it is too far away to seem back to back. */
+  private boolean isOfBacklog(SampleBatch batch) {
+    return batch.sampleCount() * table.shardCount() >= BACKLOG_SAMPLES
+        && batch.timestampMs(batch.sampleCount() - 1) < clock.millis() - BACKLOG_AGE.toMillis();
   }
 
   /**

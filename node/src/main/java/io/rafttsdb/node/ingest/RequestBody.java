@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
 record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, Urgency urgency) {
 
-  /** Some hundred samples. Longer requests come from backlogs and imports, which must not wait. */
-  private static final int WAITING_BYTES_MAX = 128 << 10;
+  /** Ten thousand samples or more. Longer requests come from imports, which must not wait. */
+  private static final int WAITING_BYTES_MAX = 4 << 20;
 
   static RequestBody snappy(byte[] block) {
     return new RequestBody(block, true, false, Urgency.AT_ONCE);
@@ -37,7 +37,7 @@ record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, U
     return new RequestBody(bytes, isCompressed, wantsPositions, other);
   }
 
-  /** Lets a small request wait for a group commit, unless that would slow its sender down. */
+  /** Lets a request wait for a group commit, unless that would slow its sender down. */
   RequestBody sentBy(HttpRequest.Client sender) {
     return sender.sendsBackToBack() || decodedLength() > WAITING_BYTES_MAX
         ? this
