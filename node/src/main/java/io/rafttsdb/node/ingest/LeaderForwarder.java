@@ -15,6 +15,7 @@ import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.Snappy;
@@ -24,8 +25,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -63,10 +66,13 @@ final class LeaderForwarder {
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   /** Labels compress well, so several messages of this length fit into a bundle. */
-  private static final int BUNDLED_MESSAGE_BYTES_MAX = 2 * WriteBundle.BYTES_MAX;
+  private static final int BUNDLED_MESSAGE_BYTES_MAX = 8 * WriteBundle.BYTES_MAX;
 
   private final PeerTransport client;
   private final Instruments instruments;
+
+  /** Its buffers are larger than most messages, and at most a few hundred KiB. */
+  private final AtomicReference<@Nullable Snappy> spareCompressor = new AtomicReference<>();
 
   LeaderForwarder(PeerTransport client, Instruments instruments) {
     this.instruments = instruments;
@@ -106,7 +112,9 @@ final class LeaderForwarder {
       RequestBudget budget,
       Duration left) {
     // Older members know no bundles, and the positions of one part may fill a reply.
-    if (!shards.hasStoredPlacement() || whole.wantsPositions() || !left.isPositive()) {
+    if (shards.clusterVersion() < ClusterVersions.SCALE_OUT
+        || whole.wantsPositions()
+        || !left.isPositive()) {
       return Bundled.NONE;
     }
     Map<Member, List<ShardMessage>> byLeader = new HashMap<>();
@@ -141,8 +149,8 @@ final class LeaderForwarder {
     static final Bundled NONE = new Bundled(Map.of(), 0);
   }
 
-  private static List<WriteBundle> bundles(List<ShardMessage> messages) {
-    Snappy snappy = new Snappy();
+  private List<WriteBundle> bundles(List<ShardMessage> messages) {
+    Snappy snappy = Objects.requireNonNullElseGet(spareCompressor.getAndSet(null), Snappy::new);
     List<WriteBundle> bundles = new ArrayList<>();
     for (ShardMessage each : messages) {
       WriteBundle.Part part =
@@ -156,6 +164,7 @@ final class LeaderForwarder {
       }
       bundles.getLast().add(part);
     }
+    spareCompressor.set(snappy);
     return bundles;
   }
 

@@ -26,6 +26,15 @@ final class PlainLabels {
       return null;
     }
     byte[] canonical = new byte[end - start];
+    int length = copy(message, start, end, canonical);
+    return length < 0 ? null : Labels.ofCanonical(Arrays.copyOf(canonical, length));
+  }
+
+  /** The same without a check of the characters. Returns the canonical length, or -1. */
+  static int copy(byte[] message, int start, int end, byte[] canonical) {
+    if (end - start > canonical.length) {
+      return -1;
+    }
     int length = 0;
     int lastName = start;
     int lastNameEnd = start;
@@ -36,15 +45,18 @@ final class PlainLabels {
       int nameEnd = name + message[name - 1];
       int value = nameEnd + 2;
       boolean isPlain =
-          value < labelEnd
+          name < nameEnd
+              && value < labelEnd
               && labelEnd <= end
               && message[at] == SeriesMessage.LABEL
               && message[name - 2] == SeriesMessage.LABEL_NAME
               && message[value - 2] == SeriesMessage.LABEL_VALUE
               && message[value - 1] == labelEnd - value
-              && Arrays.compare(message, lastName, lastNameEnd, message, name, nameEnd) < 0;
+              && ((lastName < lastNameEnd && (message[lastName] & 0xff) < (message[name] & 0xff))
+                  || Arrays.compareUnsigned(message, lastName, lastNameEnd, message, name, nameEnd)
+                      < 0);
       if (!isPlain) {
-        return null;
+        return -1;
       }
       length = append(message, name - 1, nameEnd, canonical, length);
       length = append(message, value - 1, labelEnd, canonical, length);
@@ -52,10 +64,9 @@ final class PlainLabels {
       lastNameEnd = nameEnd;
       at = labelEnd;
     }
-    return at == end ? Labels.ofCanonical(Arrays.copyOf(canonical, length)) : null;
+    return at == end ? length : -1;
   }
 
-  /** If so, every tag and length takes one byte, too. */
   private static boolean isAscii(byte[] message, int start, int end) {
     int bits = 0;
     for (int at = start; at < end; at++) {

@@ -65,6 +65,12 @@ final class RequestDecoder {
    */
   private static final int AHEAD = 32;
 
+  /**
+   * Refs without a series that are passed over for those. In the child of a split, they are its
+   * siblings'.
+   */
+  private static final int GAPS_MAX = 16 * AHEAD;
+
   enum Naming {
     /** By their refs, which may be dropped before the batch is applied. */
     BY_REF,
@@ -134,6 +140,7 @@ final class RequestDecoder {
   private final int[] labelsEnds = new int[AHEAD];
   private final int[] ends = new int[AHEAD];
   private final long[] hashes = new long[AHEAD];
+  private final long[] expectedRefs = new long[AHEAD];
   private final long[] refs = new long[AHEAD]; // -1 where the cache has to be asked
   private final @Nullable Sender[] senders = new Sender[AHEAD];
 
@@ -354,7 +361,7 @@ final class RequestDecoder {
         fields[count] = field;
         starts[count] = request.position();
         ends[count] = end;
-        found += findLabels(count, expected + found, known[found], context) ? 1 : 0;
+        found += findLabels(count, expectedRefs[found], known[found], context) ? 1 : 0;
         count++;
         request.moveTo(end);
       } else if (tag == WriteMessage.METADATA) {
@@ -395,12 +402,20 @@ final class RequestDecoder {
     }
   }
 
-  /** Prefetches the labels of {@link #AHEAD} consecutive refs; null for a ref without a series. */
+  /**
+   * Prefetches the labels of the next {@link #AHEAD} series, as far as they are found, and notes
+   * their refs.
+   */
   private byte[] @Nullable [][] labelsFrom(long firstRef, ShardReader storage) {
     byte[] @Nullable [][] labels = new byte[AHEAD][][];
     if (firstRef != SampleBatch.NO_REF) {
-      for (int i = 0; i < AHEAD; i++) {
-        labels[i] = storage.labelBytesOf(firstRef + i);
+      int found = 0;
+      for (long next = firstRef; found < AHEAD && next - firstRef < found + GAPS_MAX; next++) {
+        byte[][] ofNext = storage.labelBytesOf(next);
+        if (ofNext != null) {
+          labels[found] = ofNext;
+          expectedRefs[found++] = next;
+        }
       }
       for (int i = 0; i < AHEAD; i++) {
         byte[][] each = labels[i];

@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.SeriesRoutes;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
@@ -31,6 +32,11 @@ final class RequestSplitter {
   /** In place of a shard, for fields that are sent nowhere. */
   private static final int NOWHERE = -1;
 
+  /** Series that are hashed together, if their labels take at most {@link #HASHED_BYTES_MAX}. */
+  private static final int TOGETHER = 4;
+
+  private static final int HASHED_BYTES_MAX = 4 << 10;
+
   /**
    * Where the fields of a request go: series by the routes, and metadata to shard 0.
    *
@@ -57,6 +63,14 @@ final class RequestSplitter {
   private short[] homes = new short[FIELDS_FIRST];
   private int count;
   private boolean hasNewMetadata;
+
+  // The series that are being routed: their offsets, canonical labels and hashes.
+  private final int[] seriesStarts = new int[TOGETHER];
+  private final int[] labelsEnds = new int[TOGETHER];
+  private final int[] seriesEnds = new int[TOGETHER];
+  private final byte[][] canonical = new byte[TOGETHER][HASHED_BYTES_MAX];
+  private final int[] canonicalLengths = new int[TOGETHER];
+  private final long[] hashes = new long[TOGETHER];
 
   private int position; // of the next sample in the request
 
@@ -124,23 +138,26 @@ final class RequestSplitter {
     int[] lengths = new int[shards];
     count = 0;
     request.reset(message, 0, length);
-    int start = 0;
     while (request.hasMore()) {
-      int shard = next(message, to, origins, senders, meter);
-      int end = request.position();
-      keep(end, shard, meter);
-      meter.work(end - start);
-      if (shard != NOWHERE) {
-        lengths[shard] += end - start;
+      int before = request.position();
+      int found = hashNextSeries(message, senders);
+      for (int i = 0; i < found; i++) {
+        int shard = shardOf(message, i, to.routes, meter);
+        noteOrigins(message, i, origins[shard]);
+        keep(seriesEnds[i], shard, lengths, meter);
       }
-      start = end;
+      if (found == 0) {
+        int shard = nextOtherField(message, to);
+        keep(request.position(), shard, lengths, meter);
+      }
+      meter.work(request.position() - before);
     }
     byte[][] shardMessages = new byte[shards][];
     for (int shard = 0; shard < shards; shard++) {
       shardMessages[shard] = new byte[lengths[shard]];
     }
     int[] filled = new int[shards];
-    start = 0;
+    int start = 0;
     for (int i = 0; i < count; i++) {
       int shard = homes[i];
       if (shard != NOWHERE) {
@@ -158,13 +175,30 @@ final class RequestSplitter {
     return some;
   }
 
-  private int next(
-      byte[] message,
-      Destinations to,
-      @Nullable SampleOrigins[] origins,
-      SenderReader senders,
-      BudgetMeter meter)
-      throws MalformedMessage {
+  /** Returns how many series it has read, which is 0 if another field comes first. */
+  private int hashNextSeries(byte[] message, SenderReader senders) throws MalformedMessage {
+    int found = 0;
+    Arrays.fill(canonicalLengths, 0);
+    for (; found < TOGETHER && request.hasMore(); found++) {
+      int field = request.position();
+      if (request.tag() != WriteMessage.SERIES) {
+        request.moveTo(field);
+        break;
+      }
+      int end = request.lengthDelimitedEnd();
+      int start = request.position();
+      seriesStarts[found] = start;
+      seriesEnds[found] = end;
+      labelsEnds[found] = senders.labelsEnd(series, message, start, end);
+      canonicalLengths[found] =
+          Math.max(0, PlainLabels.copy(message, start, labelsEnds[found], canonical[found]));
+      request.moveTo(end);
+    }
+    ShardRouting.addFour(canonical, canonicalLengths, hashes);
+    return found;
+  }
+
+  private int nextOtherField(byte[] message, Destinations to) throws MalformedMessage {
     int tag = request.tag();
     if (tag == WriteMessage.METADATA && to.knownMetadata != null) {
       int end = request.lengthDelimitedEnd();
@@ -173,21 +207,18 @@ final class RequestSplitter {
       request.moveTo(end);
       return hasNewMetadata ? Placement.HOME_SHARD : NOWHERE;
     }
-    if (tag != WriteMessage.SERIES) {
-      request.skip(tag);
-      return to.knownMetadata == null ? Placement.HOME_SHARD : NOWHERE;
-    }
-    int end = request.lengthDelimitedEnd();
-    int shard = shardOf(message, request.position(), end, to.routes, senders, meter);
-    SampleOrigins ofShard = origins[shard];
+    request.skip(tag);
+    return to.knownMetadata == null ? Placement.HOME_SHARD : NOWHERE;
+  }
+
+  private void noteOrigins(byte[] message, int i, @Nullable SampleOrigins ofShard)
+      throws MalformedMessage {
     if (ofShard != null) {
-      series.reset(message, request.position(), end);
+      series.reset(message, seriesStarts[i], seriesEnds[i]);
       int samples = WriteReply.Written.count(series).positions();
       ofShard.add(position, samples);
       position += samples;
     }
-    request.moveTo(end);
-    return shard;
   }
 
   private boolean isKnown(byte[] message, int end, ShardReader home) throws MalformedMessage {
@@ -202,7 +233,10 @@ final class RequestSplitter {
     }
   }
 
-  private void keep(int end, int shard, BudgetMeter meter) {
+  private void keep(int end, int shard, int[] lengths, BudgetMeter meter) {
+    if (shard != NOWHERE) {
+      lengths[shard] += end - (count == 0 ? 0 : ends[count - 1]);
+    }
     if (count > 0 && homes[count - 1] == shard) {
       ends[count - 1] = end;
       return;
@@ -217,15 +251,13 @@ final class RequestSplitter {
     count++;
   }
 
-  private int shardOf(
-      byte[] message,
-      int start,
-      int end,
-      SeriesRoutes routes,
-      SenderReader senders,
-      BudgetMeter meter)
+  private int shardOf(byte[] message, int i, SeriesRoutes routes, BudgetMeter meter)
       throws MalformedMessage {
-    int labelsEnd = senders.labelsEnd(series, message, start, end);
+    if (canonicalLengths[i] > 0) {
+      return routes.shardOf(hashes[i]);
+    }
+    int start = seriesStarts[i];
+    int labelsEnd = labelsEnds[i];
     int shard = RawLabels.shardOf(message, start, labelsEnd, routes);
     if (shard >= 0) {
       return shard;

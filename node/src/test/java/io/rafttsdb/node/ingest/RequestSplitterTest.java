@@ -13,13 +13,16 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.Snappy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -186,5 +189,24 @@ class RequestSplitterTest {
     byte[] cut = new RawRequest().field(RawRequest.SERIES, UP).bytes();
     assertThatThrownBy(() -> split(Arrays.copyOf(cut, cut.length - 1)))
         .isInstanceOf(MalformedMessage.class);
+  }
+
+  @SeededTest(4)
+  void seriesThatAreHashedTogetherGoWhereEachGoesAlone(long seed) throws MalformedMessage {
+    Random random = new Random(seed);
+    RawRequest request = new RawRequest();
+    Map<Integer, RawRequest> expected = new TreeMap<>();
+    for (int i = 200 + random.nextInt(4); i > 0; i--) {
+      String[] labels = {
+        "__name__", "m" + i, random.nextBoolean() ? "é" : "Z", "ü".repeat(1 + random.nextInt(80))
+      };
+      request.field(RawRequest.SERIES, series(labels));
+      expected
+          .computeIfAbsent(ShardRouting.shardOf(Labels.of(labels), SHARDS), _ -> new RawRequest())
+          .field(RawRequest.SERIES, series(labels));
+    }
+    assertThat(split(request.bytes()))
+        .map(ShardMessage::message)
+        .containsExactlyElementsOf(expected.values().stream().map(RawRequest::bytes).toList());
   }
 }

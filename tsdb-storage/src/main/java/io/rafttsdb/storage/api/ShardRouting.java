@@ -48,6 +48,32 @@ public final class ShardRouting {
     return hash;
   }
 
+  /**
+   * {@link #begin} and {@link #add} for the canonical bytes of four series. Each step of a hash
+   * waits for a multiplication, so four take hardly longer than one.
+   */
+  public static void addFour(byte[][] series, int[] lengths, long[] added) {
+    int common = Math.min(Math.min(lengths[0], lengths[1]), Math.min(lengths[2], lengths[3]));
+    byte[] a = series[0];
+    byte[] b = series[1];
+    byte[] c = series[2];
+    byte[] d = series[3];
+    long ofA = begin();
+    long ofB = begin();
+    long ofC = begin();
+    long ofD = begin();
+    for (int i = 0; i < common; i++) {
+      ofA = (ofA ^ (a[i] & 0xff)) * FNV_PRIME;
+      ofB = (ofB ^ (b[i] & 0xff)) * FNV_PRIME;
+      ofC = (ofC ^ (c[i] & 0xff)) * FNV_PRIME;
+      ofD = (ofD ^ (d[i] & 0xff)) * FNV_PRIME;
+    }
+    added[0] = add(ofA, a, common, lengths[0]);
+    added[1] = add(ofB, b, common, lengths[1]);
+    added[2] = add(ofC, c, common, lengths[2]);
+    added[3] = add(ofD, d, common, lengths[3]);
+  }
+
   public static int shardOf(long added, int shards) {
     return (int) Math.unsignedMultiplyHigh(finish(added), shards);
   }
