@@ -13,12 +13,14 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.ShardCounts;
+import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -58,7 +60,7 @@ import picocli.CommandLine.Spec;
 final class TrainCommand implements Callable<Integer> {
 
   /** On a busy machine, training stops after this long with what it has so far. */
-  private static final Duration TRAINING_MAX = Duration.ofSeconds(90);
+  private static final Duration TRAINING_MAX = Duration.ofMinutes(2);
 
   @Spec private CommandSpec spec;
 
@@ -85,10 +87,12 @@ final class TrainCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** Exercises three in-process nodes: writes, a restart, then queries. */
+  /** Exercises three in-process nodes: writes, a restart, queries, then a split. */
   private static final class TrainingRun implements AutoCloseable {
 
     private static final int NODES = 3;
+    private static final int SHARDS = 6;
+    private static final Duration SPLIT_START = Duration.ofSeconds(2);
     private static final int SERIES = 4_000;
     private static final int SERIES_A_REQUEST = 1_000;
     private static final int STEP_MS = 15_000;
@@ -151,7 +155,7 @@ final class TrainCommand implements Callable<Integer> {
     void run() throws ConfigError, StartRefused, IOException, InterruptedException {
       try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
         startAll();
-        long newestMs = write(client, clock.millis());
+        long newestMs = write(client, clock.millis(), STEP_MS);
         new TrainingAgents(layout.urls(), newestMs).run(AGENTS_MAX);
         stopAll();
         deleteSnapshots();
@@ -162,7 +166,20 @@ final class TrainCommand implements Callable<Integer> {
         startAll();
         query(layout.urls().getFirst(), newestMs, QUERY_ROUNDS);
         query(layout.urls().getLast(), newestMs, REMOTE_QUERY_ROUNDS);
+        split();
+        write(client, clock.millis(), 1);
+        query(layout.urls().getFirst(), newestMs, REMOTE_QUERY_ROUNDS);
       }
+    }
+
+    /** Its code runs once in a cluster's life, while writes wait. */
+    private void split() throws IOException, InterruptedException {
+      URI url =
+          layout.urls().getFirst().resolve(ScaleOutEndpoint.PATH + "?force=true&shards=" + SHARDS);
+      while (!TrainingAgents.post(url, new byte[0])) {
+        Pause.of(SPLIT_START); // a node is still replaying its log
+      }
+      Pause.of(SPLIT_START);
     }
 
     private void startAll() throws ConfigError, StartRefused, IOException {
@@ -188,14 +205,14 @@ final class TrainCommand implements Callable<Integer> {
     }
 
     /** Returns the timestamp of the last samples written. */
-    private static long write(RaftTsdbClient client, long newestMs)
+    private static long write(RaftTsdbClient client, long newestMs, int stepMs)
         throws IOException, InterruptedException {
       List<Map<String, String>> labels =
           IntStream.range(0, SERIES).mapToObj(TrainingRun::labels).toList();
       long startNanos = System.nanoTime();
       long timestampMs = newestMs;
       for (int step = 0; step < STEPS && isInTime(startNanos); step++) {
-        timestampMs = newestMs - (STEPS - 1L - step) * STEP_MS;
+        timestampMs = newestMs - (STEPS - 1L - step) * stepMs;
         for (int first = 0; first < SERIES; first += SERIES_A_REQUEST) {
           List<TimeSeries> series = new ArrayList<>();
           for (int i = first; i < first + SERIES_A_REQUEST; i++) {

@@ -67,8 +67,8 @@ record TrainingAgents(List<URI> nodes, long firstMs) {
     }
   }
 
-  /** Not by the client library, whose own code would keep the compiler busy. */
-  private static void post(URI url, byte[] body) throws IOException {
+  /** Not by the client library, whose own code would keep the compiler busy. False after a 503. */
+  static boolean post(URI url, byte[] body) throws IOException {
     HttpURLConnection connection = (HttpURLConnection) url.toURL().openConnection(Proxy.NO_PROXY);
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(TIMEOUT_MS);
@@ -81,8 +81,9 @@ record TrainingAgents(List<URI> nodes, long firstMs) {
     int status = connection.getResponseCode();
     if (status == HttpURLConnection.HTTP_UNAVAILABLE) {
       connection.disconnect(); // a busy machine may change the leader
-    } else if (status != HttpURLConnection.HTTP_NO_CONTENT) {
-      throw new IOException("a training write failed with status " + status);
+    } else if (status / 100 != 2) {
+      throw new IOException("a training request failed with status " + status);
     }
+    return status != HttpURLConnection.HTTP_UNAVAILABLE;
   }
 }

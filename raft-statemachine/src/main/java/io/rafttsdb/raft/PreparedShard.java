@@ -12,6 +12,7 @@ import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
@@ -28,6 +29,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,6 +75,15 @@ public final class PreparedShard {
   /** Locks, repairs and loads the shard's directory. */
   PreparedShard(CheckedShard checked, UlidSource names, FatalHandler fatalHandler)
       throws IOException, DirectoryRefused {
+    this(checked, null, names, fatalHandler);
+  }
+
+  PreparedShard(
+      CheckedShard checked,
+      @Nullable ForkedChild forked,
+      UlidSource names,
+      FatalHandler fatalHandler)
+      throws IOException, DirectoryRefused {
     this.setup = checked.setup;
     this.config = setup.config();
     this.applier = new CommandApplier();
@@ -84,7 +95,8 @@ public final class PreparedShard {
       this.storage =
           Shard.open(
               storageSetup(setup, () -> peers.get(), () -> share, this::startSnapshotThread),
-              setup.background());
+              setup.background(),
+              forked);
     } catch (IOException | RuntimeException | Error e) {
       lock.close();
       throw e;

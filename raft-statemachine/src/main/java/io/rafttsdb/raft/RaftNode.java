@@ -4,6 +4,8 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.ratis.RatisServer;
+import io.rafttsdb.raft.ratis.ReadRounds;
+import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -226,14 +228,17 @@ public final class RaftNode implements AutoCloseable {
   /**
    * Loads more replicas in parallel, and starts them beside those that run.
    *
+   * @param forked by shard, those that are in memory already
    * @return by shard, why a replica did not start
    */
-  public synchronized Map<Integer, Throwable> add(List<ShardSetup> setups) {
+  public synchronized Map<Integer, Throwable> add(
+      List<ShardSetup> setups, Map<Integer, ForkedChild> forked) {
     if (closed) {
       throw new IllegalStateException("this node has stopped");
     }
     Map<Integer, CompletableFuture<PreparedShard>> loading = new TreeMap<>();
-    setups.forEach(setup -> loading.put(setup.config().shard(), load(setup)));
+    setups.forEach(setup ->
+        loading.put(setup.config().shard(), load(setup, forked.get(setup.config().shard()))));
     Map<Integer, Throwable> failures = new TreeMap<>();
     List<PreparedShard> loaded = new ArrayList<>();
     loading.forEach((shard, result) -> {
@@ -266,11 +271,11 @@ public final class RaftNode implements AutoCloseable {
     return failures;
   }
 
-  private CompletableFuture<PreparedShard> load(ShardSetup setup) {
+  private CompletableFuture<PreparedShard> load(ShardSetup setup, @Nullable ForkedChild forked) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return new PreparedShard(CheckedShard.of(setup), names, fatal);
+            return new PreparedShard(CheckedShard.of(setup), forked, names, fatal);
           } catch (IOException | DirectoryRefused e) {
             throw new CompletionException(e);
           }

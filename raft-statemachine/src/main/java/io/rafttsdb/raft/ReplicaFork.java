@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardFork;
@@ -24,24 +25,24 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Writes the directories from which a sealed replica's children start. Writes are paused meanwhile,
- * so it uses all processors. The children that are loaded at one time are at most a second Head.
+ * so it uses all processors. The children take as much memory as a second Head.
  */
 record ReplicaFork(Shard parent, ReplicaConfig config, Seal seal, List<Member> voters) {
 
-  /** Returns the state hashes by shard number. Nothing is written any more once it has thrown. */
-  Map<Integer, String> write(Map<Integer, Path> directories)
+  /** Returns them by shard number. Nothing is written any more once it has thrown. */
+  Map<Integer, ForkedChild> write(Map<Integer, Path> directories)
       throws IOException, InterruptedException {
     try (ShardFork fork = begin();
         ExecutorService workers = workers()) {
       try {
-        Map<Integer, Future<String>> running = new TreeMap<>();
+        Map<Integer, Future<ForkedChild>> running = new TreeMap<>();
         directories.forEach((child, directory) ->
             running.put(child, workers.submit(() -> writeChild(fork, child, directory))));
-        Map<Integer, String> hashes = new TreeMap<>();
-        for (Map.Entry<Integer, Future<String>> each : running.entrySet()) {
-          hashes.put(each.getKey(), each.getValue().get());
+        Map<Integer, ForkedChild> children = new TreeMap<>();
+        for (Map.Entry<Integer, Future<ForkedChild>> each : running.entrySet()) {
+          children.put(each.getKey(), each.getValue().get());
         }
-        return hashes;
+        return children;
       } finally {
         workers.shutdownNow();
       }
@@ -84,13 +85,13 @@ record ReplicaFork(Shard parent, ReplicaConfig config, Seal seal, List<Member> v
     return Thread.ofPlatform().name(config.threadName() + "-fork").daemon();
   }
 
-  private String writeChild(ShardFork fork, int child, Path directory) throws IOException {
+  private ForkedChild writeChild(ShardFork fork, int child, Path directory) throws IOException {
     UUID group = ReplicaConfig.groupId(config.clusterId(), child);
-    String hash =
+    ForkedChild written =
         fork.write(child, group, directory, voters.stream().map(Member::description).toList());
     LogPosition start = fork.position();
     HardState.begin(PreparedShard.logDirectory(directory, group), start.term());
     new CommitMark(start.term(), start.index()).write(directory);
-    return hash;
+    return written;
   }
 }

@@ -10,6 +10,8 @@ import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadBarrier;
+import io.rafttsdb.raft.ratis.ReadRounds;
+import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.Shard;
@@ -477,10 +479,11 @@ public final class ShardReplica implements AutoCloseable {
 
   /**
    * Writes some children of this sealed replica into new directories, complete and forced, and
-   * returns their state hashes. Both are by shard number. Works on any replica, and blocks. After a
+   * returns them as loaded. Both are by shard number. Works on any replica, and blocks. After a
    * failure, such as a block that is not here yet, delete the directories and retry.
    */
-  public Map<Integer, String> fork(Seal seal, Map<Integer, Path> directories, List<Member> voters)
+  public Map<Integer, ForkedChild> fork(
+      Seal seal, Map<Integer, Path> directories, List<Member> voters)
       throws IOException, InterruptedException {
     return new ReplicaFork(storage, prepared.config, seal, voters).write(directories);
   }

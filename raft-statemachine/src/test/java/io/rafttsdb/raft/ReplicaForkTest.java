@@ -35,7 +35,11 @@ final class ReplicaForkTest {
     Path into = Files.createTempDirectory(root, "fork");
     Map<Integer, Path> directories = new TreeMap<>();
     children.forEach(child -> directories.put(child, into.resolve("shard-" + child)));
-    return replica.fork(SEAL, directories, replica.membership().present().voters());
+    Map<Integer, String> hashes = new TreeMap<>();
+    replica
+        .fork(SEAL, directories, replica.membership().present().voters())
+        .forEach((number, child) -> hashes.put(number, child.stateHash()));
+    return hashes;
   }
 
   private static void awaitAgreed(TestCluster cluster, long index) {

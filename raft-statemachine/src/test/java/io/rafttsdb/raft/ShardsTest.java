@@ -104,7 +104,9 @@ class ShardsTest {
         .isNotEmpty();
     assertThatThrownBy(() -> before.getFirst().awaitReadable(PATIENCE))
         .isInstanceOf(ReplicaFailure.Unavailable.class);
-    assertThat(node.add(List.of(before.get(0).prepared().setup, before.get(2).prepared().setup)))
+    assertThat(
+            node.add(
+                List.of(before.get(0).prepared().setup, before.get(2).prepared().setup), Map.of()))
         .isEmpty();
 
     for (int shard = 0; shard < SHARDS; shard++) {

@@ -185,12 +185,13 @@ public final class Shard implements ShardReader, Closeable {
 
   /** Opens the blocks, and loads the newest usable snapshot. Damaged files are not fatal. */
   public static Shard open(Setup setup) throws IOException {
-    return open(setup, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()));
+    return open(setup, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()), null);
   }
 
   /** The same for one of a node's shards, which share the limits on background work. */
-  public static Shard open(Setup setup, BackgroundWork background) throws IOException {
-    return new Shard(ShardDirectory.open(setup, background));
+  public static Shard open(Setup setup, BackgroundWork background, @Nullable ForkedChild forked)
+      throws IOException {
+    return new Shard(ShardDirectory.open(setup, background, forked));
   }
 
   /**

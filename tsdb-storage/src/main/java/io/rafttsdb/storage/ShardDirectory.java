@@ -37,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,19 +88,23 @@ final class ShardDirectory implements Closeable {
    */
   record Machine(Disk disk, long chunkFileBytes, Executor unmapper, Pace building) {}
 
-  static ShardDirectory open(Shard.Setup setup, BackgroundWork background) throws IOException {
+  static ShardDirectory open(
+      Shard.Setup setup, BackgroundWork background, @Nullable ForkedChild forked)
+      throws IOException {
     Executor unmapper = unmapper(setup.threadName());
     return open(
         setup,
         new Machine(new LocalDisk(), HeadChunkFiles.FILE_BYTES, unmapper, Pace.UNBOUNDED),
-        background);
+        background,
+        forked);
   }
 
   static ShardDirectory open(Shard.Setup setup, Machine machine) throws IOException {
-    return open(setup, machine, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()));
+    return open(setup, machine, BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()), null);
   }
 
-  static ShardDirectory open(Shard.Setup setup, Machine machine, BackgroundWork background)
+  static ShardDirectory open(
+      Shard.Setup setup, Machine machine, BackgroundWork background, @Nullable ForkedChild forked)
       throws IOException {
     Path path = setup.path();
     Disk disk = machine.disk;
@@ -111,7 +116,7 @@ final class ShardDirectory implements Closeable {
       ChunksHead chunks =
           new ChunksHead(disk, path.resolve(CHUNKS_HEAD), machine.chunkFileBytes, machine.unmapper);
       ShardDirectory opened =
-          new ShardDirectory(setup, machine, snapshots, store, chunks, background);
+          new ShardDirectory(setup, machine, snapshots, store, chunks, background, forked);
       opened.keeper.counts.quarantined.add(quarantined.sum());
       return opened;
     } catch (IOException | RuntimeException | Error e) {
@@ -162,11 +167,15 @@ final class ShardDirectory implements Closeable {
       SnapshotDirectory snapshots,
       PartStore store,
       ChunksHead chunks,
-      BackgroundWork background)
+      BackgroundWork background,
+      @Nullable ForkedChild forked)
       throws IOException {
     this.background = background;
     this.setup = setup;
-    this.state = LoadedSnapshot.newest(snapshots, store, chunks).state();
+    this.state =
+        LoadedSnapshot.newest(
+                snapshots, store, chunks, found -> forked == null ? null : forked.takeIfOf(found))
+            .state();
     this.store = store;
     this.snapshots = snapshots;
     LongSupplier nanoTime = setup.nanoTime();

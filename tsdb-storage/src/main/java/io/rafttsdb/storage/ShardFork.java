@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.head.DetachedHead;
 import io.rafttsdb.storage.head.HeadFork;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkScan;
@@ -18,7 +19,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -80,13 +80,14 @@ public final class ShardFork implements Closeable {
 
   /**
    * Writes and forces a directory that {@link Shard#open} opens, checks it by loading it, and
-   * returns its state hash. After a failure or a crash the caller must delete the directory.
+   * returns what it has loaded. After a failure or a crash the caller must delete the directory.
    *
    * @param child its shard number
    * @param id of its Raft group
    * @param directory missing or empty, on the parent's file system
    */
-  public String write(int child, UUID id, Path directory, List<String> members) throws IOException {
+  public ForkedChild write(int child, UUID id, Path directory, List<String> members)
+      throws IOException {
     SnapshotWriter writer =
         new SnapshotWriter(head.child(child), disk, blocks, FIRST_TERM, head.index(), members);
     disk.createIfMissing(directory);
@@ -94,26 +95,17 @@ public final class ShardFork implements Closeable {
         SnapshotDirectory.open(directory.resolve(ShardDirectory.SNAPSHOTS), id, disk, isOutOfFiles);
     SnapshotManifest manifest = writer.writeTo(snapshots, head::link, written);
     written.add(snapshots);
-    String loaded = hashOfLoaded(snapshots.pathOf(manifest), directory);
-    if (!loaded.equals(manifest.stateHash())) {
-      throw new IOException(
-          "the snapshot in "
-              + directory
-              + " has the state hash "
-              + loaded
-              + " when it is loaded, expected "
-              + manifest.stateHash()
-              + ": check this node's disk and memory");
-    }
+    ChunksHead scratch =
+        new ChunksHead(
+            disk,
+            directory.resolve(ShardDirectory.CHUNKS_HEAD),
+            HeadChunkFiles.FILE_BYTES,
+            Runnable::run);
+    DetachedHead loaded =
+        ShardState.check(snapshots.pathOf(manifest), manifest.stateHash(), scratch);
     verifyChunkFiles(snapshots.pathOf(manifest));
     disk.forceDirectory(Objects.requireNonNull(directory.toAbsolutePath().getParent()));
-    return loaded;
-  }
-
-  private String hashOfLoaded(Path snapshot, Path directory) throws IOException {
-    Path files = directory.resolve(ShardDirectory.CHUNKS_HEAD);
-    ChunksHead chunks = new ChunksHead(disk, files, HeadChunkFiles.FILE_BYTES, Runnable::run);
-    return HexFormat.of().formatHex(ShardState.stateHash(snapshot, chunks));
+    return new ForkedChild(manifest, loaded);
   }
 
   /** A child with a damaged file would not start, and must not count towards the switch. */

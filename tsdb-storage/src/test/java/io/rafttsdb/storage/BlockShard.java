@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.ShardDirectory.Machine;
 import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -12,6 +13,7 @@ import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.file.StoppingDisk;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
@@ -42,6 +44,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A shard with blocks and snapshots, wired as on a node: a test does what the apply thread and the
@@ -69,6 +72,10 @@ final class BlockShard implements AutoCloseable {
   private final Shard tsdb;
 
   private BlockShard(Path directory, Disk disk) throws IOException {
+    this(directory, disk, null);
+  }
+
+  BlockShard(Path directory, Disk disk, @Nullable ForkedChild forked) throws IOException {
     this.directory = Files.createDirectories(directory);
     Shard.Setup setup =
         new Shard.Setup(
@@ -98,7 +105,10 @@ final class BlockShard implements AutoCloseable {
             () -> nanos);
     parts =
         ShardDirectory.open(
-            setup, new Machine(disk, HeadChunkFiles.FILE_BYTES, Runnable::run, Pace.UNBOUNDED));
+            setup,
+            new Machine(disk, HeadChunkFiles.FILE_BYTES, Runnable::run, Pace.UNBOUNDED),
+            BackgroundWork.ofOneShard(setup.policy(), setup.nanoTime()),
+            forked);
     snapshots = parts.snapshots;
     store = parts.store;
     tsdb = new Shard(parts);
@@ -247,9 +257,8 @@ final class BlockShard implements AutoCloseable {
   BlockShard child(Seal seal, int child) throws IOException {
     Path path = directory.resolveSibling(directory.getFileName() + "-" + child);
     try (ShardFork fork = tsdb.fork(seal)) {
-      String _ = fork.write(child, CLUSTER, path, MEMBERS);
+      return new BlockShard(path, new LocalDisk(), fork.write(child, CLUSTER, path, MEMBERS));
     }
-    return open(path);
   }
 
   BlockFacts buildCompaction(Ulid result) throws IOException, InterruptedException {

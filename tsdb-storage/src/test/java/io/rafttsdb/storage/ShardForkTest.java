@@ -334,4 +334,26 @@ final class ShardForkTest {
         .isGreaterThan(before)
         .isLessThanOrEqualTo(before + SEAL.pieceOf(1).refIndexBytesMax(8192));
   }
+
+  @Test
+  void aChildOpensFromMemoryOnceAndThenFromDisk() throws Exception {
+    BlockShard parent = open("parent");
+    var _ = writeHistory(parent, 0);
+    assertThat(parent.tsdb().flushChunks()).isPositive();
+    keepBlocks(parent);
+    assertThat(parent.seal(SEAL)).isEmpty();
+    Path path = directory.resolve("child");
+    ForkedChild forked;
+    try (ShardFork fork = parent.tsdb().fork(SEAL)) {
+      forked = fork.write(1, BlockShard.CLUSTER, path, List.of());
+    }
+    List<String> fromMemory;
+    try (BlockShard child = new BlockShard(path, new LocalDisk(), forked)) {
+      assertThat(forked.takeIfOf(child.snapshots.list().getFirst())).as("taken").isNull();
+      fromMemory = contents(List.of(child));
+    }
+    try (BlockShard child = BlockShard.open(path)) {
+      assertThat(contents(List.of(child))).isNotEmpty().isEqualTo(fromMemory);
+    }
+  }
 }

@@ -92,7 +92,7 @@ class SnapshotStartTest {
     try (BlockShard shard = open()) {
       ChunksHead full =
           new ChunksHead(new StoppingDisk(0), root.resolve("full"), 1 << 20, Runnable::run);
-      assertThatThrownBy(() -> LoadedSnapshot.newest(shard.snapshots, shard.store, full))
+      assertThatThrownBy(() -> LoadedSnapshot.newest(shard.snapshots, shard.store, full, _ -> null))
           .isInstanceOf(StoppingDisk.Stopped.class);
       assertThat(shard.snapshots.list()).containsExactly(newer, older);
     }

@@ -16,7 +16,7 @@ import java.util.List;
  */
 public record Program(Path launcher, String javaOptions, List<Path> preloaded) {
 
-  private static final Duration TRAINING_MAX = Duration.ofSeconds(90);
+  private static final Duration TRAINING_MAX = Duration.ofMinutes(3);
 
   private static final String SMALL_NODE =
       "-ea -Xmx320m -XX:MaxDirectMemorySize=192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"

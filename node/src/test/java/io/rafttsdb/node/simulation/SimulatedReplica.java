@@ -96,7 +96,8 @@ final class SimulatedReplica implements Closeable {
     try (ShardFork fork = storage.fork(seal)) {
       for (Map.Entry<Integer, Path> child : targets.entrySet()) {
         hashes.put(
-            child.getKey(), fork.write(child.getKey(), setup.id(), child.getValue(), List.of()));
+            child.getKey(),
+            fork.write(child.getKey(), setup.id(), child.getValue(), List.of()).stateHash());
         // A start empties the directory of head chunks, and links the snapshot's files again.
         Path scratch = child.getValue().resolve("chunks_head");
         assertThat(disk.unforcedIn(child.getValue()))

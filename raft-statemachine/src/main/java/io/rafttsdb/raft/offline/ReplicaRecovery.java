@@ -193,7 +193,7 @@ public final class ReplicaRecovery implements Closeable {
         progress.accept("making shard " + child + " of shard " + parent);
         Path scratch = scratch(child);
         UUID group = ReplicaConfig.groupId(oldCluster, child);
-        String _ = fork.write(child, group, scratch, List.of(to.self.description()));
+        var _ = fork.write(child, group, scratch, List.of(to.self.description()));
         HardState.begin(PreparedShard.logDirectory(scratch, group), fork.position().term());
         new CommitMark(fork.position().term(), fork.position().index()).write(scratch);
         replay(child, OfflineReplica.of(scratch, group)).inheritFindings(salvaged);

@@ -48,8 +48,9 @@ public final class ChunkStore implements Closeable {
    */
   private static final int QUEUED_MAX = 1 << 22;
 
-  private final @Nullable HeadChunkFiles files;
-  private final Closeable afterClose;
+  // Replaced at most once, before the Head is in use.
+  private @Nullable HeadChunkFiles files;
+  private Closeable afterClose;
   private final FreedMemory freed = new FreedMemory();
 
   /** A series, and a chunk whose closed predecessors are still in memory. */
@@ -101,6 +102,20 @@ public final class ChunkStore implements Closeable {
     try (ChunkLease lease = acquire()) {
       return lease.bytes(ref, chunk);
     }
+  }
+
+  /**
+   * Whether reading an image has written to the files, so that its Head depends on these very ones.
+   */
+  boolean hasRestoredChunks() {
+    return restoredCount > 0;
+  }
+
+  /** Continues a closed store with the files of a new one, which must not be used afterwards. */
+  synchronized void reopenWith(ChunkStore other) {
+    files = other.files;
+    afterClose = other.afterClose;
+    isClosed = false;
   }
 
   FreedMemory freed() {

@@ -69,31 +69,22 @@ public final class ImageReader {
 
   /** Reads an image that may refer to chunks in the store's files. */
   public static Head read(Path file, ChunkStore store) throws IOException {
-    return load(file, store, null, Use.SERVING);
+    return load(file, store, null).verified(file);
   }
 
   /**
    * Reads an image, and copies what is left of the chunks that it refers to into an empty store.
    */
   public static Head salvage(Path file, ChunkStore store, ChunkSalvage salvage) throws IOException {
-    return load(file, store, salvage, Use.SERVING);
+    return load(file, store, salvage).verified(file);
   }
 
-  /**
-   * Loads an image only to compute its state hash, for which the store may lack its chunk files.
-   */
-  public static byte[] stateHash(Path file, ChunkStore store) throws IOException {
-    try (HeadSnapshot loaded = load(file, store, null, Use.HASHING).snapshot()) {
-      return ImageWriter.hash(loaded);
-    }
+  /** Loads an image without its chunk files, given an empty store. */
+  public static DetachedHead detached(Path file, ChunkStore empty) throws IOException {
+    return load(file, empty, null);
   }
 
-  private enum Use {
-    SERVING,
-    HASHING
-  }
-
-  private static Head load(Path file, ChunkStore store, @Nullable ChunkSalvage salvage, Use use)
+  private static DetachedHead load(Path file, ChunkStore store, @Nullable ChunkSalvage salvage)
       throws IOException {
     try (ChannelFile image = ChannelFile.open(file, bytes -> {})) {
       if (image.sizeBytes() < SIZE_BYTES_MIN) {
@@ -110,12 +101,9 @@ public final class ImageReader {
       long index = reader.readAll();
       input.checkChecksum("the image");
       head.immutableHeads.restore(reader.parts, reader.outOfOrderParts, reader.deletes);
-      if (use == Use.SERVING) {
-        store.restore(file, head.table, reader.chunks.namedCount());
-        head.indexRestored();
-      }
+      head.indexRestored();
       head.changed();
-      return new Head(head, index);
+      return new DetachedHead(new Head(head, index), reader.chunks.namedCount());
     }
   }
 

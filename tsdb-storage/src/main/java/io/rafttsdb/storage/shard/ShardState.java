@@ -5,6 +5,7 @@ import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.ChunkSalvage;
 import io.rafttsdb.storage.head.ChunkStore;
+import io.rafttsdb.storage.head.DetachedHead;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.ImageReader;
@@ -16,6 +17,7 @@ import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -68,9 +70,20 @@ public final class ShardState implements Closeable {
    */
   public static ShardState load(Path snapshot, ChunksHead chunks, Blocks blocks)
       throws IOException {
+    return load(snapshot, null, chunks, blocks);
+  }
+
+  /** The same without reading the image again, if its Head is given. */
+  public static ShardState load(
+      Path snapshot, @Nullable DetachedHead loaded, ChunksHead chunks, Blocks blocks)
+      throws IOException {
     ChunkStore store = chunks.restored(snapshot.resolve(CHUNKS_NAME));
     try {
-      Head head = ImageReader.read(snapshot.resolve(IMAGE_NAME), store);
+      Path image = snapshot.resolve(IMAGE_NAME);
+      Head head =
+          loaded != null && loaded.isAttachable()
+              ? loaded.attach(image, store)
+              : ImageReader.read(image, store);
       return new ShardState(head, blocks, chunks.disk());
     } catch (Throwable e) {
       store.close();
@@ -78,10 +91,26 @@ public final class ShardState implements Closeable {
     }
   }
 
-  /** Loads the image in a snapshot's directory, without its chunk files, and hashes its state. */
-  public static byte[] stateHash(Path snapshot, ChunksHead chunks) throws IOException {
+  /**
+   * Loads the image in a snapshot's directory without its chunk files. Throws unless it has this
+   * state hash.
+   */
+  public static DetachedHead check(Path snapshot, String stateHash, ChunksHead chunks)
+      throws IOException {
     try (ChunkStore store = chunks.empty()) {
-      return ImageReader.stateHash(snapshot.resolve(IMAGE_NAME), store);
+      DetachedHead head = ImageReader.detached(snapshot.resolve(IMAGE_NAME), store);
+      String found = HexFormat.of().formatHex(head.stateHash());
+      if (!found.equals(stateHash)) {
+        throw new IOException(
+            "the snapshot "
+                + snapshot
+                + " has the state hash "
+                + found
+                + " when it is loaded, expected "
+                + stateHash
+                + ": check this node's disk and memory");
+      }
+      return head;
     }
   }
 

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.snapshot;
 import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
+import io.rafttsdb.storage.head.DetachedHead;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.shard.ChunksHead;
 import io.rafttsdb.storage.shard.ShardState;
@@ -12,6 +13,8 @@ import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,12 +27,18 @@ public record LoadedSnapshot(ShardState state, long term, long index) {
    * set aside. Other failures, such as a full disk, are thrown and leave the snapshots in place.
    *
    * @param store receives the snapshot's blocks that it lacks
+   * @param known gives a snapshot's Head if that is in memory already
    */
   public static LoadedSnapshot newest(
-      SnapshotDirectory snapshots, PartStore store, ChunksHead chunks) throws IOException {
+      SnapshotDirectory snapshots,
+      PartStore store,
+      ChunksHead chunks,
+      Function<SnapshotManifest, @Nullable DetachedHead> known)
+      throws IOException {
     for (SnapshotManifest manifest : snapshots.list()) {
       try {
-        LoadedSnapshot loaded = load(snapshots.pathOf(manifest), manifest, store, chunks);
+        LoadedSnapshot loaded =
+            load(snapshots.pathOf(manifest), manifest, known.apply(manifest), store, chunks);
         LOG.info(
             "loaded snapshot {}: {} series in the Head",
             manifest.name(),
@@ -84,7 +93,17 @@ public record LoadedSnapshot(ShardState state, long term, long index) {
   public static LoadedSnapshot load(
       Path directory, SnapshotManifest manifest, PartStore store, ChunksHead chunks)
       throws IOException {
-    ShardState state = ShardState.load(directory, chunks, store);
+    return load(directory, manifest, null, store, chunks);
+  }
+
+  private static LoadedSnapshot load(
+      Path directory,
+      SnapshotManifest manifest,
+      @Nullable DetachedHead head,
+      PartStore store,
+      ChunksHead chunks)
+      throws IOException {
+    ShardState state = ShardState.load(directory, head, chunks, store);
     long index = state.published().publishedIndex();
     if (index != manifest.index()) {
       state.close();

@@ -5,15 +5,18 @@ import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.api.Seal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,7 +30,8 @@ final class Forks {
   private final ReplicaDirectories directories;
   private final Setbacks setbacks;
   private final Runnable whenDone;
-  private @Nullable Job<Map<Integer, String>> job;
+  private @Nullable Job<Map<Integer, ForkedChild>> job;
+  private final Map<Integer, ForkedChild> loaded = new HashMap<>();
   private int parentShard = -1;
   private List<Member> voters = List.of();
 
@@ -83,13 +87,15 @@ final class Forks {
 
   /** Publishes the children if they are complete. */
   void collect() throws IOException, InterruptedException {
-    Job<Map<Integer, String>> done = job;
+    Job<Map<Integer, ForkedChild>> done = job;
     if (done == null || !done.isDone()) {
       return;
     }
     try {
-      for (Map.Entry<Integer, String> child : done.result().entrySet()) {
-        directories.publish(child.getKey(), new ReplicaOrigin(child.getValue(), voters));
+      for (Map.Entry<Integer, ForkedChild> child : done.result().entrySet()) {
+        directories.publish(
+            child.getKey(), new ReplicaOrigin(child.getValue().stateHash(), voters));
+        loaded.put(child.getKey(), child.getValue());
         setbacks.clear(child.getKey());
       }
       log.info("forked shard {} into {}", parentShard, done.shards);
@@ -97,6 +103,15 @@ final class Forks {
       failed(done.shards.stream().filter(child -> !directories.has(child)).toList(), e);
     }
     cancel();
+  }
+
+  /** The children that wait in memory for their start. */
+  Map<Integer, ForkedChild> loaded() {
+    return Map.copyOf(loaded);
+  }
+
+  void forgetUnless(Predicate<Integer> isWaiting) {
+    loaded.keySet().removeIf(isWaiting.negate());
   }
 
   private void failed(List<Integer> children, IOException cause) {

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicaKeeper implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReplicaKeeper.class);
-  private static final Duration CONFIRM_LIMIT = Duration.ofSeconds(2);
+  private static final Duration CONFIRM_LIMIT = Duration.ofSeconds(5);
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(10);
   private static final Duration DISMISSED_PAUSE = Duration.ofSeconds(2);
 
@@ -114,6 +114,7 @@ public final class ReplicaKeeper implements AutoCloseable {
       attempt(directories::removeLeftovers);
       while (!closed) {
         attempt(this::round);
+        forks.forgetUnless(child -> stage(child) == Stage.FORKED);
         report();
         woken.acquire();
         int _ = woken.drainPermits();
@@ -310,7 +311,7 @@ public final class ReplicaKeeper implements AutoCloseable {
         intact.add(setups.of(directories, shard));
       }
     }
-    Map<Integer, Throwable> failures = raft.add(intact);
+    Map<Integer, Throwable> failures = raft.add(intact, forks.loaded());
     if (raft.replica(Placement.HOME_SHARD).isEmpty() && due.contains(Placement.HOME_SHARD)) {
       throw new IllegalStateException(
           "shard 0 did not restart", failures.get(Placement.HOME_SHARD));
