@@ -87,6 +87,7 @@ final class DecisionCheck {
   private long lookedNanos = askedNanos;
   private long decidedNanos = System.nanoTime();
   private long seenStampIndex = StampWatch.NEVER;
+  private boolean hasBegun;
   private boolean led;
   private @Nullable Decisions outvoted;
   private final Set<Member> reported = new HashSet<>();
@@ -179,9 +180,11 @@ final class DecisionCheck {
     if (healing.isDiverged()) {
       askForSnapshots();
     } else if (isCaughtUp.getAsBoolean()) {
+      if (!hasBegun) {
+        hasBegun = true;
+        decidedNanos = System.nanoTime(); // no reason to back off yet
+      }
       compare();
-    } else {
-      decidedNanos = System.nanoTime(); // no reason to back off yet
     }
     boolean _ = woken.tryAcquire(pauseNanos(), TimeUnit.NANOSECONDS);
     return true;
@@ -189,7 +192,8 @@ final class DecisionCheck {
 
   private long pauseNanos() {
     boolean isUrgent = !isVerified() || hasOpenDifference() || disputedIndex.get() != NONE;
-    if (healing.isDiverged() || isSplit) {
+    // Catching up wakes this thread. Polling for it would take the CPU time that an election needs.
+    if (healing.isDiverged() || isSplit || !isCaughtUp.getAsBoolean()) {
       return PERIOD.toNanos();
     }
     if (!isUrgent && !isOpen) {

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcTlsConfig;
@@ -52,6 +53,9 @@ public final class RaftNode implements AutoCloseable {
   private final Map<RaftGroupId, TsdbStateMachine> starting = new ConcurrentHashMap<>();
   private final RatisServer.StartupInterceptor startup = new RatisServer.StartupInterceptor();
   private final RaftServer server;
+  final ReadRounds readRounds;
+  final FirstElections firstElections;
+  volatile BooleanSupplier isStarved = () -> false;
   private final Map<Integer, ShardReplica> shards = new ConcurrentSkipListMap<>();
   private volatile Runnable watcher = () -> {};
 
@@ -77,9 +81,12 @@ public final class RaftNode implements AutoCloseable {
             properties,
             group -> Objects.requireNonNull(starting.get(group)),
             startup,
+            () -> isStarved.getAsBoolean(),
             tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true),
             tls == null ? _ -> true : tls.isTrusted());
     this.tlsGeneration = tls == null ? () -> 0 : tls.generation();
+    this.firstElections = new FirstElections(server.getProperties());
+    this.readRounds = new ReadRounds(server, tlsGeneration);
   }
 
   /**
@@ -188,7 +195,10 @@ public final class RaftNode implements AutoCloseable {
     starting.put(shard.groupId(), shard.machine);
     try {
       // Groups share the server's properties, so they are added one after the other.
-      RatisProperties.prepareGroup(server.getProperties(), shard, replicas);
+      RatisProperties.prepareGroup(server.getProperties(), shard);
+      if (!shard.isAlone()) {
+        firstElections.prepare(shard.config.limits(), shard.config.members().size(), replicas);
+      }
       RatisServer.addGroup(server, shard.group());
     } finally {
       starting.remove(shard.groupId());
@@ -218,6 +228,13 @@ public final class RaftNode implements AutoCloseable {
       new SettingsSync(all.getFirst(), all.subList(1, all.size())).round();
     }
     return false;
+  }
+
+  /**
+   * Sets who knows whether this process is short of CPU, which explains late answers of its peers.
+   */
+  public void watchStarvation(BooleanSupplier gauge) {
+    isStarved = gauge;
   }
 
   /** Sets whom to tell, on an apply thread, that the placement table or a seal may have changed. */
@@ -302,6 +319,7 @@ public final class RaftNode implements AutoCloseable {
     RaftGroupId group = replica.prepared().groupId();
     startup.close(group);
     replica.prepareStop();
+    firstElections.observe(shard, false, System.nanoTime());
     boolean isClean = false;
     try {
       RatisServer.removeGroup(server, group);
@@ -364,6 +382,7 @@ public final class RaftNode implements AutoCloseable {
       sharing.close();
     }
     shards.values().forEach(ShardReplica::prepareStop);
+    readRounds.close();
     IOException failure = null;
     try {
       server.close();

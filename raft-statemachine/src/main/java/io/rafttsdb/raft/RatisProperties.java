@@ -34,6 +34,10 @@ public final class RatisProperties {
 
   private static final int WRITE_BUFFER_BYTES = 5 << 20; // must hold a record
   private static final int PREALLOCATED_BYTES_MAX = 4 << 20;
+
+  /** Ratis keeps the open segment and the one before it on the heap. */
+  private static final int SEGMENT_BYTES_MAX = 8 << 20;
+
   private static final int CACHED_SEGMENTS = 1;
   private static final int CACHE_BYTES_MAX = 64 << 20;
   private static final int APPEND_ENTRIES_MAX = 64;
@@ -46,12 +50,6 @@ public final class RatisProperties {
 
   /** The length of a leader's lease, as a share of the minimum election timeout. */
   static final double LEASE_FRACTION = 0.9;
-
-  private static final Duration FIRST_ELECTION_MIN = Duration.ofMillis(300);
-  private static final Duration FIRST_ELECTION_MAX = Duration.ofMillis(700);
-
-  /** Most votes that a node may ask for at once and still use the short first timeout. */
-  private static final int QUICK_VOTES_MAX = 16;
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration SLOWNESS_TIMEOUT = Duration.ofMinutes(2);
@@ -83,30 +81,11 @@ public final class RatisProperties {
   }
 
   /** Sets what differs between groups. Ratis reads it when it starts the next one. */
-  static void prepareGroup(RaftProperties properties, PreparedShard shard, int localReplicas) {
+  static void prepareGroup(RaftProperties properties, PreparedShard shard) {
     ReplicaConfig config = shard.config;
     RaftServerConfigKeys.setStorageDir(
         properties, List.of(PreparedShard.raftDirectory(config.directory()).toFile()));
     addLogSizes(properties, config, shard.share);
-    if (!shard.isAlone()) {
-      prepareFirstElection(properties, config.limits(), config.members().size(), localReplicas);
-    }
-  }
-
-  /**
-   * The timeout also limits how long a candidate waits for votes, each of which needs an fsync.
-   * With many elections at once on a busy machine, short ones would time out again and again.
-   */
-  static void prepareFirstElection(
-      RaftProperties properties, ReplicaLimits limits, int voters, int localReplicas) {
-    boolean isCrowded = (voters - 1) * localReplicas > QUICK_VOTES_MAX;
-    TimeDuration min = duration(isCrowded ? limits.electionMin() : FIRST_ELECTION_MIN);
-    TimeDuration max = duration(isCrowded ? limits.electionMax() : FIRST_ELECTION_MAX);
-    // Other groups read both bounds without a lock. So they only rise, and the maximum first.
-    Rpc.setFirstElectionTimeoutMax(
-        properties, TimeDuration.max(max, Rpc.firstElectionTimeoutMax(properties)));
-    Rpc.setFirstElectionTimeoutMin(
-        properties, TimeDuration.max(min, Rpc.firstElectionTimeoutMin(properties)));
   }
 
   /** For a node that is the only voter of all its groups. */
@@ -118,8 +97,8 @@ public final class RatisProperties {
   private static void addTimeouts(RaftProperties properties, ReplicaLimits limits) {
     Rpc.setTimeoutMin(properties, duration(limits.electionMin()));
     Rpc.setTimeoutMax(properties, duration(limits.electionMax()));
-    Rpc.setFirstElectionTimeoutMin(properties, duration(FIRST_ELECTION_MIN));
-    Rpc.setFirstElectionTimeoutMax(properties, duration(FIRST_ELECTION_MAX));
+    Rpc.setFirstElectionTimeoutMin(properties, duration(FirstElections.QUICK_MIN));
+    Rpc.setFirstElectionTimeoutMax(properties, duration(FirstElections.QUICK_MAX));
     // A leader that lost its majority may be the only node with the whole log when it returns.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, duration(limits.electionMax()));
@@ -132,7 +111,7 @@ public final class RatisProperties {
     int configuredBytes = config.limits().segmentBytes();
     long segmentBytes =
         Math.min(
-            configuredBytes,
+            Math.min(configuredBytes, SEGMENT_BYTES_MAX),
             Math.max(ReplicaLimits.SEGMENT_BYTES_MIN, (long) (configuredBytes * share)));
     Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
     Log.setPreallocatedSize(
@@ -191,7 +170,7 @@ public final class RatisProperties {
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, duration(RETRY_CACHE_EXPIRY));
   }
 
-  private static TimeDuration duration(Duration duration) {
+  static TimeDuration duration(Duration duration) {
     return TimeDuration.valueOf(duration.toMillis(), TimeUnit.MILLISECONDS);
   }
 }

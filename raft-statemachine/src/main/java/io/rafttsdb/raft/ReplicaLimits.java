@@ -13,7 +13,8 @@ import java.time.Duration;
  * @param snapshotRetry pause after a failed snapshot
  * @param pullBytesPerSecond rate at which this node pulls snapshots and blocks from others
  * @param waitingBytesMax encoded bytes of appends that wait or are under way; more are refused
- * @param segmentBytes size of a log segment, the unit of purging
+ * @param segmentBytes of one log segment of each of a node's replicas together; segments are the
+ *     unit of purging
  * @param purgeGap entries that must have become superfluous before a purge begins
  * @param checkInterval between consistency checks, if anything was applied; a new leader runs its
  *     first after a sixtieth of it
@@ -34,8 +35,6 @@ public record ReplicaLimits(
 
   static final int SEGMENT_BYTES_MIN = 64 << 10;
 
-  // Smaller segments trade CPU time for memory: 8 MiB, together with the JVM's compact object
-  // headers, took 15 % less memory under full load but 6 % more CPU time, so neither is used.
   public static final ReplicaLimits DEFAULT =
       new ReplicaLimits(
           Duration.ofMillis(1500),
@@ -90,6 +89,13 @@ public record ReplicaLimits(
         purgeGap,
         checkInterval,
         groupWaitMax);
+  }
+
+  /**
+   * The free disk space that the log needs to reach the next snapshot, after which it is purged.
+   */
+  public long logRoomBytes() {
+    return Math.clamp(snapshotLogBytes, 2L * SEGMENT_BYTES_MIN, DEFAULT.snapshotLogBytes);
   }
 
   public ReplicaLimits withGroupWaitMax(Duration wait) {

@@ -40,6 +40,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   private final ReplicaFaultListener fatal;
   private final Path directory;
   private final ShardSettings settings;
+  private final Runnable whenReady;
   private final PeriodicTask task;
   private final PeriodicTask flushing;
 
@@ -61,6 +62,7 @@ final class ReplicaMaintenance implements AutoCloseable {
     this.directory = prepared.config.directory();
     this.settings = settings;
     this.mark = prepared.mark;
+    this.whenReady = () -> prepared.wake.run();
     this.task = prepared.task("duties", PERIOD, this::restPause, this::run);
     this.flushing = prepared.task("flush", FLUSH_PERIOD, this::flush);
   }
@@ -179,7 +181,10 @@ final class ReplicaMaintenance implements AutoCloseable {
         barrier
             .join()
             .whenComplete((nothing, error) -> {
-              ready = ready || error == null;
+              if (error == null) {
+                ready = true;
+                whenReady.run();
+              }
               probing.set(false);
             });
   }

@@ -28,9 +28,11 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -61,6 +63,12 @@ public final class ShardReplica implements AutoCloseable {
 
   private static final Duration BARRIER_RETRY_MAX = Duration.ofMillis(50);
   private static final Duration VERSION_PAUSE = Duration.ofMillis(200);
+
+  /**
+   * For so long, reads of a replica that has lagged go straight to its barrier, and do not wait
+   * twice.
+   */
+  private static final Duration LAG_PAUSE = Duration.ofSeconds(5);
 
   private static final String DIVERGED =
       "this node's state has diverged from the majority's, and is being replaced";
@@ -95,6 +103,7 @@ public final class ShardReplica implements AutoCloseable {
   private final List<ReplicaMetric> metrics;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean isArriving;
+  private volatile long lagsUntilNanos = System.nanoTime();
 
   /** The group must be running; {@link #startWork} starts the background threads. */
   ShardReplica(PreparedShard prepared, RaftServer server, RaftNode node) throws IOException {
@@ -119,7 +128,9 @@ public final class ShardReplica implements AutoCloseable {
     ShardSettings settings = new ShardSettings(prepared, raft, version::isSettled);
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
-    this.peerWatch = new PeerWatch(raft.division(), raft.reads, membership::handOver);
+    this.peerWatch =
+        new PeerWatch(
+            raft.division(), raft.reads, membership::handOver, () -> node.isStarved.getAsBoolean());
     DeleteAdmission deletes =
         new DeleteAdmission(
             storage, () -> Runtime.getRuntime().maxMemory() / Math.max(1, node.shards().size()));
@@ -192,7 +203,12 @@ public final class ShardReplica implements AutoCloseable {
       isArriving = false;
     }
     peerWatch.followCertificates(node.tlsGeneration.getAsLong());
+    node.firstElections.observe(
+        shard(), !hasCaughtUp() && raft.division().getInfo().isCandidate(), System.nanoTime());
     peerWatch.check();
+    if (shard() == 0) {
+      node.readRounds.check(raft.division(), peerWatch.questionLimit());
+    }
     return stallDetector.check();
   }
 
@@ -241,8 +257,60 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   /**
-   * The same for the members, which come from the log alone. So they can be changed while this
-   * node's state is in doubt, as it is when faulty nodes have to be replaced.
+   * As {@link #awaitReadable} for several replicas of one node, at the cost of one. It tries once
+   * and briefly, and returns those that can be read now.
+   */
+  public static Set<ShardReplica> confirmTogether(List<ShardReplica> wanted, Duration timeout)
+      throws InterruptedException {
+    List<ShardReplica> replicas = wanted.stream().filter(ShardReplica::keepsUp).toList();
+    if (replicas.isEmpty()) {
+      return Set.of();
+    }
+    long deadline = System.nanoTime() + Math.min(timeout.toNanos(), ReadRounds.PATIENCE.toNanos());
+    List<CompletableFuture<Long>> indexes =
+        replicas
+            .getFirst()
+            .node
+            .readRounds
+            .begin(replicas.stream().map(each -> each.raft.division()).toList());
+    Set<ShardReplica> confirmed = new HashSet<>();
+    for (int i = 0; i < replicas.size(); i++) {
+      if (replicas.get(i).reaches(indexes.get(i), deadline)) {
+        confirmed.add(replicas.get(i));
+      }
+    }
+    return confirmed;
+  }
+
+  private boolean keepsUp() {
+    return !isStalled() && System.nanoTime() - lagsUntilNanos >= 0;
+  }
+
+  private boolean reaches(CompletableFuture<Long> readIndex, long deadline)
+      throws InterruptedException {
+
+    try {
+      long index = readIndex.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+      if (index >= 0 && !prepared.machine.waits.await(index, deadline)) {
+        lagsUntilNanos = System.nanoTime() + LAG_PAUSE.toNanos();
+        return false;
+      }
+      return index >= 0 && !closed.get() && whyNotAnswering().isEmpty();
+    } catch (ExecutionException | TimeoutException e) {
+      return false;
+    }
+  }
+
+  /**
+   * The questions that this node has sent for {@link #confirmTogether}, about any of its shards.
+   */
+  public long readQuestions() {
+    return node.readRounds.questions();
+  }
+
+  /**
+   * As {@link #awaitReadable} for the members, which come from the log alone. So they can be
+   * changed while this node's state is in doubt, as it is when faulty nodes have to be replaced.
    */
   public void awaitMembers(Duration timeout) throws Unavailable, InterruptedException {
     long _ = awaitApplied(timeout, () -> true);

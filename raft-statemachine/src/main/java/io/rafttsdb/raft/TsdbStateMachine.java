@@ -70,6 +70,7 @@ final class TsdbStateMachine extends BaseStateMachine {
 
   private long replayTo; // set before Ratis starts
 
+  final AppliedWaits waits;
   final LongAdder applied = new LongAdder(); // entries of commands, since the start
   private final LongAdder applyNanos = new LongAdder();
 
@@ -85,6 +86,7 @@ final class TsdbStateMachine extends BaseStateMachine {
       Runnable leaderChanged) {
     this.number = number;
     this.shard = shard;
+    this.waits = new AppliedWaits(shard);
     this.applier = applier;
     this.stamps = stamps;
     this.taker = shard.snapshots();
@@ -153,6 +155,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     stamps.stateChanges();
     shard.install(state);
     stamps.stateChanges();
+    waits.advanced();
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
 
@@ -222,6 +225,7 @@ final class TsdbStateMachine extends BaseStateMachine {
         own.setApplied(result);
       }
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+      waits.advanced();
       taker.applied(bytes.size());
       if (command instanceof LogCommand.Freeze(Ulid name)) {
         snapshotRequests.applied(name, entry.getTerm(), entry.getIndex());
@@ -270,6 +274,7 @@ final class TsdbStateMachine extends BaseStateMachine {
       throw stopped(index, "making the entry visible to queries failed", e);
     }
     updateLastAppliedTermIndex(term, index);
+    waits.advanced();
   }
 
   @Override

@@ -127,9 +127,27 @@ class RatisPropertiesTest {
   }
 
   private List<Long> firstElectionMs(int voters, int localReplicas) {
-    RatisProperties.prepareFirstElection(properties, ReplicaLimits.DEFAULT, voters, localReplicas);
+    new FirstElections(properties).prepare(ReplicaLimits.DEFAULT, voters, localReplicas);
+    return firstElectionMs();
+  }
+
+  private List<Long> firstElectionMs() {
     return List.of(
         RaftServerConfigKeys.Rpc.firstElectionTimeoutMin(properties).toLong(TimeUnit.MILLISECONDS),
         RaftServerConfigKeys.Rpc.firstElectionTimeoutMax(properties).toLong(TimeUnit.MILLISECONDS));
+  }
+
+  @Test
+  void aFirstElectionBacksOffOnlyWhileItLasts() {
+    FirstElections elections = new FirstElections(properties);
+    elections.observe(1, true, 0);
+    assertThat(firstElectionMs()).containsExactly(300L, 700L);
+    elections.observe(1, true, TimeUnit.SECONDS.toNanos(2));
+    elections.observe(2, false, TimeUnit.SECONDS.toNanos(2));
+    assertThat(firstElectionMs()).containsExactly(300L, 4000L);
+    elections.observe(1, true, TimeUnit.HOURS.toNanos(1));
+    assertThat(firstElectionMs()).containsExactly(300L, 10_000L);
+    elections.observe(1, false, TimeUnit.HOURS.toNanos(1));
+    assertThat(firstElectionMs()).containsExactly(300L, 700L);
   }
 }

@@ -70,6 +70,7 @@ final class TestCluster implements AutoCloseable {
 
   volatile boolean withholdSnapshots;
   volatile boolean withholdDigests;
+  volatile boolean isStarved;
 
   /** As long as a test has it, who asks another node for files waits. */
   final Semaphore answers = new Semaphore(1);
@@ -167,15 +168,15 @@ final class TestCluster implements AutoCloseable {
 
   ShardReplica start(int i) throws IOException, DirectoryRefused {
     ReplicaConfig config = config(i);
-    ShardReplica replica =
+    RaftNode node =
         RaftNode.start(
-                List.of(CheckedShard.of(setup(i))),
-                names(),
-                (reason, cause) -> failures.add(reason + ": " + cause),
-                System.nanoTime() - config.limits().leaseMax().toNanos(),
-                null)
-            .shards()
-            .getFirst();
+            List.of(CheckedShard.of(setup(i))),
+            names(),
+            (reason, cause) -> failures.add(reason + ": " + cause),
+            System.nanoTime() - config.limits().leaseMax().toNanos(),
+            null);
+    node.watchStarvation(() -> isStarved);
+    ShardReplica replica = node.shards().getFirst();
     replicas[i] = replica;
     return replica;
   }

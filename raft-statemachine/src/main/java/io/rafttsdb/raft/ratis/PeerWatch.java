@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -38,6 +39,7 @@ public final class PeerWatch {
   private final RaftServer.Division division;
   private final Silence reads;
   private final Runnable handOver;
+  private final BooleanSupplier isStarved;
   private final ReadIndexQuorum quorum;
   private final Reconnects reconnects;
   private final Duration limit;
@@ -49,10 +51,12 @@ public final class PeerWatch {
   private final LongAdder reconnected = new LongAdder();
 
   /** {@code reads} times this follower's requests for the read index. */
-  public PeerWatch(RaftServer.Division division, Silence reads, Runnable handOver) {
+  public PeerWatch(
+      RaftServer.Division division, Silence reads, Runnable handOver, BooleanSupplier isStarved) {
     this.division = division;
     this.reads = reads;
     this.handOver = handOver;
+    this.isStarved = isStarved;
     this.quorum = ReadIndexRpc.Quorums.of(division);
     this.reconnects = ReadIndexRpc.reconnects(division.getRaftServer());
     this.limit = silenceLimit(division);
@@ -67,6 +71,18 @@ public final class PeerWatch {
   /** Time since the replica last heard from a leader; 0 while it leads. */
   public static long leaderSilenceMs(RaftServer.Division division) {
     return RatisInternals.leaderSilenceMs(division).orElse(0L);
+  }
+
+  /**
+   * Time since a follower really replied to this leader. Ratis's own figure lacks what {@link
+   * LeaderGrace} has excused.
+   */
+  public static long followerSilenceMs(RaftServer.Division division, String id) {
+    return ReadIndexQuorum.of(division).appenders().stream()
+        .filter(each -> each.getFollowerId().toString().equals(id))
+        .mapToLong(each -> each.lastReply().elapsedTimeMs())
+        .min()
+        .orElse(0);
   }
 
   /** Call before a change of members, so that its failure cuts off no earlier newcomer. */
@@ -100,11 +116,21 @@ public final class PeerWatch {
     }
   }
 
+  /**
+   * How long a question about terms may stay without an answer before its connection is replaced.
+   */
+  public Duration questionLimit() {
+    return isStarved.getAsBoolean() ? limit.multipliedBy(1 << Silence.STARVED_DOUBLINGS) : limit;
+  }
+
   /** To be called about twice a second. */
   public void check() {
     long now = System.nanoTime();
     List<Appender> appenders = quorum.appenders();
     for (Appender appender : appenders) {
+      if (isStarved.getAsBoolean()) {
+        appender.excuseSilence();
+      }
       Supplier<List<RaftPeer>> follower =
           () ->
               lacksOnlyThisGroup(appender, now)
@@ -113,7 +139,7 @@ public final class PeerWatch {
       check(appender.heartbeats, now, follower, "has not answered heartbeats");
       check(appender.entries, now, follower, "has not answered log entries");
     }
-    quorum.reconnectSilent(limit);
+    quorum.reconnectSilent(questionLimit());
     checkLeader(now);
     checkAppenders(appenders, now);
   }
@@ -162,7 +188,8 @@ public final class PeerWatch {
   }
 
   private void check(Silence silence, long now, Supplier<List<RaftPeer>> peers, String what) {
-    if (!silence.hasTimedOut(now)) {
+    // A new connection costs CPU time, and drops the answers that were about to come.
+    if (!silence.hasTimedOut(now, isStarved.getAsBoolean())) {
       return;
     }
     for (RaftPeer peer : peers.get()) {
@@ -170,7 +197,7 @@ public final class PeerWatch {
         reconnected.increment();
         LOG.atLevel(silence.isFirstTimeout() ? Level.WARN : Level.DEBUG)
             .log(
-                "{} at {} {} for {} s; reconnecting until it does",
+                "{} at {} {} for {} s or more; reconnecting until it does",
                 peer.getId(),
                 peer.getAddress(),
                 what,

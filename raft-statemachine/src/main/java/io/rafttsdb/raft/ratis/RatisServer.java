@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLSession;
@@ -62,6 +63,7 @@ public final class RatisServer {
       RaftProperties properties,
       Function<RaftGroupId, ? extends StateMachine> machines,
       StartupInterceptor startup,
+      BooleanSupplier isStarved,
       @Nullable GrpcTlsConfig tls,
       Predicate<SSLSession> isTrusted)
       throws IOException {
@@ -75,6 +77,8 @@ public final class RatisServer {
     }
     ReadIndexRpc.Quorums quorums = new ReadIndexRpc.Quorums();
     quorums.putInto(parameters);
+    parameters.put(ReadIndexRpc.STARVED, isStarved, BooleanSupplier.class);
+    LeaderGrace grace = new LeaderGrace(isStarved, System::nanoTime);
     IncarnationInterceptor incarnation = new IncarnationInterceptor(self);
     ReadIndexRpc.Interceptor reads = new ReadIndexRpc.Interceptor(quorums);
     AtomicReference<@Nullable RaftServer> started = new AtomicReference<>();
@@ -82,8 +86,17 @@ public final class RatisServer {
         parameters,
         (builder, types) ->
             TermCheck.serve(
-                    builder, group -> startup.isOpen(group) ? term(started.get(), group) : -1)
+                    builder,
+                    group -> startup.isOpen(group) ? term(started.get(), group) : -1,
+                    asked ->
+                        asked.answer(
+                            self,
+                            group ->
+                                startup.isOpen(group)
+                                    ? division(started.get(), group)
+                                    : Optional.empty()))
                 .intercept(new OutdatedVoter(group -> division(started.get(), group)))
+                .intercept(grace)
                 .intercept(reads)
                 .intercept(incarnation)
                 .intercept(startup)
@@ -236,7 +249,7 @@ public final class RatisServer {
   }
 
   /** Ends the call at the first message that is not judged OK. */
-  private static <Q> ServerCall.Listener<Q> filtered(
+  static <Q> ServerCall.Listener<Q> filtered(
       ServerCall<Q, ?> call, ServerCall.Listener<Q> next, Function<Q, Status> judge) {
     return new SimpleForwardingServerCallListener<>(next) {
       private boolean closed;

@@ -186,6 +186,15 @@ public final class ReadIndexQuorum {
     return appenders.keySet().stream().map(Appender.class::cast).toList();
   }
 
+  /** For a follower whose read waits for it. */
+  void sendCommitIndex(String follower) {
+    for (Appender each : appenders()) {
+      if (each.getFollowerId().toString().equals(follower)) {
+        each.triggerHeartbeat();
+      }
+    }
+  }
+
   /** Drops each connection on which a question has been without an answer for so long. */
   void reconnectSilent(Duration limit) {
     termChecks().forEach(check -> check.reconnectIfSilent(limit));

@@ -2,6 +2,7 @@ package io.rafttsdb.raft.ratis;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadIndexRpc implements RpcType {
   private static final String QUORUMS = "rafttsdb.read-index.quorums";
+  static final String STARVED = "rafttsdb.starved";
 
   static final class Quorums {
     private final Map<RaftGroupId, ReadIndexQuorum> groups = new ConcurrentHashMap<>();
@@ -69,9 +71,11 @@ public final class ReadIndexRpc implements RpcType {
     final Quorums quorums;
     final PeerWatch.Reconnects reconnects = new PeerWatch.Reconnects();
     private final @Nullable SslContext tls;
+    private final BooleanSupplier isStarved;
 
     Factory(Parameters parameters) {
       super(parameters);
+      this.isStarved = parameters.getNonNull(STARVED, BooleanSupplier.class);
       this.quorums = parameters.getNonNull(QUORUMS, Quorums.class);
       GrpcTlsConfig security = GrpcConfigKeys.TLS.conf(parameters);
       this.tls = security == null ? null : GrpcUtil.buildSslContextForClient(security);
@@ -81,6 +85,12 @@ public final class ReadIndexRpc implements RpcType {
       NettyChannelBuilder builder =
           NettyChannelBuilder.forTarget(peer.getAddress()).directExecutor();
       return (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
+    }
+
+    @Override
+    public PacedTransport newRaftServerRpc(RaftServer server) {
+      return new PacedTransport(
+          super.newRaftServerRpc(server), server, isStarved, new CampaignPace());
     }
 
     @Override
@@ -111,6 +121,10 @@ public final class ReadIndexRpc implements RpcType {
   @Override
   public RpcFactory newFactory(Parameters parameters) {
     return new Factory(parameters);
+  }
+
+  static ManagedChannel channelTo(RaftServer server, RaftPeer peer) {
+    return ((Factory) server.getFactory()).channelTo(peer);
   }
 
   static PeerWatch.Reconnects reconnects(RaftServer server) {

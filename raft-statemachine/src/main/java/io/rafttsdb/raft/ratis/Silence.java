@@ -9,6 +9,12 @@ public final class Silence {
   private static final int SMALL_DOUBLINGS_MAX = 2;
   private static final int LARGE_DOUBLINGS_MAX = 5;
 
+  /** While this process is short of CPU, the fault is probably not the connection's. */
+  static final int STARVED_DOUBLINGS = 3;
+
+  /** Doublings last for so many limits after a time-out, since a busy peer answers now and then. */
+  private static final int CALM_LIMITS = 4;
+
   private final long limitNanos;
   private final int doublingsMax;
 
@@ -18,6 +24,7 @@ public final class Silence {
   private boolean hasAnswered;
   private long answeredNanos;
   private int doublings;
+  private long timedOutNanos;
   private int timeoutsInRow;
 
   private Silence(Duration limit, int doublingsMax) {
@@ -25,7 +32,7 @@ public final class Silence {
     this.doublingsMax = doublingsMax;
   }
 
-  /** The limit doubles until the next reply, because reconnecting burdens a busy machine more. */
+  /** The limit doubles with each time-out, because reconnecting burdens a busy machine more. */
   public static Silence ofSmallRequests(Duration limit) {
     return new Silence(limit, SMALL_DOUBLINGS_MAX);
   }
@@ -47,7 +54,8 @@ public final class Silence {
 
   public synchronized void answered(long nowNanos) {
     boolean isInTime = isWaiting && nowNanos - sinceNanos < limitNanos;
-    if (isInTime || doublingsMax == SMALL_DOUBLINGS_MAX) {
+    if ((isInTime || doublingsMax == SMALL_DOUBLINGS_MAX)
+        && nowNanos - timedOutNanos >= CALM_LIMITS * limitNanos) {
       doublings = 0;
     }
     isWaiting = false;
@@ -62,13 +70,16 @@ public final class Silence {
   }
 
   /** True once for each time-out; the next request starts a new wait. */
-  synchronized boolean hasTimedOut(long nowNanos) {
-    if (!isWaiting || nowNanos - sinceNanos < limitNanos << doublings) {
+  synchronized boolean hasTimedOut(long nowNanos, boolean isStarved) {
+    if (!isWaiting
+        || nowNanos - sinceNanos
+            < limitNanos << Math.max(doublings, isStarved ? STARVED_DOUBLINGS : 0)) {
       return false;
     }
     isWaiting = false;
     doublings = Math.min(doublings + 1, doublingsMax);
     timeoutsInRow++;
+    timedOutNanos = nowNanos;
     return true;
   }
 

@@ -9,10 +9,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -33,6 +35,11 @@ class TermCheckTest {
       check.close();
       var _ = member.shutdownNow();
     }
+  }
+
+  private static NettyServerBuilder serving(ToLongFunction<RaftGroupId> terms) {
+    return TermCheck.serve(
+        listening(), terms, asked -> new GroupsAnswer(asked.number(), List.of()));
   }
 
   private static NettyServerBuilder listening() {
@@ -74,7 +81,7 @@ class TermCheckTest {
 
   @Test
   void aPeerWithoutALaterTermConfirmsEachRound() throws Exception {
-    try (Asked asked = ask(TermCheck.serve(listening(), group -> TERM), 1)) {
+    try (Asked asked = ask(serving(group -> TERM), 1)) {
       assertThat(answer()).isEqualTo(1);
       assertThat(asked.check.ask(2)).isTrue();
       assertThat(answer()).isEqualTo(2);
@@ -83,14 +90,14 @@ class TermCheckTest {
 
   @Test
   void aPeerInALaterTermDoesNotConfirm() throws Exception {
-    try (Asked _ = ask(TermCheck.serve(listening(), group -> TERM + 1), 1)) {
+    try (Asked _ = ask(serving(group -> TERM + 1), 1)) {
       assertThat(answer()).isEqualTo(TermCheck.FAILED);
     }
   }
 
   @Test
   void aPeerWithoutTheGroupDoesNotConfirm() throws Exception {
-    try (Asked _ = ask(TermCheck.serve(listening(), group -> -1), 1)) {
+    try (Asked _ = ask(serving(group -> -1), 1)) {
       assertThat(answer()).isEqualTo(TermCheck.FAILED);
     }
   }
@@ -108,7 +115,7 @@ class TermCheckTest {
   @Test
   void aSlowPeerGetsHeartbeats() throws Exception {
     CountDownLatch late = new CountDownLatch(1);
-    NettyServerBuilder member = TermCheck.serve(listening(), group -> answerAfter(late));
+    NettyServerBuilder member = serving(group -> answerAfter(late));
     try (Asked asked = ask(member, 1)) {
       await().until(() -> !asked.check.ask(2));
       late.countDown();
@@ -120,7 +127,7 @@ class TermCheckTest {
 
   @Test
   void aSilentConnectionIsReplaced() throws Exception {
-    Server member = TermCheck.serve(listening(), group -> TERM).build().start();
+    Server member = serving(group -> TERM).build().start();
     InetSocketAddress target = (InetSocketAddress) member.getListenSockets().getFirst();
     try (Relay relay = new Relay(new InetSocketAddress(target.getAddress(), 0), target);
         Asked asked = ask(member, relay.address(), 1)) {

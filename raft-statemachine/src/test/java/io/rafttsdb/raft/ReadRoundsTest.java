@@ -1,0 +1,64 @@
+package io.rafttsdb.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.testing.Slow;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Reads that are confirmed by one question to each peer. */
+@Slow
+class ReadRoundsTest {
+  @TempDir Path root;
+
+  private static boolean confirms(ShardReplica replica) throws InterruptedException {
+    return ShardReplica.confirmTogether(List.of(replica), TestCluster.PATIENCE).contains(replica);
+  }
+
+  private static void awaitConfirmed(ShardReplica replica) {
+    await().pollDelay(Duration.ZERO).atMost(TestCluster.PATIENCE).until(() -> confirms(replica));
+  }
+
+  /** Nobody misses anybody, and a follower learns of a commit only because it reads. */
+  private TestCluster withoutHeartbeats(int size) throws Exception {
+    TestCluster cluster = new TestCluster(root, size);
+    cluster.limits =
+        TestLimits.withElection(cluster.limits, Duration.ofDays(1), Duration.ofDays(2));
+    return cluster;
+  }
+
+  @Test
+  void aMajorityConfirmsAndAMinorityDoesNot() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 5)) {
+      cluster.limits =
+          TestLimits.withElection(cluster.limits, Duration.ofMillis(1500), Duration.ofSeconds(30));
+      cluster.startAll().awaitReady();
+      int leader = cluster.leaderIndex();
+      cluster.stopAtOnce((leader + 1) % 5, (leader + 2) % 5);
+      cluster.running().forEach(ReadRoundsTest::awaitConfirmed);
+      cluster.stop((leader + 3) % 5);
+      assertThat(cluster.replica(leader).isReadyLeader()).isTrue(); // as far as it knows
+      for (ShardReplica replica : cluster.running()) {
+        assertThat(confirms(replica)).isFalse();
+      }
+    }
+  }
+
+  @Test
+  void everyNodeSeesTheLastWrite() throws Exception {
+    try (TestCluster cluster = withoutHeartbeats(3)) {
+      cluster.startAll();
+      for (int written = 1; written <= 20; written++) {
+        cluster.write(TestCluster.batch("a", written, 1));
+        for (ShardReplica replica : cluster.running()) {
+          awaitConfirmed(replica);
+          assertThat(TestCluster.samples(replica)).isEqualTo(written);
+        }
+      }
+    }
+  }
+}
