@@ -4,10 +4,12 @@ import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.api.ReadyShards;
+import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
 import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -15,8 +17,12 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What the shards of one read share: its demand, its deadline and the placement table. */
@@ -123,6 +129,53 @@ final class ClusterRead implements ShardSet.Home {
       throw ApiError.unavailable(
           why + ", and reading the placement table from shard 0 failed: " + e.getMessage());
     }
+  }
+
+  @Override
+  public void confirmLocal(List<ShardSource> shards) throws InterruptedException {
+    ShardMap map = node.table.current();
+    Map<Integer, Freshness> demands = new HashMap<>();
+    for (ShardSource each : shards) {
+      if (each.isExpectedHere()) {
+        demands.put(each.shard(), freshness(map, each.shard()));
+      }
+    }
+    Map<Integer, ShardReader> fresh =
+        node.replicas.confirmTogether(map, demands, deadline.left().dividedBy(2));
+    for (ShardSource each : shards) {
+      ShardReader local = fresh.get(each.shard());
+      if (local != null && each instanceof RoutedShard routed) {
+        routed.confirmed(local);
+      }
+    }
+  }
+
+  /** A streamed answer is read at its client's pace, and would hold up the others. */
+  @Override
+  public <T> Set<ShardCall<T>> join(List<ShardCall<T>> calls) {
+    if (calls.size() < 2
+        || atStart.clusterVersion() < ClusterVersions.LONG_HISTORY
+        || calls.getFirst().question.operation().isStreamed()) {
+      return Set.of();
+    }
+    Map<Member, List<ShardCall<T>>> byNode = new HashMap<>();
+    for (ShardCall<T> call : calls) {
+      ((RoutedShard) call.source)
+          .firstRemote()
+          .ifPresent(holder -> byNode.computeIfAbsent(holder, _ -> new ArrayList<>()).add(call));
+    }
+    Set<ShardCall<T>> joined = new HashSet<>();
+    byNode.forEach((holder, ofNode) -> {
+      if (ofNode.size() > 1 && ofNode.size() <= JoinedRead.PARTS_MAX) {
+        JoinedRead request =
+            node.client.join(PeerAddress.of(atStart.clusterId(), holder), ofNode.size());
+        for (int i = 0; i < ofNode.size(); i++) {
+          ((RoutedShard) ofNode.get(i).source).askFirst(holder, request.part(i));
+        }
+        joined.addAll(ofNode);
+      }
+    });
+    return joined;
   }
 
   @Override

@@ -36,6 +36,7 @@ final class FrameOutput extends OutputStream {
   private final byte[] buffer = new byte[PAYLOAD_BYTES_MAX];
   private int buffered;
   private long sentBytes;
+  private boolean hasFailed;
   private boolean isClosed; // guarded by this
 
   FrameOutput(OutputStream out) {
@@ -97,7 +98,12 @@ final class FrameOutput extends OutputStream {
     fail(ERROR, error.type(), String.valueOf(error.getMessage()));
   }
 
+  boolean hasFailed() {
+    return hasFailed;
+  }
+
   private void fail(byte type, Enum<?> kind, String message) throws IOException {
+    hasFailed = true;
     buffered = 0;
     new WireWriter(this)
         .constant(kind)

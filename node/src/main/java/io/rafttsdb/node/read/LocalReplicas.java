@@ -9,15 +9,22 @@ import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.Refusal;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 
 /** Decides whether this node's replicas may be read, and waits until they may. Thread-safe. */
 final class LocalReplicas {
 
   /** The newest read barrier that passed, by shard. It must not keep a deleted Head in memory. */
   private final Map<Integer, Barrier> lastBarriers = new ConcurrentHashMap<>();
+
+  final LongAdder unconfirmed = new LongAdder();
 
   /** A replica that is still joining may lack blocks, and one that has left gets no entries. */
   static Optional<ShardReplica> readable(ShardMap map, int shard) {
@@ -76,6 +83,31 @@ final class LocalReplicas {
       throw ApiError.unavailable(distrust.get().reason());
     }
     return replica.storage();
+  }
+
+  /**
+   * Confirms a linearizable read of several shards at once. Those that the result lacks need {@link
+   * #await}.
+   */
+  Map<Integer, ShardReader> confirmTogether(
+      ShardMap map, Map<Integer, Freshness> demands, Duration wait) throws InterruptedException {
+    List<ShardReplica> asked = new ArrayList<>();
+    demands.forEach((shard, demand) -> {
+      if (demand.consistency() == Consistency.LINEARIZABLE) {
+        readable(map, shard).ifPresent(asked::add);
+      }
+    });
+    long begunNanos = System.nanoTime();
+    Map<Integer, ShardReader> fresh = new HashMap<>();
+    for (ShardReplica each : ShardReplica.confirmTogether(asked, wait)) {
+      lastBarriers.put(each.shard(), new Barrier(new WeakReference<>(each), begunNanos));
+      if (each.storage().publishedIndex()
+          >= Objects.requireNonNull(demands.get(each.shard())).seenIndex()) {
+        fresh.put(each.shard(), each.storage());
+      }
+    }
+    unconfirmed.add((long) asked.size() - fresh.size());
+    return fresh;
   }
 
   boolean isWithin(ShardReplica replica, Duration max) {

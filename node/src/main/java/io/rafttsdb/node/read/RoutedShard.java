@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,9 @@ final class RoutedShard implements ShardSource {
   /** The other node that has answered this read before. */
   private @Nullable Member remote;
 
+  /** This shard's place in the next request to {@link #remote}, if others share that. */
+  private JoinedRead.@Nullable Part joined;
+
   RoutedShard(ClusterRead read, ShardMap map, int shard, Piece piece) {
     this.read = read;
     this.map = map;
@@ -59,6 +63,34 @@ final class RoutedShard implements ShardSource {
   @Override
   public @Nullable ShardReader local() {
     return local;
+  }
+
+  void confirmed(ShardReader fresh) {
+    local = fresh;
+  }
+
+  /** The holder that would be asked first, if that takes a request. */
+  Optional<Member> firstRemote() {
+    return local != null || !read.mayAskOthers(map)
+        ? Optional.empty()
+        : candidates().stream().findFirst().filter(each -> !isAskedHere(each));
+  }
+
+  private boolean isAskedHere(Member holder) {
+    return !read.node.isRemoteOnly && holder.id().equals(map.self().id());
+  }
+
+  void askFirst(Member holder, JoinedRead.Part part) {
+    remote = holder;
+    joined = part;
+  }
+
+  /** The other shards wait for a part until it is used or closed. */
+  private void leaveJoined() {
+    if (joined != null) {
+      joined.close();
+      joined = null;
+    }
   }
 
   @Override
@@ -86,7 +118,11 @@ final class RoutedShard implements ShardSource {
         local = null;
       }
     }
-    return search(question);
+    try {
+      return search(question);
+    } finally {
+      leaveJoined();
+    }
   }
 
   /** Asks the holders in turn, and again for as long as one of them may soon be able to answer. */
@@ -97,6 +133,9 @@ final class RoutedShard implements ShardSource {
     for (int round = 1; ; round++) {
       follow(ReadyShards.of(read.node.table));
       List<Member> holders = candidates();
+      if (holders.isEmpty() || !holders.getFirst().equals(remote)) {
+        leaveJoined();
+      }
       Map<Member, ReplicaMiss> misses = new LinkedHashMap<>();
       for (Member holder : holders) {
         // Even after others have used up the time, each holder gets one real chance.
@@ -109,6 +148,7 @@ final class RoutedShard implements ShardSource {
         } catch (ReplicaMiss e) {
           local = null;
           misses.put(holder, e);
+          leaveJoined();
         }
         follow(ReadyShards.of(read.node.table));
       }
@@ -161,14 +201,14 @@ final class RoutedShard implements ShardSource {
 
   private <T> ShardAnswer<T> askHolder(Member holder, Question<T> question, Duration wait)
       throws ReplicaMiss, InterruptedException {
-    if (!read.node.isRemoteOnly && holder.id().equals(map.self().id())) {
+    if (isAskedHere(holder)) {
       return askHere(question, wait);
     }
     ReadTarget target =
         new ReadTarget(
             shard, piece, read.freshness(map, shard), wait, read.deadline.left(), read.isOfRule);
     ShardAnswer<T> answer =
-        read.node.client.ask(PeerAddress.of(map.clusterId(), holder), target, question);
+        read.node.client.ask(PeerAddress.of(map.clusterId(), holder), target, question, joined);
     remote = holder;
     read.node.prefer(shard, holder);
     return answer;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class ShardCall<T> {
 
   final ShardSource source;
-  private final Question<T> question;
+  final Question<T> question;
   private @Nullable Thread thread;
   private @Nullable FutureTask<ShardAnswer<T>> untaken;
 

@@ -63,6 +63,12 @@ public final class ShardLocator implements MetricSource {
   public ShardReadServer.Replicas served() {
     return new ShardReadServer.Replicas() {
       @Override
+      public Map<Integer, ShardReader> confirmTogether(
+          Map<Integer, Freshness> demands, Duration wait) throws InterruptedException {
+        return replicas.confirmTogether(table.current(), demands, wait);
+      }
+
+      @Override
       public boolean has(int shard) {
         return LocalReplicas.readable(table.current(), shard).isPresent();
       }
@@ -122,6 +128,14 @@ public final class ShardLocator implements MetricSource {
   @Override
   public void collect(MetricSink sink) {
     client.collect(sink);
+    sink.counter(
+        "raft_tsdb_read_confirmations_total",
+        "Questions to other nodes that confirm linearizable reads, each for any number of shards.",
+        (long) table.home().map(ShardReplica::readQuestions).orElse(0L));
+    sink.counter(
+        "raft_tsdb_read_confirmation_fallbacks_total",
+        "Reads of a shard that needed a read barrier of their own.",
+        replicas.unconfirmed.sum());
     sink.counter(
         "raft_tsdb_shard_read_retries_total",
         "Times that a read waited and tried again because no replica of a shard could answer.",

@@ -14,12 +14,14 @@ import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.model.BudgetScope;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
-/** Asks another node's {@link ShardReadServer} about one shard. Thread-safe. */
+/** Asks another node's {@link ShardReadServer} about its shards. Thread-safe. */
 final class ShardReadClient implements MetricSource {
 
   /** A node that sends neither data nor a heartbeat for this long is given up on. */
@@ -34,6 +36,7 @@ final class ShardReadClient implements MetricSource {
   private static final int REFUSAL_BYTES_MAX = 1 << 10;
 
   private final PeerTransport transport;
+  private final LongAdder requests = new LongAdder();
   private final LongAdder answered = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final LongAdder receivedBytes = new LongAdder();
@@ -45,23 +48,31 @@ final class ShardReadClient implements MetricSource {
   /** After a failure nothing stays charged and the connection is closed, which stops the server. */
   <T> ShardAnswer<T> ask(PeerAddress node, ReadTarget target, Question<T> question)
       throws ReplicaMiss, InterruptedException {
+    return ask(node, target, question, null);
+  }
+
+  /** The same as a part of a request that other shards share, if it is short enough for that. */
+  <T> ShardAnswer<T> ask(
+      PeerAddress node, ReadTarget target, Question<T> question, JoinedRead.@Nullable Part part)
+      throws ReplicaMiss, InterruptedException {
     ScopedBudget charges = new ScopedBudget(question.budget());
-    PeerStream body = null;
+    Runnable disconnect = () -> {};
     ShardAnswer<T> answer = null;
     try {
       BudgetScope connection = new BudgetScope(charges);
       connection.charge(CONNECTION_BYTES);
-      body =
-          transport.stream(
-              PeerRequest.of(
-                  node,
-                  "POST",
-                  ShardReadServer.PATH,
-                  request(target, question, connection),
-                  SILENCE_MAX));
-      requireSuccess(body);
+      byte[] request = request(target, question, connection);
+      InputStream body;
+      if (part != null && part.offer(request)) {
+        body = part;
+        disconnect = part::close;
+      } else {
+        PeerStream own = send(node, ShardReadServer.PATH, request);
+        body = own;
+        disconnect = own::close;
+      }
       FrameInput frames = new FrameInput(body, charges, receivedBytes);
-      answer = read(frames, question.operation(), charges, body::close);
+      answer = read(frames, question.operation(), charges, disconnect);
       if (!question.operation().isStreamed()) {
         connection.close();
       }
@@ -76,10 +87,27 @@ final class ShardReadClient implements MetricSource {
     } finally {
       if (answer == null) {
         charges.close();
-        if (body != null) {
-          body.close();
-        }
+        disconnect.run();
       }
+    }
+  }
+
+  JoinedRead join(PeerAddress node, int parts) {
+    return new JoinedRead(
+        parts,
+        body -> send(node, ShardReadServer.PATH + "?" + JoinedRead.PARAMETER + "=true", body));
+  }
+
+  private PeerStream send(PeerAddress node, String target, byte[] request)
+      throws IOException, InterruptedException {
+    requests.increment();
+    PeerStream body = transport.stream(PeerRequest.of(node, "POST", target, request, SILENCE_MAX));
+    try {
+      requireSuccess(body);
+      return body;
+    } catch (IOException e) {
+      body.close();
+      throw e;
     }
   }
 
@@ -148,6 +176,10 @@ final class ShardReadClient implements MetricSource {
         "Requests to read a shard on another node. After a failed one the next replica is asked.";
     sink.counter(name, help, answered.sum(), "result", "answered");
     sink.counter(name, help, failed.sum(), "result", "failed");
+    sink.counter(
+        "raft_tsdb_remote_shard_requests_total",
+        "HTTP requests for those reads. The shards on one node share a request.",
+        requests.sum());
     sink.counter(
         "raft_tsdb_remote_shard_received_bytes_total",
         "Bytes that reads received from shards on other nodes.",

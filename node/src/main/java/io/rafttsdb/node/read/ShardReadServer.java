@@ -21,7 +21,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -53,6 +55,12 @@ public final class ShardReadServer {
 
   public interface Replicas {
     boolean has(int shard);
+
+    /** Those of the shards that need no {@link #await} any more. */
+    default Map<Integer, ShardReader> confirmTogether(
+        Map<Integer, Freshness> demands, Duration wait) throws InterruptedException {
+      return Map.of();
+    }
 
     ShardReader await(int shard, Freshness freshness, Duration wait)
         throws ApiError, InterruptedException;
@@ -116,35 +124,98 @@ public final class ShardReadServer {
 
   private HttpReply handle(HttpRequest request) {
     request.client().whenGone(Thread.currentThread()::interrupt);
-    return reply(request.body());
+    return request.parameter(JoinedRead.PARAMETER) == null
+        ? reply(request.body())
+        : replyJoined(request.body());
   }
 
   HttpReply reply(byte[] request) {
     ByteArrayInputStream body = new ByteArrayInputStream(request);
     ReadTarget target;
     try {
-      target = ReadTarget.read(new WireReader(body, TARGET_BYTES_MAX, RequestBudget.UNLIMITED));
+      target = target(body);
     } catch (IOException | IllegalArgumentException e) {
       return HttpReply.text(400, malformed(e));
     }
     return replicas.has(target.shard())
-        ? HttpReply.streamed(200, HttpReply.BINARY, out -> stream(target, body, out))
+        ? HttpReply.streamed(
+            200,
+            HttpReply.BINARY,
+            out ->
+                stream(
+                    target,
+                    confirm(List.of(target)).get(target.shard()),
+                    body,
+                    new FrameOutput(out)))
         : HttpReply.text(421, absent(target.shard()));
+  }
+
+  HttpReply replyJoined(byte[] request) {
+    List<ReadTarget> targets = new ArrayList<>();
+    try {
+      List<ByteArrayInputStream> parts = JoinedAnswers.requests(request);
+      for (ByteArrayInputStream part : parts) {
+        targets.add(target(part));
+      }
+      return HttpReply.streamed(200, HttpReply.BINARY, out -> streamJoined(targets, parts, out));
+    } catch (IOException | IllegalArgumentException e) {
+      return HttpReply.text(400, malformed(e));
+    }
+  }
+
+  private static ReadTarget target(ByteArrayInputStream request) throws IOException {
+    return ReadTarget.read(new WireReader(request, TARGET_BYTES_MAX, RequestBudget.UNLIMITED));
+  }
+
+  private void streamJoined(
+      List<ReadTarget> targets, List<ByteArrayInputStream> requests, OutputStream out)
+      throws IOException {
+    Map<Integer, ShardReader> fresh = confirm(targets);
+    List<HttpReply.BodyWriter> answers = new ArrayList<>();
+    for (ReadTarget target : targets) {
+      ByteArrayInputStream request = requests.get(answers.size());
+      answers.add(own -> {
+        FrameOutput frames = new FrameOutput(own);
+        if (replicas.has(target.shard())) {
+          stream(target, fresh.get(target.shard()), request, frames);
+        } else {
+          frames.fail(new ReplicaMiss(ReplicaMiss.Kind.ABSENT, absent(target.shard())));
+        }
+        if (frames.hasFailed()) {
+          own.flush(); // the asker goes on to the next holder, whatever the other parts take
+        }
+      });
+    }
+    JoinedAnswers.write(answers, out);
+  }
+
+  private Map<Integer, ShardReader> confirm(List<ReadTarget> targets) {
+    Map<Integer, Freshness> demands = new HashMap<>();
+    targets.forEach(each -> demands.put(each.shard(), each.freshness()));
+    try { // Briefly, since no heartbeats are sent yet.
+      return replicas.confirmTogether(demands, targets.getFirst().barrierWait().dividedBy(8));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the next wait reports it
+      return Map.of();
+    }
   }
 
   private static String malformed(Exception problem) {
     return "malformed shard read request: " + problem.getMessage();
   }
 
-  private void stream(ReadTarget target, ByteArrayInputStream request, OutputStream out)
+  private void stream(
+      ReadTarget target,
+      @Nullable ShardReader fresh,
+      ByteArrayInputStream request,
+      FrameOutput frames)
       throws IOException {
-    FrameOutput frames = new FrameOutput(out);
     CountDownLatch done = new CountDownLatch(1);
     Thread.ofVirtual().name("read-heartbeat").start(() -> sendHeartbeats(frames, done));
     try (PooledBudget budget =
         new PooledBudget(firstShare(target), Deadline.after(target.timeLeft()))) {
       budget.charge(REPLY_BYTES);
-      serve(target, new WireReader(request, request.available(), budget), budget, frames);
+      serve(target, fresh, new WireReader(request, request.available(), budget), budget, frames);
       frames.end();
     } catch (ReplicaMiss e) {
       frames.fail(e);
@@ -207,9 +278,17 @@ public final class ShardReadServer {
     }
   }
 
-  private void serve(ReadTarget target, WireReader in, RequestBudget budget, FrameOutput frames)
+  private void serve(
+      ReadTarget target,
+      @Nullable ShardReader fresh,
+      WireReader in,
+      RequestBudget budget,
+      FrameOutput frames)
       throws ReplicaMiss, ApiError, InterruptedException {
-    ShardReader shard = replicas.await(target.shard(), target.freshness(), target.barrierWait());
+    ShardReader shard =
+        fresh != null
+            ? fresh
+            : replicas.await(target.shard(), target.freshness(), target.barrierWait());
     Piece piece = shard.manifest().piece().orElse(target.piece());
     if (!piece.equals(target.piece())) {
       throw new ReplicaMiss(

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -41,6 +42,14 @@ public final class ShardSet {
     /** Whether every node that may be asked knows {@link ReadFrom}. */
     default boolean tellsBeginnings() {
       return true;
+    }
+
+    /** Makes as many of the local shards fresh as one exchange with each peer can. */
+    default void confirmLocal(List<ShardSource> shards) throws InterruptedException {}
+
+    /** Lets calls that go to the same node share a request. Each must then be started. */
+    default <T> Set<ShardCall<T>> join(List<ShardCall<T>> calls) {
+      return Set.of();
     }
 
     /** Waits until the local replica is fresh enough for the read. */
@@ -144,6 +153,7 @@ public final class ShardSet {
 
   private void prepare(List<ShardSource> shards, RequestBudget budget)
       throws ApiError, InterruptedException {
+    home.confirmLocal(shards);
     new Round<>(new Probe(), null, budget, ShardAnswer::close, ShardSource::isExpectedHere)
         .run(shards);
   }
@@ -269,9 +279,13 @@ public final class ShardSet {
             calls.add(
                 new ShardCall<>(
                     source, new Question<>(operation, label, since.get(source.shard()), budget)));
-            if (calls.size() > 1 && source.local() == null) {
-              calls.getLast().start();
-            }
+          }
+        }
+        Set<ShardCall<T>> joined = home.join(calls);
+        for (int i = 0; i < calls.size(); i++) {
+          ShardCall<T> call = calls.get(i);
+          if ((i > 0 && call.source.local() == null) || joined.contains(call)) {
+            call.start();
           }
         }
         for (ShardCall<T> call : calls) {

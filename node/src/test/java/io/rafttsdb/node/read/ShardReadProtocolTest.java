@@ -24,6 +24,8 @@ import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.testing.Slow;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -291,5 +293,47 @@ final class ShardReadProtocolTest {
                 new Question<>(SELECT, null, null, RequestBudget.UNLIMITED)))
         .isInstanceOfSatisfying(
             ReplicaMiss.class, e -> assertThat(e.kind()).isEqualTo(ReplicaMiss.Kind.ABSENT));
+  }
+
+  @Test
+  void theShardsOfAJoinedReadSucceedAndFailEachByItself() throws Exception {
+    ServedShard served = new ServedShard(200, 300);
+    PeerAddress node = serve(served.server::register);
+    JoinedRead request = client.join(node, 5);
+    List<FutureTask<Integer>> reads = new ArrayList<>();
+    for (int part = 0; part < 4; part++) {
+      ReadTarget target = ServedShard.target(part == 1 ? 0 : ServedShard.NUMBER);
+      var question =
+          new Question<>(SELECT, null, null, ServedShard.budget(part == 2 ? 256 << 10 : 32 << 20));
+      JoinedRead.Part own = request.part(part);
+      reads.add(
+          new FutureTask<>(() -> {
+            try (var answer = client.ask(node, target, question, own)) {
+              return answer.result().series().getFirst().size();
+            }
+          }));
+      Thread.startVirtualThread(reads.getLast());
+    }
+    request.part(4).close();
+    assertThat(reads.get(0).get()).isEqualTo(200);
+    assertThatThrownBy(reads.get(1)::get).hasMessageContaining(ShardReadServer.absent(0));
+    assertThatThrownBy(reads.get(2)::get).hasCauseInstanceOf(MemoryRefused.class);
+    assertThat(reads.get(3).get()).isEqualTo(200);
+    await().until(() -> served.pool.numbers().takenBytes() == 0);
+  }
+
+  @Test
+  void aJoinedAnswerThatBreaksOffFailsItsUnfinishedParts() throws IOException {
+    JoinedRead request =
+        new JoinedRead(
+            2,
+            body -> {
+              assertThat(body).containsExactly(0, 1, 5, 0, 1, 6);
+              return new ByteArrayInputStream(new byte[] {0, 0, 1, 42, 0, 0, 0, 1, 0, 1, 43});
+            });
+    assertThat(request.part(0).offer(new byte[] {5})).isTrue();
+    assertThat(request.part(1).offer(new byte[] {6})).isTrue();
+    assertThat(request.part(0).readAllBytes()).containsExactly(42);
+    assertThatThrownBy(request.part(1)::readAllBytes).isInstanceOf(EOFException.class);
   }
 }
