@@ -17,6 +17,7 @@ import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
+import io.rafttsdb.node.peer.PeerReply;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.node.relabel.RelabelRules;
@@ -471,7 +472,7 @@ public final class ShardWriter {
           Write.of(whole.derived(each.message()), each.shard(), rules, budget, deadlineNanos);
       LeaderForwarder.Forwarded sent = bundled.byShard().get(each.shard());
       if (sent != null) {
-        writes.add(() -> finish(sent, write));
+        writes.add(new Sent(sent.call(), () -> finish(sent, write)));
       } else if (each.shard() == HOME_SHARD && isHomeOptional) {
         writes.add(() ->
             optionalMetadata.write(deadlineNanos, nanos -> appendOrForward(write.until(nanos))));
@@ -487,15 +488,42 @@ public final class ShardWriter {
     return WriteReply.joined(shards.clusterId(), replies);
   }
 
-  /** Runs the first write on this thread, and each other on its own. */
+  /** A write that is on its way to another node, and needs a thread only if it fails there. */
+  private record Sent(CompletableFuture<PeerReply> reply, Callable<WriteReply> finish)
+      implements Callable<WriteReply> {
+    @Override
+    public WriteReply call() throws Exception {
+      return finish.call();
+    }
+  }
+
+  /** Runs one write on this thread, and each other that needs one on its own. */
   static List<WriteReply> concurrently(List<Callable<WriteReply>> writes)
       throws InterruptedException {
     List<FutureTask<WriteReply>> tasks = writes.stream().map(FutureTask::new).toList();
-    tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-shard")::start);
-    tasks.getFirst().run();
+    Runnable own = null;
+    for (int i = 0; i < tasks.size(); i++) {
+      FutureTask<WriteReply> task = tasks.get(i);
+      if (writes.get(i) instanceof Sent sent) {
+        var _ =
+            sent.reply.whenComplete((reply, failure) -> {
+              if (failure != null || reply.status() != 204) {
+                Thread.startVirtualThread(task);
+              }
+            });
+      } else if (own == null) {
+        own = task;
+      } else {
+        Thread.ofVirtual().name("write-shard").start(task);
+      }
+    }
+    if (own != null) {
+      own.run();
+    }
     List<WriteReply> replies = new ArrayList<>();
     try {
       for (FutureTask<WriteReply> task : tasks) {
+        task.run(); // does nothing if another thread has begun it
         replies.add(task.get());
       }
     } catch (ExecutionException e) {

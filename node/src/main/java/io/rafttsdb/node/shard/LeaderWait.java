@@ -94,7 +94,8 @@ public final class LeaderWait {
     long now = System.nanoTime();
     long endNanos = now + Math.min(max.toNanos(), deadlineNanos - now);
     while (condition.getAsBoolean() && System.nanoTime() - endNanos < 0) {
-      Pause.of(POLL_INTERVAL);
+      // Many writes wait at once, and must leave the CPU to the election.
+      Pause.of(POLL_INTERVAL.plusNanos((System.nanoTime() - now) / 8));
     }
   }
 }
