@@ -20,6 +20,6 @@ VOLUME /var/lib/raft-tsdb
 EXPOSE 9090 10090
 # A stop hands over and takes a snapshot, in up to 25 s; give it more than Docker's 10 s (compose.yaml has stop_grace_period).
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=5s --timeout=3s --start-period=60s CMD ["/opt/raft-tsdb/ready"]
+HEALTHCHECK --interval=5s --timeout=3s --start-period=120s CMD ["/opt/raft-tsdb/ready"]
 ENTRYPOINT ["/opt/raft-tsdb/raft-tsdb"]
 CMD ["server", "--storage.tsdb.path=/var/lib/raft-tsdb/data", "--web.listen-address=0.0.0.0:9090"]

@@ -8,6 +8,7 @@ import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeapPlan;
+import io.rafttsdb.node.admission.HeapTrimmer;
 import io.rafttsdb.node.backup.BackupEndpoints;
 import io.rafttsdb.node.backup.BackupSchedule;
 import io.rafttsdb.node.backup.Backups;
@@ -36,6 +37,7 @@ import io.rafttsdb.node.cluster.replica.ConsistencyEndpoints;
 import io.rafttsdb.node.cluster.replica.ReplicaReports;
 import io.rafttsdb.node.cluster.replica.SnapshotEndpoints;
 import io.rafttsdb.node.cluster.split.ConfiguredScale;
+import io.rafttsdb.node.cluster.split.FirstSplit;
 import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.cluster.split.SplitCoordinator;
 import io.rafttsdb.node.config.Address;
@@ -135,6 +137,7 @@ public final class Node implements AutoCloseable {
   private final ClockGauge clockGauge;
   private final LoopFailures loopFailures = new LoopFailures();
   private final CpuGauge cpu = new CpuGauge();
+  private final HeapTrimmer trimmer = new HeapTrimmer();
   private final ConnectionLimiter connections =
       new ConnectionLimiter(HttpLimits.DEFAULT.connections(), OpenFiles::left);
   private final HeadGauge head;
@@ -164,6 +167,7 @@ public final class Node implements AutoCloseable {
   private final PlannerLoop planner;
   private final RetentionLoop retention;
   private final SplitCoordinator splits;
+  private final FirstSplit firstSplit;
   private final Router router;
   private final HttpServer server;
   private final ReplicaReports replicaReports;
@@ -269,12 +273,10 @@ public final class Node implements AutoCloseable {
     this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
     this.placementMetrics = new PlacementMetrics(table);
     this.planner = new PlannerLoop(store, peers, monitor, placementMetrics::observe);
-    this.splits =
-        new SplitCoordinator(
-            table,
-            store,
-            peers,
-            new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts));
+    ConfiguredScale scale =
+        new ConfiguredScale(config.shards(), config.replicas(), bootstrap::foundedCounts);
+    this.splits = new SplitCoordinator(table, store, peers, scale);
+    this.firstSplit = new FirstSplit(table, scale);
 
     this.replicaReports = new ReplicaReports(table, disk, head, config.zone());
     this.senders = new Senders(new HttpMetrics(instruments), instruments, clock);
@@ -295,6 +297,7 @@ public final class Node implements AutoCloseable {
                 shares.background(),
                 replicaReports,
                 fatal,
+                () -> cpu.measured().delaysMessages(),
                 security == null ? null : security.ofRaft()),
             this::monitorItself,
             this::end);
@@ -313,7 +316,7 @@ public final class Node implements AutoCloseable {
     return new DiskMonitor(
         freeSpace,
         new DiskMonitor.Reserve(
-            RaftLifecycle.limits(config).segmentBytes(), config.freeBytesMargin()),
+            RaftLifecycle.limits(config).logRoomBytes(), config.freeBytesMargin()),
         new Ballast(directory.path(), random, System::nanoTime),
         disk,
         reason -> end(new NodeEnd(NodeEnd.Kind.DISK_FULL, reason)),
@@ -410,6 +413,7 @@ public final class Node implements AutoCloseable {
       }
       node.vitals.start(node.loopFailures);
       node.cpu.start(node.loopFailures);
+      node.trimmer.start(node.loopFailures);
       node.monitor.start(node.loopFailures);
       node.starts.start(node.loopFailures);
       node.shardMembers.start(node.loopFailures);
@@ -430,7 +434,7 @@ public final class Node implements AutoCloseable {
 
   /** Polls, because readiness is computed on demand from the state of all shards. */
   private Duration logOnceReady() {
-    if (table.isReady()) {
+    if (firstSplit.notReadyReason().isEmpty()) {
       String version = Node.class.getPackage().getImplementationVersion();
       log.info(
           "{} is ready: raft-tsdb {} at {}://{}, TLS is {}",
@@ -477,7 +481,7 @@ public final class Node implements AutoCloseable {
 
     rules.register(router);
 
-    new HealthEndpoints(table).register(router);
+    new HealthEndpoints(table, firstSplit::notReadyReason).register(router);
     new StatusEndpoint(
             bootstrap,
             table,
@@ -649,6 +653,7 @@ public final class Node implements AutoCloseable {
     monitor.close();
     starts.close();
     cpu.close();
+    trimmer.close();
     vitals.close();
     if (security != null) {
       security.close();

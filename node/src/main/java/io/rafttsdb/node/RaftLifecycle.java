@@ -41,6 +41,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,6 +76,7 @@ final class RaftLifecycle implements AutoCloseable {
       BackgroundWork background,
       ReplicaReports reports,
       FatalHandler fatal,
+      BooleanSupplier isStarved,
       @Nullable RaftTls tls) {}
 
   /**
@@ -137,6 +139,7 @@ final class RaftLifecycle implements AutoCloseable {
                   resources.reports,
                   starts::beat,
                   resources.fatal);
+          started.watchStarvation(resources.isStarved);
           serve(started, itsKeeper);
           handleEnd(
               joined,

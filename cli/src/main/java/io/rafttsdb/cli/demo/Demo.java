@@ -212,7 +212,10 @@ public final class Demo {
         screen.waiting(new DemoTable(rows));
         nextReasons += WAITING_REPORT_INTERVAL.toNanos();
       }
-      if (ended.await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
+      // A slow start is one that is short of CPU, which the questions would take.
+      Duration pause =
+          System.nanoTime() - start < WAITING_REPORT_INTERVAL.toNanos() ? POLL : REDRAW;
+      if (ended.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
         return false;
       }
     }

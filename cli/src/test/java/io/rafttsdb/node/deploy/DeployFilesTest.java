@@ -463,7 +463,7 @@ final class DeployFilesTest {
 
   private static Router health() {
     Router.Builder router = Router.builder();
-    new HealthEndpoints(new ShardTable()).register(router);
+    new HealthEndpoints(new ShardTable(), () -> "").register(router);
     return router.build();
   }
 

@@ -101,6 +101,14 @@ public final class CpuGauge implements AutoCloseable {
     /** Time constant of the average: what is older weighs 1/e or less. */
     private static final Duration TIME_CONSTANT = Duration.ofSeconds(10);
 
+    /**
+     * Heartbeats pass through several threads, so they are late well before a node counts as
+     * starved.
+     */
+    public boolean delaysMessages() {
+      return share > RECOVERED / 2;
+    }
+
     /** The average after one more sleep, given how long it really took. */
     public CpuWait after(Duration nap, Duration passed) {
       double late = Math.max(0, passed.minus(nap).toNanos()) / (double) passed.toNanos();

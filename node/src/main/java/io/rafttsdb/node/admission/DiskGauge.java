@@ -43,9 +43,6 @@ public final class DiskGauge implements DiskRoom {
     /** Inodes reserved for log segments, two snapshots and some blocks. */
     public static final long FILES_RESERVE = 1000;
 
-    /** Log segments that may be started before a snapshot allows older ones to be deleted. */
-    private static final int SEGMENTS = 2;
-
     /** A disk is full below the reserve divided by this. */
     private static final int FULL_DIVISOR = 2;
 
@@ -63,8 +60,8 @@ public final class DiskGauge implements DiskRoom {
     private static final long LOG_FILES = 50;
 
     /** The reserve: log segments, a snapshot (which is smaller than the Head) and a margin. */
-    public static long reserve(long segmentBytes, long headBytes, long marginBytes) {
-      return SEGMENTS * segmentBytes + headBytes + marginBytes;
+    public static long reserve(long logBytes, long headBytes, long marginBytes) {
+      return logBytes + headBytes + marginBytes;
     }
 
     /**

@@ -64,7 +64,7 @@ final class DiskPlanTest {
 
   @Test
   void theReserveIsTwoSegmentsTheHeadAndTheMargin() {
-    assertThat(DiskState.reserve(32, 1000, 7)).isEqualTo(1071);
+    assertThat(DiskState.reserve(64, 1000, 7)).isEqualTo(1071);
   }
 
   private static Set<String> names(int voters) {

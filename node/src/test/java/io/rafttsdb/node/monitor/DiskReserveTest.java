@@ -19,7 +19,7 @@ final class DiskReserveTest {
 
   @TempDir private Path directory;
 
-  /** On a small disk the reserve for two segments of 32 MiB would end writes long before time. */
+  /** On a small disk the reserve for 64 MiB of log would end writes long before time. */
   @Test
   void theReserveUsesTheActualSegmentSize() throws Exception {
     try (NodesInProcess node =

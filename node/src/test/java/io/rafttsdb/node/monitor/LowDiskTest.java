@@ -45,7 +45,7 @@ final class LowDiskTest {
   private static final int NODES = 3;
   private static final long ROOM = 1L << 40;
 
-  /** Between half of the reserve and the reserve: two segments of 32 MiB and a margin of 1 GiB. */
+  /** Between half of the reserve and the reserve: 64 MiB of log and a margin of 1 GiB. */
   private static final long LOW = 900L << 20;
 
   private static final long FULL = 100L << 20;

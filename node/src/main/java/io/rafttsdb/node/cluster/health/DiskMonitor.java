@@ -45,7 +45,7 @@ public final class DiskMonitor implements AutoCloseable {
   static final int FULL_ROUNDS = 3;
 
   /** The reserve without the Head; the margin is for whatever else writes to the disk. */
-  public record Reserve(long segmentBytes, long marginBytes) {}
+  public record Reserve(long logBytes, long marginBytes) {}
 
   private record DiskReport(boolean hasRoom, long nanos) {}
 
@@ -96,8 +96,7 @@ public final class DiskMonitor implements AutoCloseable {
 
   /** Measures what is free. An escaping exception would end the periodic task. */
   void measure(long headBytes) {
-    long wanted =
-        DiskState.reserve(reserve.segmentBytes, Math.max(0, headBytes), reserve.marginBytes);
+    long wanted = DiskState.reserve(reserve.logBytes, Math.max(0, headBytes), reserve.marginBytes);
     try {
       DiskState before = gauge.state();
       DiskState now = before.next(freeSpace.bytes(), wanted, freeSpace.files());

@@ -8,12 +8,13 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * {@code /-/healthy} is 200 while a restart would not help: a node that waits is healthy. {@code
  * /-/ready} is 200 while it can serve, else 503 with the reason.
  */
-public record HealthEndpoints(ShardTable table) {
+public record HealthEndpoints(ShardTable table, Supplier<String> notReadyReason) {
 
   /** States that a Ratis division never leaves. */
   private static final Set<String> DEAD = Set.of("CLOSING", "CLOSED", "EXCEPTION");
@@ -50,7 +51,7 @@ public record HealthEndpoints(ShardTable table) {
   }
 
   private HttpReply ready() {
-    String reason = table.notReadyReason();
+    String reason = notReadyReason.get();
     return reason.isEmpty()
         ? HttpReply.text(200, "raft-tsdb is Ready.")
         : HttpReply.text(503, "raft-tsdb is not ready: " + reason)

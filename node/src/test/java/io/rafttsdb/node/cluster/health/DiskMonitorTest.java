@@ -42,7 +42,7 @@ final class DiskMonitorTest {
     monitor =
         new DiskMonitor(
             () -> freeBytes,
-            new DiskMonitor.Reserve(100, 50),
+            new DiskMonitor.Reserve(200, 50),
             new Ballast(directory, new Random(1), () -> nowNanos),
             gauge,
             stops::add,

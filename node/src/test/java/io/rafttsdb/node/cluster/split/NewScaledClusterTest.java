@@ -26,6 +26,10 @@ final class NewScaledClusterTest {
       for (int node = 0; node < 4; node++) {
         nodes.startWith(node, "shards = 2, replicas = 3");
       }
+      await()
+          .atMost(NodesInProcess.LIMIT.multipliedBy(2))
+          .until(() -> nodes.get(0, "/-/ready").statusCode() == 200);
+      assertThat(nodes.shards(0).shardCount()).as("once it is ready").isEqualTo(2);
       awaitTwoShardsWithThreeCopies(nodes, 0);
 
       nodes.stop(3);

@@ -1,0 +1,103 @@
+package io.rafttsdb.node.admission;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import io.rafttsdb.node.schedule.LoopFailures;
+import io.rafttsdb.node.schedule.Rounds;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * Gives memory back to the system. G1 shrinks the heap only in a concurrent collection, and under
+ * steady writes a heap that has grown in a burst would not see one for hours.
+ */
+public final class HeapTrimmer implements AutoCloseable {
+  static final Duration PAUSE = Duration.ofMinutes(1);
+
+  /** For a heap whose size has settled. */
+  static final Duration SETTLED_PAUSE = Duration.ofMinutes(10);
+
+  /**
+   * A pause is at least so many times as long as the collection, which bounds its cost in a large
+   * heap.
+   */
+  private static final int PAUSE_FACTOR = 20;
+
+  /** The JVM, or a test. */
+  interface Heap {
+    long committedBytes();
+
+    /** Returns how long it took. */
+    Duration collect();
+  }
+
+  private final Rounds thread = new Rounds("heap-trimmer", this::round);
+  private final Heap heap;
+
+  // Owned by the thread.
+  private long settledBytes;
+  private Duration settledFor = Duration.ZERO;
+
+  public HeapTrimmer() {
+    this(new OwnHeap());
+  }
+
+  HeapTrimmer(Heap heap) {
+    this.heap = heap;
+  }
+
+  /** Does nothing where a collection would stop the process, as without the launcher's options. */
+  public void start(LoopFailures failures) {
+    thread.startAfter(PAUSE, failures);
+  }
+
+  Duration round() {
+    long before = heap.committedBytes();
+    settledFor = settledFor.plus(PAUSE);
+    if (!isLarger(before, settledBytes) && settledFor.compareTo(SETTLED_PAUSE) < 0) {
+      return PAUSE;
+    }
+    Duration took = heap.collect();
+    settledFor = Duration.ZERO;
+    // Old garbage that one collection finds is freed after it, so the next may shrink the heap
+    // further.
+    settledBytes = isLarger(before, heap.committedBytes()) ? 0 : before;
+    return Collections.max(List.of(PAUSE, took.multipliedBy(PAUSE_FACTOR)));
+  }
+
+  private static boolean isLarger(long bytes, long otherBytes) {
+    return bytes > otherBytes + otherBytes / 10;
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+
+  private static final class OwnHeap implements Heap {
+    @Override
+    public long committedBytes() {
+      return Runtime.getRuntime().totalMemory();
+    }
+
+    @Override
+    public Duration collect() {
+      long startNanos = System.nanoTime();
+      if (isOn("UseG1GC") && isOn("ExplicitGCInvokesConcurrent")) {
+        System.gc();
+      }
+      return Duration.ofNanos(System.nanoTime() - startNanos);
+    }
+
+    private static boolean isOn(String option) {
+      try {
+        HotSpotDiagnosticMXBean jvm =
+            ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        return jvm != null && Boolean.parseBoolean(jvm.getVMOption(option).getValue());
+      } catch (IllegalArgumentException e) {
+        return false; // another kind of JVM
+      }
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package io.rafttsdb.node.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class HeapTrimmerTest {
+  private static final class HalvingHeap implements HeapTrimmer.Heap {
+    long bytes = 400;
+    int collections;
+    Duration took = Duration.ZERO;
+
+    @Override
+    public long committedBytes() {
+      return bytes;
+    }
+
+    @Override
+    public Duration collect() {
+      collections++;
+      bytes = Math.max(100, bytes / 2);
+      return took;
+    }
+  }
+
+  private final HalvingHeap heap = new HalvingHeap();
+  private final HeapTrimmer trimmer = new HeapTrimmer(heap);
+
+  private int collectionsIn(long rounds) {
+    heap.collections = 0;
+    for (long i = 0; i < rounds; i++) {
+      var _ = trimmer.round();
+    }
+    return heap.collections;
+  }
+
+  @Test
+  void collectsUntilTheSizeHasSettledAndAgainAfterABurst() {
+    assertThat(collectionsIn(8)).isEqualTo(3);
+    assertThat(collectionsIn(HeapTrimmer.SETTLED_PAUSE.dividedBy(HeapTrimmer.PAUSE))).isEqualTo(1);
+    heap.bytes = 200;
+    assertThat(collectionsIn(1)).isEqualTo(1);
+  }
+
+  @Test
+  void aLargeHeapIsCollectedRarely() {
+    heap.took = Duration.ofMinutes(1);
+    assertThat(trimmer.round()).isEqualTo(Duration.ofMinutes(20));
+  }
+}
