@@ -6,6 +6,7 @@ import io.rafttsdb.jepsen.environment.Disks;
 import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -15,10 +16,17 @@ final class Crashes {
   static final Fault STARVATION =
       new Fault("leader-without-cpu", Group.LOAD, Means.LIMITS, 1, Crashes::starveLeader);
 
+  static final Fault SHORTAGE =
+      new Fault("all-short-of-cpu", Group.LOAD, Means.LIMITS, 1, Crashes::starveAll);
+
   static final Fault LONG_OUTAGE =
       new Fault("long-outage", Group.CRASH, Means.PROCESSES, 1, Crashes::longOutage);
 
   private static final int CPU_LEFT_PERCENT = 5;
+  private static final int CPU_SHORT_PERCENT = 10;
+
+  /** Longer than the silence after which nodes reconnect. */
+  private static final long SHORTAGE_MS = 20_000;
 
   /** Leaves every rule group more than a minute behind, which no failover does. */
   private static final long LONG_OUTAGE_MS = 75_000;
@@ -107,6 +115,22 @@ final class Crashes {
 
   private static Remedy starveLeader(Scene scene, RandomGenerator random) {
     return CpuLimit.of(scene.leader().pid(), CPU_LEFT_PERCENT)::close;
+  }
+
+  /** The cluster may slow down, but must not stop. */
+  private static Remedy starveAll(Scene scene, RandomGenerator random) throws Exception {
+    List<NodeProcess> nodes = scene.shuffled(random);
+    List<CpuLimit> limits = new ArrayList<>();
+    try {
+      nodes.forEach(node -> limits.add(CpuLimit.of(node.pid(), CPU_SHORT_PERCENT)));
+      Scene.pause(SHORTAGE_MS);
+      scene.demandAcknowledgements(nodes);
+    } finally {
+      for (CpuLimit limit : limits) {
+        limit.close();
+      }
+    }
+    return () -> {};
   }
 
   /** Cuts the power: whatever was not fsynced is lost. */

@@ -6,6 +6,8 @@ import java.util.stream.Stream;
 /** The catalogue of faults. Its order determines which schedule a seed produces. */
 public final class Faults {
 
+  private static final List<Fault> LONG = List.of(Crashes.LONG_OUTAGE, Crashes.SHORTAGE);
+
   private static final List<Fault> ALL =
       Stream.of(
               NetworkFaults.all(),
@@ -15,7 +17,7 @@ public final class Faults {
               Clocks.all(),
               List.of(Crashes.STARVATION),
               Members.all(),
-              List.of(Crashes.LONG_OUTAGE))
+              LONG)
           .flatMap(List::stream)
           .toList();
 
@@ -27,7 +29,7 @@ public final class Faults {
 
   /** Those that a quick session has time for. */
   public static List<Fault> brief() {
-    return ALL.stream().filter(fault -> !fault.equals(Crashes.LONG_OUTAGE)).toList();
+    return ALL.stream().filter(fault -> !LONG.contains(fault)).toList();
   }
 
   public static Fault named(String name) {

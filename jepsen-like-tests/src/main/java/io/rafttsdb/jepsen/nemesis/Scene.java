@@ -123,6 +123,28 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
     }
   }
 
+  /** Fails unless each node acknowledges more samples, and answers a query. */
+  void demandAcknowledgements(List<NodeProcess> nodes) {
+    for (NodeProcess node : nodes) {
+      String before =
+          found(node.name() + " reports its metrics", PROGRESS_MAX, () -> acknowledged(node));
+      await(
+          node.name() + " acknowledges samples and answers a query while the fault lasts",
+          PROGRESS_MAX,
+          () ->
+              !acknowledged(node).orElse(before).equals(before)
+                  && node.get("/api/v1/query?query=up").statusCode() == 200);
+    }
+  }
+
+  private static Optional<String> acknowledged(NodeProcess node) throws IOException {
+    return node.get("/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith("raft_tsdb_received_samples_accepted_total"))
+        .findFirst();
+  }
+
   /** Waits for a node to exit by itself, and fails unless it has the given exit code. */
   void demandExit(NodeProcess node, int code) {
     await(node.name() + " ends by itself", EXIT_MAX, () -> !node.isRunning());

@@ -282,6 +282,15 @@ final class Mutants {
                   "true"),
               Detector.of("io.rafttsdb.raft.ratis.TermCheckTest#aPeerInALaterTermDoesNotConfirm")),
           new Mutant(
+              "minority-read",
+              "a query's shards are confirmed by the leader and one more of five voters",
+              new SourceEdit(
+                  REPLICA,
+                  "io.rafttsdb.raft.ratis.ReadTally",
+                  "agreeing > voters.size() / 2",
+                  "agreeing >= voters.size() / 2"),
+              Detector.of("io.rafttsdb.raft.ReadRoundsTest#aMajorityConfirmsAndAMinorityDoesNot")),
+          new Mutant(
               "late-reader",
               "a read takes the word of a majority that was asked before it came",
               new SourceEdit(
