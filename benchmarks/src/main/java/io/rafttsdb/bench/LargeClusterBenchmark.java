@@ -1,12 +1,18 @@
 package io.rafttsdb.bench;
 
 import java.io.IOException;
+import java.net.URI;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
-/** What many nodes and shards cost at rest and per sample: {@code benchmarks/run large}. */
+/**
+ * What many nodes and shards cost at rest, and how many entries and messages their writes make:
+ * {@code benchmarks/run large}.
+ */
 final class LargeClusterBenchmark {
 
   private static final int FOUNDERS_MAX = 9;
@@ -14,7 +20,6 @@ final class LargeClusterBenchmark {
 
   private final LocalNodes nodes;
   private final int size;
-  private double warmCpuSeconds;
 
   private LargeClusterBenchmark(LocalNodes nodes, int size) {
     this.nodes = nodes;
@@ -23,7 +28,8 @@ final class LargeClusterBenchmark {
 
   public static void main(String[] arguments) throws Exception {
     Arguments given =
-        Arguments.parse(arguments, "--nodes", "--shards", "--series", "--samples", "--data");
+        Arguments.parse(
+            arguments, "--nodes", "--shards", "--rate", "--samples", "--minutes", "--data");
     int size = given.number("--nodes", 12);
     int shards = given.number("--shards", 24);
     try (LocalNodes nodes = new LocalNodes(given.path("--data", "data").resolve("large"), shards)) {
@@ -32,26 +38,35 @@ final class LargeClusterBenchmark {
       nodes.startSpares(Math.max(0, size - FOUNDERS_MAX));
       nodes.addSpares();
       LargeClusterBenchmark benchmark = new LargeClusterBenchmark(nodes, size);
+      int rate = given.number("--rate", 4);
       benchmark.write(
-          new Workload("large", given.number("--series", 100_000), given.number("--samples", 60)));
+          new PacedRun.Load(
+              rate, given.number("--samples", 2_000), size * rate, given.number("--minutes", 2)),
+          shards);
       benchmark.rest();
     }
   }
 
-  private void write(Workload workload) throws IOException, InterruptedException {
-    System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
-    IngestRun.Result result =
-        IngestRun.write(
-            workload,
-            IngestOptions.CONNECTIONS_DEFAULT,
-            sender -> List.of(nodes.url(sender % size)),
-            InstantSource.system(),
-            () -> warmCpuSeconds = nodes.tree().cpuSeconds());
+  private void write(PacedRun.Load load, int shards)
+      throws IOException, InterruptedException, ExecutionException {
+    List<URI> urls = IntStream.range(0, size).mapToObj(nodes::url).toList();
+    PacedRun run = new PacedRun(connection -> List.of(urls.get(connection % size)), load);
+    WriteCounts before = WriteCounts.of(urls);
+    long startNanos = System.nanoTime();
+    run.start(startNanos, InstantSource.system().millis());
+    for (int minute = 1; minute <= load.minutes(); minute++) {
+      TimeUnit.NANOSECONDS.sleep(startNanos + TimeUnit.MINUTES.toNanos(minute) - System.nanoTime());
+      run.check();
+      WriteCounts now = WriteCounts.of(urls);
+      System.out.println("minute " + minute + ": " + now.since(before, 60, shards, load.rate()));
+      before = now;
+    }
+    run.awaitEnd();
     System.out.printf(
         Locale.ROOT,
-        "second half: %,.0f samples a second, %.1f CPU seconds of all nodes for a million; the fullest node has %,.0f series%n",
-        workload.warmSamples() / result.warmSeconds(),
-        (nodes.tree().cpuSeconds() - warmCpuSeconds) / (workload.warmSamples() / 1e6),
+        "%d retries; p50 in the last minute %.0f ms; the fullest node has %,.0f series%n",
+        run.retries(),
+        IngestRun.percentileMs(run.latencies(load.minutes()), 0.5),
         nodes.highest("raft_tsdb_head_series"));
   }
 

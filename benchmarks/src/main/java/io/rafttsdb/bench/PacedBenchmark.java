@@ -3,12 +3,12 @@ package io.rafttsdb.bench;
 import io.rafttsdb.bench.RunningContender.Scrape;
 import io.rafttsdb.node.text.JsonObject;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -20,19 +20,41 @@ final class PacedBenchmark {
   /** Between the streams, or each request would compete with its twin for a core. */
   private static final long STAGGER_NANOS = TimeUnit.MILLISECONDS.toNanos(137);
 
+  private static final Duration OVERLOAD = Duration.ofSeconds(20);
+  private static final int BUSY_THREADS_PER_CORE = 32;
+
   /** A system under load, with its CPU time at the start and after each minute. */
-  private record Measured(
-      RunningContender system, PacedRun run, List<Double> cpuSeconds, List<ThreadCpu> threads) {
+  private record Measured(RunningContender system, PacedRun run, List<Usage> usages) {
 
     void sample() throws IOException {
-      cpuSeconds.add(system.tree().cpuSeconds());
-      threads.add(ThreadCpu.of(system.tree()));
+      ProcessTree tree = system.tree();
+      usages.add(
+          new Usage(
+              tree.cpuSeconds(),
+              tree.cpuSecondsWithoutCompilers(),
+              tree.servers().rssMib(),
+              ThreadCpu.of(tree),
+              system.contender() instanceof Contender.RaftTsdb
+                  ? WriteCounts.of(system.nodes())
+                  : WriteCounts.NONE));
     }
 
     double cpuSecondsIn(int minute) {
-      return cpuSeconds.get(minute) - cpuSeconds.get(minute - 1);
+      return usages.get(minute).cpuSeconds - usages.get(minute - 1).cpuSeconds;
+    }
+
+    double workSecondsIn(int minute) {
+      return usages.get(minute).workSeconds - usages.get(minute - 1).workSeconds;
     }
   }
+
+  /** {@code workSeconds} are without the JIT compilers. */
+  private record Usage(
+      double cpuSeconds,
+      double workSeconds,
+      double residentMib,
+      ThreadCpu threads,
+      WriteCounts counts) {}
 
   private PacedBenchmark() {}
 
@@ -44,6 +66,7 @@ final class PacedBenchmark {
             "--samples",
             "--connections",
             "--minutes",
+            "--overload-minute",
             "--systems",
             "--data",
             "--out");
@@ -59,12 +82,10 @@ final class PacedBenchmark {
       for (Contender contender : IngestOptions.contenders(names)) {
         if (contender.takesPart()) {
           RunningContender system = RunningContender.start(contender, given.path("--data", "data"));
-          all.add(
-              new Measured(
-                  system, new PacedRun(system, load), new ArrayList<>(), new ArrayList<>()));
+          all.add(new Measured(system, new PacedRun(system::urlsOf, load), new ArrayList<>()));
         }
       }
-      run(all, load);
+      run(all, load, given.number("--overload-minute", Integer.MAX_VALUE));
       List<JsonObject> figures = new ArrayList<>();
       for (Measured each : all) {
         figures.addAll(report(each, all.getLast(), load));
@@ -75,28 +96,20 @@ final class PacedBenchmark {
     }
   }
 
-  private static void run(List<Measured> all, PacedRun.Load load)
+  private static void run(List<Measured> all, PacedRun.Load load, int overloadMinute)
       throws IOException, InterruptedException, ExecutionException {
     for (Measured each : all) {
       each.sample();
     }
     long startNanos = System.nanoTime();
     long startMs = InstantSource.system().millis();
-    List<FutureTask<Void>> senders = new ArrayList<>();
     for (int i = 0; i < all.size(); i++) {
-      PacedRun run = all.get(i).run;
-      long ownStartNanos = startNanos + i * STAGGER_NANOS;
-      for (int c = 0; c < load.connections(); c++) {
-        int connection = c;
-        senders.add(
-            new FutureTask<>(() -> {
-              run.send(connection, ownStartNanos, startMs);
-              return null;
-            }));
-        Thread.ofPlatform().daemon().start(senders.getLast());
-      }
+      all.get(i).run.start(startNanos + i * STAGGER_NANOS, startMs);
     }
     for (int minute = 1; minute <= load.minutes(); minute++) {
+      if (minute == overloadMinute) {
+        overload();
+      }
       TimeUnit.NANOSECONDS.sleep(startNanos + TimeUnit.MINUTES.toNanos(minute) - System.nanoTime());
       System.out.print("minute " + minute + " of " + load.minutes() + ", CPU seconds:");
       for (Measured each : all) {
@@ -104,14 +117,27 @@ final class PacedBenchmark {
         System.out.printf(Locale.ROOT, " %.2f", each.cpuSecondsIn(minute));
       }
       System.out.println();
-      for (FutureTask<Void> sender : senders) {
-        if (sender.isDone()) {
-          sender.get(); // throws if it has failed, since the others would wait for its series
-        }
+      for (Measured each : all) {
+        each.run.check();
       }
     }
-    for (FutureTask<Void> sender : senders) {
-      sender.get();
+    for (Measured each : all) {
+      each.run.awaitEnd();
+    }
+  }
+
+  /** Takes nearly all CPU time for a while. The rest of the minute is for the senders' backlog. */
+  private static void overload() throws InterruptedException {
+    Thread.sleep(OVERLOAD);
+    long endNanos = System.nanoTime() + OVERLOAD.toNanos();
+    for (int i = 0; i < BUSY_THREADS_PER_CORE * Runtime.getRuntime().availableProcessors(); i++) {
+      Thread.ofPlatform()
+          .daemon()
+          .start(() -> {
+            while (System.nanoTime() - endNanos < 0) {
+              Thread.onSpinWait();
+            }
+          });
     }
   }
 
@@ -140,6 +166,18 @@ final class PacedBenchmark {
           last.system.contender().name(),
           p50Ms,
           p99Ms);
+      Usage usage = measured.usages.get(minute);
+      System.out.printf(
+          Locale.ROOT,
+          "    without compilers %.2f ms, %.2f of it; %,.0f MiB resident%s%n",
+          measured.workSecondsIn(minute) / thousands,
+          measured.workSecondsIn(minute) / last.workSecondsIn(minute),
+          usage.residentMib,
+          measured.system.contender() instanceof Contender.RaftTsdb ours
+              ? "; "
+                  + usage.counts.since(
+                      measured.usages.get(minute - 1).counts, 60, ours.shards(), load.rate())
+              : "");
       figures.add(
           new JsonObject()
               .with("system", name)
@@ -156,11 +194,12 @@ final class PacedBenchmark {
           "  %.1f requests an entry; in the last minute:%n",
           leader.value("raft_tsdb_raft_requests_submitted_total")
               / leader.value("raft_tsdb_raft_entries_submitted_total"));
-      ThreadCpu before = measured.threads.get(load.minutes() - 1);
+      ThreadCpu before = measured.usages.get(load.minutes() - 1).threads;
       System.out.print(
           measured
-              .threads
+              .usages
               .getLast()
+              .threads
               .since(before, ThreadCpu.WRITING, thousands, "CPU ms a request"));
     }
     return figures;

@@ -2,11 +2,16 @@ package io.rafttsdb.bench;
 
 import io.rafttsdb.bench.IngestRun.SeriesGroup;
 import java.io.IOException;
+import java.net.URI;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -23,15 +28,17 @@ final class PacedRun {
   /** The rate is in requests per second, of {@code samples} each. */
   record Load(int rate, int samples, int connections, int minutes) {}
 
-  private final RunningContender system;
+  private final IntFunction<List<URI>> urls;
+  private final List<FutureTask<Void>> senders = new ArrayList<>();
   private final Load load;
   private final List<SeriesGroup> agents;
   private final long[] offsetNanos;
   private final long[] latencies;
   private final AtomicInteger retries = new AtomicInteger();
 
-  PacedRun(RunningContender system, Load load) {
-    this.system = system;
+  /** {@code urls} has the servers of each connection. */
+  PacedRun(IntFunction<List<URI>> urls, Load load) {
+    this.urls = urls;
     this.load = load;
     int count = load.rate * INTERVAL_SECONDS;
     this.agents =
@@ -42,10 +49,38 @@ final class PacedRun {
     this.latencies = new long[count * STEPS_PER_MINUTE * load.minutes];
   }
 
+  void start(long startNanos, long startMs) {
+    for (int i = 0; i < load.connections; i++) {
+      int connection = i;
+      senders.add(
+          new FutureTask<>(() -> {
+            send(connection, startNanos, startMs);
+            return null;
+          }));
+      Thread.ofPlatform().daemon().start(senders.getLast());
+    }
+  }
+
+  /** Throws if a sender has failed, since the others would wait for its series. */
+  void check() throws InterruptedException, ExecutionException {
+    for (FutureTask<Void> sender : senders) {
+      if (sender.isDone()) {
+        sender.get();
+      }
+    }
+  }
+
+  void awaitEnd() throws InterruptedException, ExecutionException {
+    check();
+    for (FutureTask<Void> sender : senders) {
+      sender.get();
+    }
+  }
+
   /** Sends the requests of one connection, until the run is over. */
-  void send(int connection, long startNanos, long startMs)
+  private void send(int connection, long startNanos, long startMs)
       throws IOException, InterruptedException {
-    try (Sender sender = new Sender(system.urlsOf(connection))) {
+    try (Sender sender = new Sender(urls.apply(connection))) {
       for (int i = connection; i < latencies.length; i += load.connections) {
         int step = i / agents.size();
         long dueNanos = step * INTERVAL_NANOS + offsetNanos[i % agents.size()];

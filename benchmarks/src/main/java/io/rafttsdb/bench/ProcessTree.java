@@ -31,8 +31,7 @@ record ProcessTree(List<ProcessHandle> roots) {
 
   /** By thread id, from the scheduler, since ticks are too coarse for a single query. */
   Map<String, Long> threadCpuNanos() throws IOException {
-    return byThread(
-        thread -> Long.valueOf(Files.readString(thread.resolve("schedstat")).split(" ", 2)[0]));
+    return byThread(ProcessTree::cpuNanos);
   }
 
   /** Leaves out threads that have ended meanwhile. */
@@ -40,6 +39,27 @@ record ProcessTree(List<ProcessHandle> roots) {
     return threadCpuNanos().entrySet().stream()
         .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
         .sum();
+  }
+
+  /**
+   * Of the JIT compilers' threads. Their work ends some hours after a start, and comes in bursts.
+   */
+  private Map<String, Long> compilerNanos() throws IOException {
+    return byThread(thread ->
+        Files.readString(thread.resolve("comm")).contains(" CompilerThre") ? cpuNanos(thread) : 0);
+  }
+
+  double cpuSecondsWithoutCompilers() throws IOException {
+    return cpuSeconds() - compilerNanos().values().stream().mapToLong(each -> each).sum() / 1e9;
+  }
+
+  private static long cpuNanos(Path thread) throws IOException {
+    return Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", 2)[0]);
+  }
+
+  /** Without a demo that only starts them. */
+  ProcessTree servers() {
+    return new ProcessTree(all().filter(each -> each.children().findAny().isEmpty()).toList());
   }
 
   private interface ThreadFigure<T> {
@@ -71,12 +91,7 @@ record ProcessTree(List<ProcessHandle> roots) {
 
   /** The sum of the servers' peak resident sizes, without the demo that only starts them. */
   double peakRssMib() throws IOException {
-    double kib = 0;
-    for (ProcessHandle server :
-        all().filter(each -> each.children().findAny().isEmpty()).toList()) {
-      kib += figure(server.pid(), "status", "VmHWM:");
-    }
-    return kib / 1024;
+    return servers().statusMib("VmHWM:");
   }
 
   /** The present resident size of all processes together. */

@@ -118,6 +118,12 @@ final class RunningContender implements AutoCloseable {
     return List.of(URI.create("http://127.0.0.1:" + (port + node) + url().getPath()));
   }
 
+  List<URI> nodes() {
+    return IntStream.range(0, contender.copies())
+        .mapToObj(node -> urlsOf(node).getFirst())
+        .toList();
+  }
+
   /** The data directory. */
   Path data() {
     return home.resolve("data");

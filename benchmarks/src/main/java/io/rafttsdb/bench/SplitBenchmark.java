@@ -36,14 +36,17 @@ final class SplitBenchmark {
   }
 
   public static void main(String[] arguments) throws Exception {
-    Arguments given = Arguments.parse(arguments, "--series", "--samples", "--shards", "--data");
+    Arguments given =
+        Arguments.parse(arguments, "--series", "--samples", "--shards", "--systems", "--data");
     Workload workload =
         new Workload("split", given.number("--series", 200_000), given.number("--samples", 130));
-    Contender nodes = new Contender.RaftTsdb(NODES, /* isBaseline= */ false);
-    try (RunningContender cluster = RunningContender.start(nodes, given.path("--data", "data"))) {
-      System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
-      IngestRun.write(workload, cluster.url(), InstantSource.system());
-      new SplitBenchmark(cluster, workload).run(given.number("--shards", 6));
+    for (Contender nodes :
+        IngestOptions.contenders(given.text("--systems").orElse("raft-tsdb-x3"))) {
+      try (RunningContender cluster = RunningContender.start(nodes, given.path("--data", "data"))) {
+        System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
+        IngestRun.write(workload, cluster.url(), InstantSource.system());
+        new SplitBenchmark(cluster, workload).run(given.number("--shards", 6));
+      }
     }
   }
 
@@ -56,6 +59,7 @@ final class SplitBenchmark {
         writers.add(threads.submit(() -> write(node)));
         readers.add(threads.submit(() -> read(node)));
       }
+      double cpuBefore = cluster.tree().cpuSeconds();
       try {
         scaleOut(shards);
       } finally {
@@ -63,12 +67,14 @@ final class SplitBenchmark {
       }
       System.out.printf(
           Locale.ROOT,
-          "%,d series of %,d samples into %d shards: the longest write took %.1f s, the longest query %.1f s; none failed%n",
+          "%s, %,d series of %,d samples into %d shards: the longest write took %.1f s, the longest query %.1f s; none failed; %.1f CPU s a node%n",
+          cluster.contender().name(),
           workload.series(),
           workload.samplesPerSeries(),
           shards,
           longest(writers),
-          longest(readers));
+          longest(readers),
+          (cluster.tree().cpuSeconds() - cpuBefore) / NODES);
     }
   }
 
