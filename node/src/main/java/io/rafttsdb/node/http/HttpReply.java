@@ -5,14 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.text.JsonRecords;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A handler's reply.
  *
- * @param headers in addition to the content type, the length and those the server adds
+ * @param headers in addition to the content type, the length and those the server adds; must not be
+ *     changed
  * @param afterwards releases what the reply holds; run once, after sending succeeds or fails. Null
  *     if it holds nothing
  */
@@ -50,12 +51,8 @@ public record HttpReply(
 
   private static final byte[] NOTHING = new byte[0];
 
-  public HttpReply {
-    headers = Map.copyOf(headers);
-  }
-
   public HttpReply(int status, String contentType, Map<String, String> headers, Body body) {
-    this(status, contentType, headers, body, null);
+    this(status, contentType, Map.copyOf(headers), body, null);
   }
 
   public static HttpReply of(int status, String contentType, byte[] body) {
@@ -96,9 +93,9 @@ public record HttpReply(
 
   public HttpReply withHeaders(Map<String, String> others) {
     if (headers.isEmpty()) {
-      return new HttpReply(status, contentType, others, body, afterwards);
+      return new HttpReply(status, contentType, Map.copyOf(others), body, afterwards);
     }
-    Map<String, String> more = new LinkedHashMap<>(headers);
+    Map<String, String> more = new HashMap<>(headers);
     more.putAll(others);
     return new HttpReply(status, contentType, more, body, afterwards);
   }

@@ -6,12 +6,15 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.util.AsciiString;
 import io.rafttsdb.storage.api.Refusal;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects peer requests that are addressed to another node, before any handler sees them, and adds
@@ -34,9 +37,14 @@ public final class PeerFilter {
 
   public static final String FROM = "X-Raft-Tsdb-From";
 
-  /** Older nodes send no {@link #TO}; these headers identify their requests. */
-  private static final List<String> MARKS =
-      List.of("X-Raft-Tsdb-Forwarded-Ms-Left", "X-Raft-Tsdb-Hops");
+  /**
+   * The headers that identify a node's request; older nodes send no {@link #TO}. These strings keep
+   * their hash.
+   */
+  private static final List<AsciiString> MARKS =
+      Stream.of(TO, "X-Raft-Tsdb-Forwarded-Ms-Left", "X-Raft-Tsdb-Hops")
+          .map(AsciiString::new)
+          .toList();
 
   /** The shard that a forwarded write is for. */
   private static final String SHARD = "X-Raft-Tsdb-Shard";
@@ -44,6 +52,9 @@ public final class PeerFilter {
   private final Supplier<PeerName> self;
   private final BooleanSupplier areAllNamed;
   private final Consumer<PeerName> missed;
+  private volatile @Nullable OwnName own;
+
+  private record OwnName(PeerName name, String text) {}
 
   /**
    * The callbacks must be fast, as they run for each request.
@@ -68,6 +79,9 @@ public final class PeerFilter {
               "expected the header " + TO + " in a peer request to " + self.get().shown())
           : Optional.empty();
     }
+    if (to.equals(ownName())) {
+      return Optional.empty();
+    }
     PeerName meant;
     try {
       meant = PeerName.parse(to);
@@ -86,15 +100,31 @@ public final class PeerFilter {
             + meant.shown());
   }
 
+  /** As headers have it. It changes only when the node joins a cluster. */
+  private String ownName() {
+    PeerName present = self.get();
+    OwnName known = own;
+    if (known == null || !known.name.equals(present)) {
+      known = new OwnName(present, present.toString());
+      own = known;
+    }
+    return known.text;
+  }
+
   /** Makes a request that claims to come from a node an ordinary request of a user. */
   static void removeNodeHeaders(HttpHeaders headers) {
-    headers.remove(TO).remove(SHARD);
+    headers.remove(SHARD);
     MARKS.forEach(headers::remove);
   }
 
   /** Whether the headers claim that a node sent the request. Without TLS the claim is trusted. */
   static boolean isOfNode(HttpHeaders headers) {
-    return headers.contains(TO) || MARKS.stream().anyMatch(headers::contains);
+    for (int i = 0; i < MARKS.size(); i++) {
+      if (headers.contains(MARKS.get(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** A sharable handler that adds {@link #FROM} to every reply. */
@@ -107,7 +137,7 @@ public final class PeerFilter {
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
       if (message instanceof HttpResponse response) {
-        response.headers().set(FROM, self.get());
+        response.headers().set(FROM, ownName());
       }
       var _ = ctx.write(message, promise);
     }

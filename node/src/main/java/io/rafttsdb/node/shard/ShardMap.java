@@ -31,6 +31,11 @@ public final class ShardMap {
   private final @Nullable Placement stored;
   private final SeriesRoutes routes;
 
+  /**
+   * An entry of shard 0 after which the table was still this one. Each request asks several times.
+   */
+  private volatile long checkedIndex = Long.MIN_VALUE;
+
   /** Takes one replica of each shard of the bootstrap. */
   public ShardMap(List<ShardReplica> replicas) {
     this(replicas, replicas.size(), new LeaderHints());
@@ -60,8 +65,16 @@ public final class ShardMap {
 
   /** Whether shard 0 has applied another placement table since this map was made. */
   boolean isOutdated() {
+    long index = isEmpty() ? checkedIndex : replicas.getFirst().storage().publishedIndex();
+    if (index == checkedIndex) {
+      return false;
+    }
     KeyValue table = appliedTable(replicas);
-    return revision != (table == null ? KeyValue.ABSENT : table.revision());
+    if (revision != (table == null ? KeyValue.ABSENT : table.revision())) {
+      return true;
+    }
+    checkedIndex = index;
+    return false;
   }
 
   ShardMap refreshed() {
