@@ -334,10 +334,20 @@ public final class Backups {
     }
   }
 
+  /**
+   * The suffix begins with the milliseconds, since a bucket can't tell which of two backups of one
+   * second is the newer.
+   */
+  static String name(Instant time, long random) {
+    return TIME.format(time)
+        + "-"
+        + HexFormat.of().toHexDigits(time.toEpochMilli() % 1000, 3)
+        + HexFormat.of().toHexDigits(random, 13);
+  }
+
   private BackupDescription attempt(BackupDirectory into, ShardMap shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
-    String suffix = HexFormat.of().toHexDigits(shards.home().newUlid().low());
-    String name = TIME.format(clock.instant()) + "-" + suffix;
+    String name = name(clock.instant(), shards.home().newUlid().low());
     Path blocks = into.begin(name);
     RemoteShares remote = new RemoteShares();
     gathering = remote;

@@ -55,7 +55,8 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
         });
     found.sort(
         Comparator.comparing((Item item) -> item.key().substring(0, item.key().indexOf('-')))
-            .thenComparing(Item::modified));
+            .thenComparing(Item::modified)
+            .thenComparing(Item::key));
     return found.reversed().stream()
         .map(item -> item.key().substring(BACKUPS.length()).replace(JSON, ""))
         .toList();
