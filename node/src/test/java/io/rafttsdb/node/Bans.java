@@ -123,6 +123,8 @@ public final class Bans {
                       // lease of one to be over.
                       || (calls(access, TimeUnit.class, "sleep")
                           && !isIn(access, "io.rafttsdb.node.schedule.Pause")
+                          // Ratis announces no change of role.
+                          && !isIn(access, "io.rafttsdb.raft.ratis.PacedTransport")
                           && !isIn(access, "io.rafttsdb.raft.RaftNode")
                           && !isIn(access, "io.rafttsdb.raft.ShardReplica")))
           .because("wait, with a limit, for the thing itself: a latch, a condition, a future");
@@ -139,7 +141,9 @@ public final class Bans {
                       || calls(access, Executors.class, "newVirtualThreadPerTaskExecutor")
                       // Admission bounds the requests.
                       || (calls(access, Executors.class, "newThreadPerTaskExecutor")
-                          && !isIn(access, "io.rafttsdb.node.http.HttpServer"))
+                          && !isIn(access, "io.rafttsdb.node.http.HttpServer")
+                          // One for each part of a request, which has at most 32.
+                          && !isIn(access, "io.rafttsdb.node.read.JoinedAnswers"))
                       || isMadeWithout(access, LinkedBlockingQueue.class, int.class)
                       || isMadeWithout(access, LinkedBlockingDeque.class, int.class))
           .because(

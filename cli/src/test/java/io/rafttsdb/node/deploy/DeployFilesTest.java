@@ -463,7 +463,8 @@ final class DeployFilesTest {
 
   private static Router health() {
     Router.Builder router = Router.builder();
-    new HealthEndpoints(new ShardTable(), () -> "").register(router);
+    ShardTable table = new ShardTable();
+    new HealthEndpoints(table, table::notReadyReason).register(router);
     return router.build();
   }
 

@@ -45,7 +45,8 @@ final class JoinedAnswers {
         return true;
       });
     }
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("read-part").factory())) {
       for (Future<Boolean> each : threads.invokeAll(tasks)) {
         each.get();
       }
