@@ -42,6 +42,11 @@ public record Membership(long index, boolean settled, List<Member> voters, List<
   }
 
   private static boolean has(List<Member> members, String id) {
-    return members.stream().anyMatch(member -> member.id().equals(id));
+    for (Member member : members) {
+      if (member.id().equals(id)) {
+        return true;
+      }
+    }
+    return false;
   }
 }

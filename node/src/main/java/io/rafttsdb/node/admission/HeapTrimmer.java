@@ -1,6 +1,7 @@
 package io.rafttsdb.node.admission;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.VMOption;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import java.lang.management.ManagementFactory;
@@ -76,6 +77,11 @@ public final class HeapTrimmer implements AutoCloseable {
   }
 
   private static final class OwnHeap implements Heap {
+    /** A tighter heap would cost a node at rest more collections than the memory is worth. */
+    private static final long SMALL_BYTES = 192 << 20;
+
+    private static final String FREE_MAX = "MaxHeapFreeRatio";
+
     @Override
     public long committedBytes() {
       return Runtime.getRuntime().totalMemory();
@@ -84,10 +90,32 @@ public final class HeapTrimmer implements AutoCloseable {
     @Override
     public Duration collect() {
       long startNanos = System.nanoTime();
-      if (isOn("UseG1GC") && isOn("ExplicitGCInvokesConcurrent")) {
-        System.gc();
+      if (committedBytes() > SMALL_BYTES
+          && isOn("UseG1GC")
+          && isOn("ExplicitGCInvokesConcurrent")) {
+        collectTightly();
       }
       return Duration.ofNanos(System.nanoTime() - startNanos);
+    }
+
+    /**
+     * Leaves only as much free as G1 needs, 40 % by default, unless the user has chosen a maximum.
+     */
+    private static synchronized void collectTightly() {
+      HotSpotDiagnosticMXBean jvm =
+          ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      VMOption usual = jvm.getVMOption(FREE_MAX);
+      if (usual.getOrigin() != VMOption.Origin.DEFAULT
+          && usual.getOrigin() != VMOption.Origin.MANAGEMENT) {
+        System.gc();
+        return;
+      }
+      jvm.setVMOption(FREE_MAX, jvm.getVMOption("MinHeapFreeRatio").getValue());
+      try {
+        System.gc();
+      } finally {
+        jvm.setVMOption(FREE_MAX, usual.getValue());
+      }
     }
 
     private static boolean isOn(String option) {
