@@ -8,6 +8,7 @@ import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.raft.log.CommittedEntries;
+import io.rafttsdb.raft.ratis.TruncatedMembers;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
@@ -310,6 +311,12 @@ final class TsdbStateMachine extends BaseStateMachine {
     if (result != InstallSnapshotResult.SUCCESS) {
       installer.resultTaken();
     }
+  }
+
+  /** The log writes nothing more until the future completes. */
+  @Override
+  public CompletableFuture<Void> truncate(long index) {
+    return TruncatedMembers.restore(getServer().join(), getGroupId(), index);
   }
 
   @Override

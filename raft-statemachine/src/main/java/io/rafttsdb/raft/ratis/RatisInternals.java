@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -44,6 +45,8 @@ final class RatisInternals {
   private static final Method VOTED_FOR = method(SERVER_STATE, RaftPeerId.class, "getVotedFor");
   private static final Method GRANT_VOTE =
       method(SERVER_STATE, void.class, "grantVote", RaftPeerId.class);
+  private static final Method ADOPT =
+      method(SERVER_STATE, boolean.class, "setRaftConf", LogEntryProto.class);
   private static final Method PERSIST = method(SERVER_STATE, void.class, "persistMetadata");
   private static final Method FOLLOW =
       method(
@@ -103,6 +106,12 @@ final class RatisInternals {
   static void storeVote(RaftServer.Division division, RaftPeerId candidate) throws IOException {
     invoke(GRANT_VOTE, read(STATE, division), candidate);
     invoke(PERSIST, read(STATE, division));
+  }
+
+  /** Does nothing for other entries, or if the configuration is known. */
+  static void adoptConfiguration(RaftServer.Division division, LogEntryProto entry)
+      throws IOException {
+    invoke(ADOPT, read(STATE, division), entry);
   }
 
   static void dropAppenders(LeaderState leader, Predicate<LogAppender> which) {

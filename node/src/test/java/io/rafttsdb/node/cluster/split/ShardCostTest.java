@@ -90,13 +90,7 @@ final class ShardCostTest {
         assertThat(perQuery(nodes, 0, "read_confirmations_total"))
             .isPositive()
             .isLessThanOrEqualTo(2);
-        // A deposed leader may need a barrier for the rest of the term; see docs/adr/0017.
-        long reelected =
-            nodes.shards(0).localReplicas().stream()
-                .filter(each -> !each.isLeader() && each.status().term() > 1)
-                .count();
-        assertThat(perQuery(nodes, 0, "read_confirmation_fallbacks_total"))
-            .isLessThanOrEqualTo((double) reelected);
+        assertThat(perQuery(nodes, 0, "read_confirmation_fallbacks_total")).isZero();
         assertThat(perQuery(nodes, 2, "remote_shard_requests_total")).isEqualTo(2);
       });
     }
