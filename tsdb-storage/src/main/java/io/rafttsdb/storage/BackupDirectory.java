@@ -37,7 +37,8 @@ public final class BackupDirectory {
   private static final int TIME_LENGTH = "20261125T081500Z".length();
   private static final Comparator<Path> BY_TIME =
       Comparator.comparing((Path backup) -> nameOf(backup).substring(0, TIME_LENGTH))
-          .thenComparingLong(BackupDirectory::publishedMs);
+          .thenComparingLong(BackupDirectory::publishedMs)
+          .thenComparing(BackupDirectory::nameOf);
   private static final Pattern CLUSTER = Pattern.compile("[0-9A-Za-z-]{1,64}");
   private static final Pattern WORK = Pattern.compile("(.+)\\.(\\d{1,9})\\.(turn|left)\\.tmp");
   private static final String TURN = ".turn.tmp";

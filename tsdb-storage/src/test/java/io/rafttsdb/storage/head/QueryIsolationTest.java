@@ -46,6 +46,9 @@ class QueryIsolationTest {
   /** Entries before the published one of which a query asks the samples. */
   private static final int ENTRIES_BACK = 20;
 
+  /** Enough for full chunks. Quick readers would otherwise be done before any is flushed. */
+  private static final int ENTRIES_MIN = 500;
+
   /** The writer waits for a query so often, lest it runs away from slow readers. */
   private static final int ENTRIES_PER_CAPTURE = 16;
 
@@ -142,7 +145,7 @@ class QueryIsolationTest {
                 reader.select(selections(first), Integer.MAX_VALUE, BudgetScope.unlimited())) {
               check(selected, first);
             }
-            done += published == Head.NOTHING_PUBLISHED ? 0 : 1;
+            done += published < ENTRIES_MIN ? 0 : 1;
           } catch (QueryOvertaken e) {
             Thread.onSpinWait();
           }
