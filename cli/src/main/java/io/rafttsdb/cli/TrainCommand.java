@@ -76,7 +76,7 @@ final class TrainCommand implements Callable<Integer> {
     CompletableFuture<Void> alarm =
         CompletableFuture.runAsync(Thread.currentThread()::interrupt, late);
     try (TrainingRun run = new TrainingRun(directory, InstantSource.system())) {
-      run.run();
+      run.run(out);
     } catch (InterruptedException | ClosedByInterruptException e) {
       out.println("This machine is busy: training ends early, and keeps its results.");
     } finally {
@@ -92,6 +92,7 @@ final class TrainCommand implements Callable<Integer> {
 
     private static final int NODES = 3;
     private static final int SHARDS = 6;
+    private static final int SPLIT_ATTEMPTS = 5;
     private static final Duration SPLIT_START = Duration.ofSeconds(2);
     private static final int SERIES = 4_000;
     private static final int SERIES_A_REQUEST = 1_000;
@@ -152,7 +153,7 @@ final class TrainCommand implements Callable<Integer> {
       return new Address("127.0.0.1", socket.getLocalPort());
     }
 
-    void run() throws ConfigError, StartRefused, IOException, InterruptedException {
+    void run(PrintWriter out) throws ConfigError, StartRefused, IOException, InterruptedException {
       try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
         startAll();
         long newestMs = write(client, clock.millis(), STEP_MS);
@@ -166,20 +167,29 @@ final class TrainCommand implements Callable<Integer> {
         startAll();
         query(layout.urls().getFirst(), newestMs, QUERY_ROUNDS);
         query(layout.urls().getLast(), newestMs, REMOTE_QUERY_ROUNDS);
-        split();
+        if (!split()) {
+          out.println(
+              "Splits stay untrained: the cluster refused one. Check the free space in "
+                  + layout.directory().getParent());
+          return;
+        }
         write(client, clock.millis(), 1);
         query(layout.urls().getFirst(), newestMs, REMOTE_QUERY_ROUNDS);
       }
     }
 
     /** Its code runs once in a cluster's life, while writes wait. */
-    private void split() throws IOException, InterruptedException {
+    private boolean split() throws IOException, InterruptedException {
       URI url =
           layout.urls().getFirst().resolve(ScaleOutEndpoint.PATH + "?force=true&shards=" + SHARDS);
-      while (!TrainingAgents.post(url, new byte[0])) {
+      for (int attempt = 1; !TrainingAgents.post(url, new byte[0]); attempt++) {
+        if (attempt == SPLIT_ATTEMPTS) {
+          return false;
+        }
         Pause.of(SPLIT_START); // a node is still replaying its log
       }
       Pause.of(SPLIT_START);
+      return true;
     }
 
     private void startAll() throws ConfigError, StartRefused, IOException {
