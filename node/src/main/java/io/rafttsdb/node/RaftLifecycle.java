@@ -76,7 +76,7 @@ final class RaftLifecycle implements AutoCloseable {
       BackgroundWork background,
       ReplicaReports reports,
       FatalHandler fatal,
-      BooleanSupplier isStarved,
+      BooleanSupplier isShortOfCpu,
       @Nullable RaftTls tls) {}
 
   /**
@@ -139,7 +139,7 @@ final class RaftLifecycle implements AutoCloseable {
                   resources.reports,
                   starts::beat,
                   resources.fatal);
-          started.watchStarvation(resources.isStarved);
+          started.watchCpu(resources.isShortOfCpu);
           serve(started, itsKeeper);
           handleEnd(
               joined,

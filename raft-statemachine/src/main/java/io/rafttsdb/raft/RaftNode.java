@@ -55,7 +55,7 @@ public final class RaftNode implements AutoCloseable {
   private final RaftServer server;
   final ReadRounds readRounds;
   final FirstElections firstElections;
-  volatile BooleanSupplier isStarved = () -> false;
+  volatile BooleanSupplier isShortOfCpu = () -> false;
   private final Map<Integer, ShardReplica> shards = new ConcurrentSkipListMap<>();
   private volatile Runnable watcher = () -> {};
 
@@ -81,7 +81,7 @@ public final class RaftNode implements AutoCloseable {
             properties,
             group -> Objects.requireNonNull(starting.get(group)),
             startup,
-            () -> isStarved.getAsBoolean(),
+            () -> isShortOfCpu.getAsBoolean(),
             tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true),
             tls == null ? _ -> true : tls.isTrusted());
     this.tlsGeneration = tls == null ? () -> 0 : tls.generation();
@@ -233,8 +233,8 @@ public final class RaftNode implements AutoCloseable {
   /**
    * Sets who knows whether this process is short of CPU, which explains late answers of its peers.
    */
-  public void watchStarvation(BooleanSupplier gauge) {
-    isStarved = gauge;
+  public void watchCpu(BooleanSupplier gauge) {
+    isShortOfCpu = gauge;
   }
 
   /** Sets whom to tell, on an apply thread, that the placement table or a seal may have changed. */

@@ -130,7 +130,10 @@ public final class ShardReplica implements AutoCloseable {
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.peerWatch =
         new PeerWatch(
-            raft.division(), raft.reads, membership::handOver, () -> node.isStarved.getAsBoolean());
+            raft.division(),
+            raft.reads,
+            membership::handOver,
+            () -> node.isShortOfCpu.getAsBoolean());
     DeleteAdmission deletes =
         new DeleteAdmission(
             storage, () -> Runtime.getRuntime().maxMemory() / Math.max(1, node.shards().size()));

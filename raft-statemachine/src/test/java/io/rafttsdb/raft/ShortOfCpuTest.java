@@ -15,7 +15,7 @@ class ShortOfCpuTest {
   void aLeaderOutlastsSilentFollowersAndIsReplacedWhenItEnds(@TempDir Path root) throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3)) {
       cluster.startAll().awaitReady();
-      cluster.isStarved = true;
+      cluster.isShortOfCpu = true;
       int first = cluster.leaderIndex();
       ShardReplica leader = cluster.replica(first);
       cluster.stopAtOnce((first + 1) % 3, (first + 2) % 3);

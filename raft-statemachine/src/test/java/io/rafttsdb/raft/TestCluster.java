@@ -70,7 +70,7 @@ final class TestCluster implements AutoCloseable {
 
   volatile boolean withholdSnapshots;
   volatile boolean withholdDigests;
-  volatile boolean isStarved;
+  volatile boolean isShortOfCpu;
 
   /** As long as a test has it, who asks another node for files waits. */
   final Semaphore answers = new Semaphore(1);
@@ -175,7 +175,7 @@ final class TestCluster implements AutoCloseable {
             (reason, cause) -> failures.add(reason + ": " + cause),
             System.nanoTime() - config.limits().leaseMax().toNanos(),
             null);
-    node.watchStarvation(() -> isStarved);
+    node.watchCpu(() -> isShortOfCpu);
     ShardReplica replica = node.shards().getFirst();
     replicas[i] = replica;
     return replica;

@@ -173,12 +173,12 @@ final class ShardReadClient implements MetricSource {
   public void collect(MetricSink sink) {
     String name = "raft_tsdb_remote_shard_reads_total";
     String help =
-        "Requests to read a shard on another node. After a failed one the next replica is asked.";
+        "Attempts to read a shard on another node. After a failed one the next replica is asked.";
     sink.counter(name, help, answered.sum(), "result", "answered");
     sink.counter(name, help, failed.sum(), "result", "failed");
     sink.counter(
         "raft_tsdb_remote_shard_requests_total",
-        "HTTP requests for those reads. The shards on one node share a request.",
+        "HTTP requests to read shards on other nodes. The shards on one node share a request.",
         requests.sum());
     sink.counter(
         "raft_tsdb_remote_shard_received_bytes_total",

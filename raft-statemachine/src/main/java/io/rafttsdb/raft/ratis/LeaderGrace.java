@@ -28,14 +28,14 @@ final class LeaderGrace implements ServerInterceptor {
 
   private record Heard(ByteString leader, long nanos) {}
 
-  private final BooleanSupplier isStarved;
+  private final BooleanSupplier isShortOfCpu;
   private final LongSupplier nanoTime;
 
   /** By group, of which a cluster has a few hundred in its life. */
   private final Map<ByteString, Heard> heard = new ConcurrentHashMap<>();
 
-  LeaderGrace(BooleanSupplier isStarved, LongSupplier nanoTime) {
-    this.isStarved = isStarved;
+  LeaderGrace(BooleanSupplier isShortOfCpu, LongSupplier nanoTime) {
+    this.isShortOfCpu = isShortOfCpu;
     this.nanoTime = nanoTime;
   }
 
@@ -87,7 +87,7 @@ final class LeaderGrace implements ServerInterceptor {
           from.getRaftGroupId().getId(), new Heard(from.getRequestorId(), nanoTime.getAsLong()));
     } else if (message instanceof RequestVoteRequestProto vote
         && vote.getPreVote()
-        && isStarved.getAsBoolean()) {
+        && isShortOfCpu.getAsBoolean()) {
       RaftRpcRequestProto from = vote.getServerRequest();
       Heard last = heard.get(from.getRaftGroupId().getId());
       if (last != null

@@ -27,13 +27,13 @@ import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
  * Raft, the others are lost messages.
  */
 record PacedTransport(
-    GrpcServices grpc, RaftServer server, BooleanSupplier isStarved, CampaignPace pace)
+    GrpcServices grpc, RaftServer server, BooleanSupplier isShortOfCpu, CampaignPace pace)
     implements GrpcServices {
   private static final long POLL_MS = 250;
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-    if (!request.getPreVote() || !isStarved.getAsBoolean()) {
+    if (!request.getPreVote() || !isShortOfCpu.getAsBoolean()) {
       return grpc.requestVote(request);
     }
     long startNanos = System.nanoTime();

@@ -39,7 +39,7 @@ public final class PeerWatch {
   private final RaftServer.Division division;
   private final Silence reads;
   private final Runnable handOver;
-  private final BooleanSupplier isStarved;
+  private final BooleanSupplier isShortOfCpu;
   private final ReadIndexQuorum quorum;
   private final Reconnects reconnects;
   private final Duration limit;
@@ -52,11 +52,14 @@ public final class PeerWatch {
 
   /** {@code reads} times this follower's requests for the read index. */
   public PeerWatch(
-      RaftServer.Division division, Silence reads, Runnable handOver, BooleanSupplier isStarved) {
+      RaftServer.Division division,
+      Silence reads,
+      Runnable handOver,
+      BooleanSupplier isShortOfCpu) {
     this.division = division;
     this.reads = reads;
     this.handOver = handOver;
-    this.isStarved = isStarved;
+    this.isShortOfCpu = isShortOfCpu;
     this.quorum = ReadIndexRpc.Quorums.of(division);
     this.reconnects = ReadIndexRpc.reconnects(division.getRaftServer());
     this.limit = silenceLimit(division);
@@ -120,7 +123,9 @@ public final class PeerWatch {
    * How long a question about terms may stay without an answer before its connection is replaced.
    */
   public Duration questionLimit() {
-    return isStarved.getAsBoolean() ? limit.multipliedBy(1 << Silence.STARVED_DOUBLINGS) : limit;
+    return isShortOfCpu.getAsBoolean()
+        ? limit.multipliedBy(1 << Silence.SHORT_OF_CPU_DOUBLINGS)
+        : limit;
   }
 
   /** To be called about twice a second. */
@@ -128,7 +133,7 @@ public final class PeerWatch {
     long now = System.nanoTime();
     List<Appender> appenders = quorum.appenders();
     for (Appender appender : appenders) {
-      if (isStarved.getAsBoolean()) {
+      if (isShortOfCpu.getAsBoolean()) {
         appender.excuseSilence();
       }
       Supplier<List<RaftPeer>> follower =
@@ -189,7 +194,7 @@ public final class PeerWatch {
 
   private void check(Silence silence, long now, Supplier<List<RaftPeer>> peers, String what) {
     // A new connection costs CPU time, and drops the answers that were about to come.
-    if (!silence.hasTimedOut(now, isStarved.getAsBoolean())) {
+    if (!silence.hasTimedOut(now, isShortOfCpu.getAsBoolean())) {
       return;
     }
     for (RaftPeer peer : peers.get()) {

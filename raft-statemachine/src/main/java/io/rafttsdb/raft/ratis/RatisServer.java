@@ -63,7 +63,7 @@ public final class RatisServer {
       RaftProperties properties,
       Function<RaftGroupId, ? extends StateMachine> machines,
       StartupInterceptor startup,
-      BooleanSupplier isStarved,
+      BooleanSupplier isShortOfCpu,
       @Nullable GrpcTlsConfig tls,
       Predicate<SSLSession> isTrusted)
       throws IOException {
@@ -77,8 +77,8 @@ public final class RatisServer {
     }
     ReadIndexRpc.Quorums quorums = new ReadIndexRpc.Quorums();
     quorums.putInto(parameters);
-    parameters.put(ReadIndexRpc.STARVED, isStarved, BooleanSupplier.class);
-    LeaderGrace grace = new LeaderGrace(isStarved, System::nanoTime);
+    parameters.put(ReadIndexRpc.SHORT_OF_CPU, isShortOfCpu, BooleanSupplier.class);
+    LeaderGrace grace = new LeaderGrace(isShortOfCpu, System::nanoTime);
     IncarnationInterceptor incarnation = new IncarnationInterceptor(self);
     ReadIndexRpc.Interceptor reads = new ReadIndexRpc.Interceptor(quorums);
     AtomicReference<@Nullable RaftServer> started = new AtomicReference<>();

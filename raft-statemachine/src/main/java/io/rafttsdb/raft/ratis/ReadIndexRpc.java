@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadIndexRpc implements RpcType {
   private static final String QUORUMS = "rafttsdb.read-index.quorums";
-  static final String STARVED = "rafttsdb.starved";
+  static final String SHORT_OF_CPU = "rafttsdb.short-of-cpu";
 
   static final class Quorums {
     private final Map<RaftGroupId, ReadIndexQuorum> groups = new ConcurrentHashMap<>();
@@ -71,11 +71,11 @@ public final class ReadIndexRpc implements RpcType {
     final Quorums quorums;
     final PeerWatch.Reconnects reconnects = new PeerWatch.Reconnects();
     private final @Nullable SslContext tls;
-    private final BooleanSupplier isStarved;
+    private final BooleanSupplier isShortOfCpu;
 
     Factory(Parameters parameters) {
       super(parameters);
-      this.isStarved = parameters.getNonNull(STARVED, BooleanSupplier.class);
+      this.isShortOfCpu = parameters.getNonNull(SHORT_OF_CPU, BooleanSupplier.class);
       this.quorums = parameters.getNonNull(QUORUMS, Quorums.class);
       GrpcTlsConfig security = GrpcConfigKeys.TLS.conf(parameters);
       this.tls = security == null ? null : GrpcUtil.buildSslContextForClient(security);
@@ -90,7 +90,7 @@ public final class ReadIndexRpc implements RpcType {
     @Override
     public PacedTransport newRaftServerRpc(RaftServer server) {
       return new PacedTransport(
-          super.newRaftServerRpc(server), server, isStarved, new CampaignPace());
+          super.newRaftServerRpc(server), server, isShortOfCpu, new CampaignPace());
     }
 
     @Override

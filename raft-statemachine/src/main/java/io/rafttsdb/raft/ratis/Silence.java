@@ -10,7 +10,7 @@ public final class Silence {
   private static final int LARGE_DOUBLINGS_MAX = 5;
 
   /** While this process is short of CPU, the fault is probably not the connection's. */
-  static final int STARVED_DOUBLINGS = 3;
+  static final int SHORT_OF_CPU_DOUBLINGS = 3;
 
   /** Doublings last for so many limits after a time-out, since a busy peer answers now and then. */
   private static final int CALM_LIMITS = 4;
@@ -70,10 +70,10 @@ public final class Silence {
   }
 
   /** True once for each time-out; the next request starts a new wait. */
-  synchronized boolean hasTimedOut(long nowNanos, boolean isStarved) {
+  synchronized boolean hasTimedOut(long nowNanos, boolean isShortOfCpu) {
     if (!isWaiting
         || nowNanos - sinceNanos
-            < limitNanos << Math.max(doublings, isStarved ? STARVED_DOUBLINGS : 0)) {
+            < limitNanos << Math.max(doublings, isShortOfCpu ? SHORT_OF_CPU_DOUBLINGS : 0)) {
       return false;
     }
     isWaiting = false;

@@ -9,9 +9,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 class LeaderGraceTest {
-  private boolean isStarved = true;
+  private boolean isShortOfCpu = true;
   private long nanos;
-  private final LeaderGrace grace = new LeaderGrace(() -> isStarved, () -> nanos);
+  private final LeaderGrace grace = new LeaderGrace(() -> isShortOfCpu, () -> nanos);
 
   private static RaftRpcRequestProto.Builder from(String node) {
     return RaftRpcRequestProto.newBuilder().setRequestorId(ByteString.copyFromUtf8(node));
@@ -39,9 +39,9 @@ class LeaderGraceTest {
     assertThat(passes("other", true)).isFalse();
     assertThat(passes("other", false)).as("a transfer").isTrue();
     assertThat(passes("leader", true)).as("after it stepped down").isTrue();
-    isStarved = false;
+    isShortOfCpu = false;
     assertThat(passes("other", true)).isTrue();
-    isStarved = true;
+    isShortOfCpu = true;
     nanos = LeaderGrace.SILENCE_MAX.toNanos();
     assertThat(passes("other", true)).isTrue();
   }
