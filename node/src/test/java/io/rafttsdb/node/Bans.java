@@ -123,7 +123,8 @@ public final class Bans {
                       // lease of one to be over.
                       || (calls(access, TimeUnit.class, "sleep")
                           && !isIn(access, "io.rafttsdb.node.schedule.Pause")
-                          // Ratis announces no change of role.
+                          // Ratis announces no change of role, and no flush.
+                          && !isIn(access, "io.rafttsdb.raft.ratis.ForcedReplies")
                           && !isIn(access, "io.rafttsdb.raft.ratis.PacedTransport")
                           && !isIn(access, "io.rafttsdb.raft.RaftNode")
                           && !isIn(access, "io.rafttsdb.raft.ShardReplica")))

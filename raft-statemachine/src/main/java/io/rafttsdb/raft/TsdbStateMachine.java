@@ -8,7 +8,7 @@ import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.raft.log.CommittedEntries;
-import io.rafttsdb.raft.ratis.TruncatedMembers;
+import io.rafttsdb.raft.ratis.ForgottenMembers;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
@@ -316,7 +316,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   /** The log writes nothing more until the future completes. */
   @Override
   public CompletableFuture<Void> truncate(long index) {
-    return TruncatedMembers.restore(getServer().join(), getGroupId(), index);
+    return ForgottenMembers.restore(getServer().join(), getGroupId(), index);
   }
 
   @Override

@@ -95,6 +95,8 @@ public final class RatisServer {
                                 startup.isOpen(group)
                                     ? division(started.get(), group)
                                     : Optional.empty()))
+                .intercept(new ForcedReplies(group -> division(started.get(), group)))
+                .intercept(new ForgottenMembers(group -> division(started.get(), group)))
                 .intercept(new OutdatedVoter(group -> division(started.get(), group)))
                 .intercept(grace)
                 .intercept(reads)

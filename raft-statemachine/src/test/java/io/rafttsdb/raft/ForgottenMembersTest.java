@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Slow
-class TruncatedMembersTest {
+class ForgottenMembersTest {
   @Test
   void aDeposedLeaderLearnsOfAChangeInTheAppendThatTruncatesItsLog(@TempDir Path root)
       throws Exception {
