@@ -65,8 +65,8 @@ public final class LabelIndex {
   /** Adds a series with a ref above all others, given its {@link #share} bytes. Writer only. */
   public void add(long ref, byte[][] shared) {
     list(ALL, ALL, NO_BYTES).append(ref);
-    for (byte[] label : shared) {
-      list(label, 0, label.length).append(ref);
+    for (int i = 0; i < shared.length; i++) {
+      list(i, shared[i], 0, shared[i].length).append(ref);
     }
   }
 
@@ -79,16 +79,19 @@ public final class LabelIndex {
     int start = 0;
     for (int i = 0; i < shared.length; i++) {
       int end = labels.endOfLabel(start);
-      shared[i] = list(canonical, start, end).shared(canonical, start, end);
+      shared[i] = list(i, canonical, start, end).shared(canonical, start, end);
       start = end;
     }
     return shared;
   }
 
-  /** The postings list of the label in bytes[start, end), created if absent. */
+  /**
+   * The postings list of the label in bytes[start, end) at a position in its series, created if
+   * absent.
+   */
   @SuppressWarnings("ReferenceEquality") // whether the list was made here
-  private PostingsList list(byte[] bytes, int start, int end) {
-    PostingsList known = lists.get(bytes, start, end);
+  private PostingsList list(int position, byte[] bytes, int start, int end) {
+    PostingsList known = lists.get(position, bytes, start, end);
     if (known != null) {
       return known;
     }

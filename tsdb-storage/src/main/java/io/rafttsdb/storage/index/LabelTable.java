@@ -22,11 +22,21 @@ final class LabelTable {
   private static final PostingsList DELETED = new PostingsList(new byte[0]);
 
   private @Nullable PostingsList[] slots = new PostingsList[SLOTS_FIRST];
+  private final int[] recentSlots = new int[32]; // only hints
   private int used; // including deleted slots
 
-  /** The list of the label in bytes[start, end), or null. */
-  @Nullable PostingsList get(byte[] bytes, int start, int end) {
-    return slots[slotOf(bytes, start, end)];
+  /**
+   * The list of the label in bytes[start, end), or null. Most labels are what the series before had
+   * at that position.
+   */
+  @Nullable PostingsList get(int position, byte[] bytes, int start, int end) {
+    int place = position % recentSlots.length;
+    PostingsList recent = slots[recentSlots[place]];
+    if (recent != null && recent.isOf(bytes, start, end)) {
+      return recent;
+    }
+    recentSlots[place] = slotOf(bytes, start, end);
+    return slots[recentSlots[place]];
   }
 
   /** The slot of a label, or the free one that it would get. */
