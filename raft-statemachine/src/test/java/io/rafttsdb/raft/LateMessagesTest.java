@@ -20,6 +20,8 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.NotificationProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.protocol.RaftPeer;
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow
 class LateMessagesTest {
   private static final long TERM = 100;
+  private static final String WITHIN_APPEND = "RaftServerImpl.appendEntries.logComplete";
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 
   private TestCluster cluster;
@@ -72,6 +75,7 @@ class LateMessagesTest {
   @AfterEach
   void stop() throws IOException {
     CodeInjectionForTesting.remove(LOG_WORKER);
+    CodeInjectionForTesting.remove(WITHIN_APPEND);
     channel.shutdownNow();
     cluster.close();
   }
@@ -84,9 +88,10 @@ class LateMessagesTest {
   }
 
   @Test
-  void aDeposedLeadersOfferOfASnapshotChangesNoMembers() throws Exception {
+  void anOutdatedOfferOfASnapshotChangesNoMembers() throws Exception {
     append(TERM, members(1, TERM), members(2, TERM));
     offer(TERM - 1, members(1, TERM - 1));
+    offer(TERM, members(1, TERM));
     assertMembersAreOfEntry(2);
   }
 
@@ -95,7 +100,7 @@ class LateMessagesTest {
     offer(TERM, members(5, TERM));
     LogEntryProto plain = LogProtoUtils.toLogEntryProto(0L, TERM, last.getIndex() + 1);
     append(TERM, plain);
-    assertMembersAreOfEntry(5);
+    assertMembersAreOfEntry(0);
 
     append(TERM, plain, members(2, TERM));
     assertMembersAreOfEntry(2);
@@ -117,6 +122,30 @@ class LateMessagesTest {
       diskWorks.complete(true);
     }
     assertThat(repeated.get().getMatchIndex()).isEqualTo(last.getIndex() + 1);
+  }
+
+  @Test
+  void aVoteWaitsForAnAppendInProgress() throws Exception {
+    CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+    CodeInjectionForTesting.put(WITHIN_APPEND, (_, _, _) -> goesOn.join());
+    Future<RequestVoteReplyProto> vote;
+    try {
+      var _ = send(stub::appendEntries, request(TERM, members(1, TERM)));
+      await().until(() -> follower.getRaftLog().getNextIndex() > last.getIndex() + 1);
+      vote =
+          RaftServerProtocolServiceGrpc.newFutureStub(channel)
+              .requestVote(
+                  RequestVoteRequestProto.newBuilder()
+                      .setServerRequest(header())
+                      .setCandidateTerm(TERM + 1)
+                      .setCandidateLastEntry(last.toProto())
+                      .build());
+      assertThatThrownBy(() -> vote.get(500, TimeUnit.MILLISECONDS))
+          .isInstanceOf(TimeoutException.class);
+    } finally {
+      goesOn.complete(true);
+    }
+    assertThat(vote.get().getServerReply().getSuccess()).isFalse();
   }
 
   private void assertMembersAreOfEntry(int place) {

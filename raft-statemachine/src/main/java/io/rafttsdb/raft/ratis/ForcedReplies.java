@@ -1,6 +1,5 @@
 package io.rafttsdb.raft.ratis;
 
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -22,14 +21,16 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  */
 record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisions)
     implements ServerInterceptor {
-  /** The leader has sent the entries again by then. */
-  private static final Duration LIMIT = Duration.ofSeconds(10);
 
   private static final long POLL_MS = 2;
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!"appendEntries".equals(call.getMethodDescriptor().getBareMethodName())) {
+      return next.startCall(
+          call, headers); // TermCheck has the same replies, on the network's thread
+    }
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
           @Override
@@ -37,7 +38,7 @@ record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
             if (message instanceof AppendEntriesReplyProto reply
                 && reply.getServerReply().getSuccess()
                 && !reply.getIsHearbeat()
-                && !awaitForced(reply)) {
+                && !awaitForced(reply, call)) {
               close(
                   Status.UNAVAILABLE.withDescription("the entries are not on this node's disk yet"),
                   new Metadata());
@@ -49,7 +50,8 @@ record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
         headers);
   }
 
-  private boolean awaitForced(AppendEntriesReplyProto reply) {
+  /** Waits as long as Ratis would for any other entry: the leader does not ask twice. */
+  private boolean awaitForced(AppendEntriesReplyProto reply, ServerCall<?, ?> call) {
     RaftServer.Division division =
         divisions
             .apply(RaftGroupId.valueOf(reply.getServerReply().getRaftGroupId().getId()))
@@ -57,14 +59,15 @@ record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
     if (division == null) {
       return false;
     }
-    long endNanos = System.nanoTime() + LIMIT.toNanos();
+    long term = division.getInfo().getCurrentTerm();
     try {
       while (division.getRaftLog().getFlushIndex() < reply.getMatchIndex()) {
         TimeUnit.MILLISECONDS.sleep(POLL_MS);
         // In a later term, other entries may have taken their places.
-        if (division.getInfo().getCurrentTerm() > reply.getTerm()
+        if (division.getInfo().getCurrentTerm() > term
             || !division.getInfo().isAlive()
-            || System.nanoTime() - endNanos > 0) {
+            || call.isCancelled()
+            || division.getRaftLog().getNextIndex() <= reply.getMatchIndex()) {
           return false;
         }
       }

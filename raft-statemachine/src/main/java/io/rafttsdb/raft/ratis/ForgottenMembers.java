@@ -14,6 +14,7 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Ratis 3.3.0 lets a follower forget configurations that still hold: those of an append that
  * truncates its log, those after a repeated append, and the one that came with a snapshot. It also
- * takes one from a deposed leader. Such a follower would count majorities among former members, and
- * as leader undo the change.
+ * takes one from an outdated offer of a snapshot. Such a follower would count majorities among
+ * former members, and as leader undo the change.
  *
  * @param divisions this node's replica of a group, if it has one
  */
@@ -49,7 +50,7 @@ public record ForgottenMembers(Function<RaftGroupId, Optional<RaftServer.Divisio
         switch (message) {
           case AppendEntriesRequestProto append when append.getEntriesCount() > 0 ->
               keepAcross(append, () -> super.onMessage(message));
-          case InstallSnapshotRequestProto offer when isOfDeposedLeader(offer) ->
+          case InstallSnapshotRequestProto offer when isOutdated(offer) ->
               super.onMessage(
                   (Q) offer.toBuilder().clearLastRaftConfigurationLogEntryProto().build());
           default -> super.onMessage(message);
@@ -62,10 +63,21 @@ public record ForgottenMembers(Function<RaftGroupId, Optional<RaftServer.Divisio
     return divisions.apply(RaftGroupId.valueOf(request.getRaftGroupId().getId()));
   }
 
-  private boolean isOfDeposedLeader(InstallSnapshotRequestProto offer) {
+  private boolean isOutdated(InstallSnapshotRequestProto offer) {
     return addressee(offer.getServerRequest())
-        .filter(each -> offer.getLeaderTerm() < each.getInfo().getCurrentTerm())
+        .filter(each ->
+            offer.getLeaderTerm() < each.getInfo().getCurrentTerm() || hasLaterMembers(each, offer))
         .isPresent();
+  }
+
+  private static boolean hasLaterMembers(
+      RaftServer.Division division, InstallSnapshotRequestProto offer) {
+    long index = division.getRaftConf().getLogEntryIndex();
+    TermIndex logged =
+        index > offer.getLastRaftConfigurationLogEntryProto().getIndex()
+            ? division.getRaftLog().getTermIndex(index)
+            : null;
+    return logged != null && logged.getTerm() == offer.getLeaderTerm();
   }
 
   /** The append restarts the election timer, so the follower does not stand in between. */
@@ -85,9 +97,11 @@ public record ForgottenMembers(Function<RaftGroupId, Optional<RaftServer.Divisio
       }
       adopt(division, firstIndex);
       if (wasOffered
-          && division.getRaftConf().getLogEntryIndex() < firstIndex
-          && before.getLogEntryIndex() >= division.getRaftLog().getNextIndex()) {
-        adopt(division, LogProtoUtils.toLogEntryProto(before, null, before.getLogEntryIndex()));
+          && firstIndex > 0
+          && division.getRaftConf().getLogEntryIndex() < firstIndex - 1) {
+        // Not at its own index: it may never be committed, and must then give way to the next
+        // leader's.
+        adopt(division, LogProtoUtils.toLogEntryProto(before, null, firstIndex - 1));
       }
     }
   }

@@ -98,6 +98,7 @@ public final class RatisServer {
                 .intercept(new ForcedReplies(group -> division(started.get(), group)))
                 .intercept(new ForgottenMembers(group -> division(started.get(), group)))
                 .intercept(new OutdatedVoter(group -> division(started.get(), group)))
+                .intercept(new OneAtATime())
                 .intercept(grace)
                 .intercept(reads)
                 .intercept(incarnation)
