@@ -26,6 +26,12 @@ final class GroupCommit {
   /** Outlasts the gaps between random arrivals. */
   private static final int CREDIT_MAX = 40;
 
+  /**
+   * In one wait. After a pause of a process, the requests of independent senders come in a burst
+   * too.
+   */
+  private static final int LOSS_MAX = CREDIT_MAX / 4;
+
   // A trial starts when requests arrive faster than one a wait.
   private static final int TRIAL_REQUESTS = 4;
   private static final int TRIAL_WAITS = TRIAL_REQUESTS - 1;
@@ -87,10 +93,12 @@ final class GroupCommit {
       return; // an urgent request has cut it short
     }
     isTrying = false;
+    int least = credit - LOSS_MAX;
     for (int i = 1; i < arrivalNanos.length; i++) {
       credit += arrivalNanos[i] - arrivalNanos[0] < thirdNanos ? PER_EARLY_REQUEST : 0;
       credit += endNanos - arrivalNanos[i] < thirdNanos ? PER_LATE_REQUEST : 0;
     }
+    credit = Math.max(credit, least);
     if (credit >= CREDIT_MAX) {
       credit = CREDIT_MAX;
       pause = PAUSE_MIN;

@@ -124,4 +124,20 @@ class GroupCommitTest {
     assertThat(LongStream.range(2000, 2010).map(ms -> policy.arrived(ms * MS)))
         .endsWith(WAIT.toNanos());
   }
+
+  @Test
+  void oneBurstDoesNotEndTheWaiting() {
+    GroupCommit commit = new GroupCommit(Duration.ofNanos(60), 0);
+    for (int wait = 0; wait < 3; wait++) {
+      commit.waited(LongStream.range(0, 60).toArray(), 60);
+    }
+
+    commit.waited(new long[60], 60);
+    assertThat(commit.arrived(61)).isPositive();
+
+    for (int wait = 0; wait < 3; wait++) {
+      commit.waited(new long[60], 60);
+    }
+    assertThat(commit.arrived(61)).isZero();
+  }
 }
