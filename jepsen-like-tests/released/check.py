@@ -77,6 +77,8 @@ def plain(kind, data):
                                                      "start_time_zeros")}
     if kind == "history-settings":
         return {k: data["settings"].get(k) for k in ("block_encoding", "retention_filter")}
+    if kind == "tenants":
+        return {t["name"]: [t["series"], t["seriesLimit"], t["largestMetrics"]] for t in data["tenants"]}
     if kind == "rules":
         return {g["file"] + "/" + g["name"]: [g["interval"]] + [[r["name"], r["query"], r.get("labels"), r.get("duration")] for r in g["rules"]]
                 for g in data["groups"]}

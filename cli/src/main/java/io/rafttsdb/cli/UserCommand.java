@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -78,6 +79,14 @@ final class UserCommand implements Callable<Integer> {
   private @Nullable String label;
 
   @Option(
+      names = "--tenants",
+      paramLabel = "NAME",
+      split = ",",
+      description =
+          "For a gateway: each request names one of these tenants in X-Scope-OrgID; '*' allows any. Needs the setting tenant_label.")
+  private Set<String> tenants = new TreeSet<>();
+
+  @Option(
       names = "--users",
       paramLabel = "FILE",
       defaultValue = "users",
@@ -94,9 +103,12 @@ final class UserCommand implements Callable<Integer> {
 
   private void run(PrintWriter out) throws IOException {
     if (Stream.of(!roles.isEmpty(), rotates, endsRotation).filter(is -> is).count() != 1
-        || (label != null && roles.isEmpty())) {
+        || ((label != null || !tenants.isEmpty()) && roles.isEmpty())) {
       throw new IllegalArgumentException(
-          "expected one of --may (with or without --label), --rotate and --end-rotation");
+          "expected one of --may (with or without --label or --tenants), --rotate and --end-rotation");
+    }
+    if (tenants.isEmpty() && spec.commandLine().getParseResult().hasMatchedOption("--tenants")) {
+      throw new IllegalArgumentException("--tenants names no tenant");
     }
     List<Path> files = files();
     Optional<User> present = present(files);
@@ -119,7 +131,13 @@ final class UserCommand implements Callable<Integer> {
           place + " already has a user " + name + "; for a new secret, use --rotate");
     } else {
       add(
-          new User(name, roles, User.hash(secret), label == null ? null : UserLabel.parse(label)),
+          new User(
+              name,
+              roles,
+              User.hash(secret),
+              label == null ? null : UserLabel.parse(label),
+              tenants,
+              null),
           files);
     }
     if (!endsRotation) {

@@ -46,6 +46,7 @@ import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.diagnosis.BugReportEndpoints;
 import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
 import io.rafttsdb.node.diagnosis.OtherNodes;
+import io.rafttsdb.node.diagnosis.TenantReports;
 import io.rafttsdb.node.diagnosis.VitalsRecorder;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.ha.HaEndpoint;
@@ -56,6 +57,8 @@ import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.OtherSites;
 import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.TenantCheck;
+import io.rafttsdb.node.ingest.KnownSettings;
 import io.rafttsdb.node.ingest.TransactionAppender;
 import io.rafttsdb.node.ingest.WriteEndpoint;
 import io.rafttsdb.node.ingest.exposition.ImportEndpoint;
@@ -90,6 +93,7 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardMetrics;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.usage.Senders;
+import io.rafttsdb.node.usage.TenantUsage;
 import io.rafttsdb.node.web.WebPage;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -102,6 +106,7 @@ import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -151,6 +156,7 @@ public final class Node implements AutoCloseable {
   private final Rules rules;
   private final NodeMetrics metrics;
   private final Senders senders;
+  private final TenantUsage tenants;
   private final VitalsRecorder vitals;
   private final WriteEndpoint write;
   private final SettingsEndpoint settings;
@@ -279,7 +285,11 @@ public final class Node implements AutoCloseable {
     this.firstSplit = new FirstSplit(table, scale);
 
     this.replicaReports = new ReplicaReports(table, disk, head, config.zone());
-    this.senders = new Senders(new HttpMetrics(instruments), instruments, clock);
+    this.tenants =
+        new TenantUsage(
+            new HttpMetrics(instruments), () -> TenantSettings.in(table.settings()).label(), clock);
+    queries.usage().reportTo(tenants::queried);
+    this.senders = new Senders(tenants, instruments, clock);
     this.vitals = new VitalsRecorder(config.name(), table, senders, queries.usage(), disk, clock);
     this.metrics = metrics();
 
@@ -339,6 +349,7 @@ public final class Node implements AutoCloseable {
             security == null ? sink -> {} : security,
             new ShardMetrics(table, config.headBytesMax(), senders::refusedBeforeLog),
             senders,
+            tenants,
             queries.usage(),
             replicaReports,
             new ResourceMetrics(disk, clockGauge, cpu, connections, head),
@@ -377,7 +388,8 @@ public final class Node implements AutoCloseable {
             connections,
             table::isElsewhereBetter,
             tracker,
-            new OtherSites(config.allowedOrigins())),
+            new OtherSites(config.allowedOrigins()),
+            new TenantCheck(KnownSettings.tenantLabel(table))),
         transport.loops());
   }
 
@@ -494,7 +506,14 @@ public final class Node implements AutoCloseable {
             config.leaderPriority())
         .register(router);
     OtherNodes others = new OtherNodes(config.name(), table, transport);
-    new DiagnosisEndpoints(others, senders, queries.usage(), vitals, metrics).register(router);
+    new DiagnosisEndpoints(
+            others,
+            senders,
+            queries.usage(),
+            new TenantReports(others, tenants, queries),
+            vitals,
+            metrics)
+        .register(router);
     new BugReportEndpoints(others, () -> recentLog.get(), config.adminApi() || security != null)
         .register(router);
     settings.register(router);

@@ -67,6 +67,7 @@ final class UserLabelTest {
       Set.of(
           "/api/v1/read",
           "/api/v1/cluster/senders",
+          "/api/v1/cluster/tenants", // in TenantIsolationTest
           "/api/v1/cluster/queries",
           "/api/v1/query_trace",
           "/api/v1/admin/tsdb/delete_series");

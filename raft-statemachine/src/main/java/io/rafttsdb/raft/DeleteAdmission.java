@@ -3,10 +3,13 @@ package io.rafttsdb.raft;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.manifest.DeleteLimits;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -43,15 +46,22 @@ final class DeleteAdmission {
         expected = changed;
       }
     }
-    if (DeleteLimits.admit(
+    long regexBytesMax = heapBytes.getAsLong() / REGEX_SHARE;
+    ManifestChange change =
+        DeleteLimits.admit(
             expected,
             delete.matchers(),
             delete.minMs(),
             delete.maxMs(),
             storage.clusterVersion(),
-            heapBytes.getAsLong() / REGEX_SHARE)
-        instanceof ManifestChange.Refused(String reason)) {
-      return CompletableFuture.completedFuture(new CommandResult.Refused(reason));
+            regexBytesMax);
+    Optional<Refusal> refusal =
+        change instanceof ManifestChange.Refused(String reason)
+            ? Refusal.because(reason)
+            : DeleteLimits.ofTenant(
+                expected, change, TenantSettings.in(storage.settings()).label(), regexBytesMax);
+    if (refusal.isPresent()) {
+      return CompletableFuture.completedFuture(new CommandResult.Refused(refusal.get().reason()));
     }
     CompletableFuture<CommandResult> proposed = log.apply(delete);
     inFlight.add(delete);

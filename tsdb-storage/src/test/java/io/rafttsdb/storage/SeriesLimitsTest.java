@@ -11,6 +11,8 @@ import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.ImmutableHeadRange.Kind;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Labels;
@@ -24,6 +26,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -168,6 +171,85 @@ final class SeriesLimitsTest {
             .isEqualTo(write(timestampMs, names));
       }
     }
+  }
+
+  @Test
+  void metricsBelowTheirLimitFitIntoUnevenShards() {
+    for (int shards : List.of(3, 6, 96)) {
+      long fullest = 0;
+      for (int metric = 0; metric < 20; metric++) {
+        long[] series = new long[shards];
+        for (int i = 0; i < 90; i++) {
+          fullest =
+              Math.max(
+                  fullest,
+                  ++series[
+                      ShardRouting.shardOf(
+                          Labels.of("__name__", "m" + metric, "id", "" + i), shards)]);
+        }
+      }
+      assertThat(fullest)
+          .isGreaterThan(IngestSettings.shareOf(100, shards, ClusterVersions.TENANTS - 1))
+          .isLessThanOrEqualTo(IngestSettings.shareOf(100, shards, ClusterVersions.TENANTS));
+    }
+    assertThat(IngestSettings.shareOf(Long.MAX_VALUE, 1, ClusterVersions.TENANTS))
+        .isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
+  void theMarginBeginsWithItsClusterVersion() {
+    raise(1, ClusterVersions.TENANTS - 1);
+    limit(IngestSettings.SERIES_OF_METRIC_MAX, 100, 3);
+    String[] names = IntStream.range(0, 100).mapToObj(i -> "a" + i).toArray(String[]::new);
+    assertThat(write(T0, names).stored()).isEqualTo(34);
+    raise(ClusterVersions.TENANTS, ClusterVersions.TENANTS);
+    assertThat(write(T0 + 1, names).stored()).isEqualTo(58);
+  }
+
+  @Test
+  void eachTenantHasItsOwnLimits() {
+    raise(1, ClusterVersions.TENANTS);
+    storage.configure(
+        new Settings(RANGE_MS, 0)
+            .with(
+                IngestSettings.OFF.with(
+                    Map.of(
+                        TenantSettings.LABEL,
+                        "team",
+                        TenantSettings.SERIES_MAX,
+                        "1",
+                        TenantSettings.OVERRIDES,
+                        "x=none",
+                        TenantSettings.TENANTS_MAX,
+                        "2",
+                        IngestSettings.SERIES_OF_METRIC_MAX,
+                        "2"))));
+    assertThat(refusalsOf("y", "a")).containsExactly(Reason.TENANT_LIMIT, Reason.TENANT_LIMIT);
+    assertThat(refusalsOf("x", "a")).containsExactly(Reason.METRIC_LIMIT);
+    assertThat(refusalsOf("", "a")).containsExactly(Reason.METRIC_LIMIT);
+    assertThat(refusalsOf("z", "b")).containsOnly(Reason.TOO_MANY_TENANTS);
+
+    delete("a", Long.MIN_VALUE, Long.MAX_VALUE);
+    assertThat(storage.admission().tenants()).as("without a further write").isEmpty();
+    assertThat(refusalsOf("z", "b")).containsExactly(Reason.TENANT_LIMIT, Reason.TENANT_LIMIT);
+
+    assertThat(refusalsOf("y", "c")).hasSize(2);
+    delete("c", Long.MIN_VALUE, Long.MAX_VALUE);
+    assertThat(refusalsOf("y", "d")).as("with twice its limit in memory").hasSize(3);
+  }
+
+  /** Of three new series. */
+  private List<Reason> refusalsOf(String tenant, String metric) {
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    for (int i = 0; i < 3; i++) {
+      batch
+          .series(
+              Labels.of("__name__", metric, "id", "" + i).toBuilder().set("team", tenant).build())
+          .sample(T0, 0);
+    }
+    Applied applied = (Applied) storage.append(batch.build());
+    storage.publish(++index);
+    return applied.refused().stream().map(Refused::reason).toList();
   }
 
   private void raise(int first, int last) {

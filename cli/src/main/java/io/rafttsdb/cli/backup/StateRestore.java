@@ -221,7 +221,7 @@ final class StateRestore {
     if (state.metadata().isEmpty()) {
       return List.of();
     }
-    String answer = send(cluster.request("GET", "/api/v1/metadata"));
+    String answer = send(cluster.request("GET", "/api/v1/metadata").with("stored", "true"));
     JsonObject known = JsonObject.parse(answer.getBytes(UTF_8)).object("data");
     return state.metadata().stream().filter(each -> !known.has(each.family())).toList();
   }

@@ -142,7 +142,7 @@ public final class HeadGauge {
       filledBy = "";
     }
     if (now.level() != before) {
-      LOG.warn("{}", describe(now));
+      LOG.warn("{}", describe(now, false));
     }
   }
 
@@ -217,12 +217,16 @@ public final class HeadGauge {
     return filledBy;
   }
 
-  /** Why a write request is refused now; empty if it is accepted. */
-  public Optional<Refusal> refusal() {
+  /**
+   * Why a write request is refused now; empty if it is accepted. A restricted user is told no
+   * names.
+   */
+  public Optional<Refusal> refusal(boolean isRestricted) {
     HeadRoom now = room();
     return now.level() != Level.FULL || request.tryAcquire()
         ? Optional.empty()
-        : Refusal.because(describe(now) + "; try again later, or give every node more heap (-Xmx)");
+        : Refusal.because(
+            describe(now, isRestricted) + "; try again later, or give every node more heap (-Xmx)");
   }
 
   /** As of the last measurement. */
@@ -237,8 +241,8 @@ public final class HeadGauge {
     }
   }
 
-  public Reservation newReservation() {
-    return new Reservation();
+  public Reservation newReservation(boolean isRestricted) {
+    return new Reservation(isRestricted);
   }
 
   /**
@@ -246,6 +250,7 @@ public final class HeadGauge {
    * applied or has failed. For one thread at a time.
    */
   public final class Reservation implements AutoCloseable {
+    private final boolean isRestricted;
     private long held;
     private long used;
     private long refused;
@@ -254,7 +259,9 @@ public final class HeadGauge {
     /** Set once this entry alone has no more room. */
     private String noRoom = "";
 
-    private Reservation() {}
+    private Reservation(boolean isRestricted) {
+      this.isRestricted = isRestricted;
+    }
 
     /**
      * Reserves room for a new series, and returns why it is refused; empty if it is accepted.
@@ -269,7 +276,7 @@ public final class HeadGauge {
         return Optional.empty();
       }
       refused++;
-      return Refusal.because("no new series: " + (isClosed ? describe(now) : noRoom));
+      return Refusal.because("no new series: " + (isClosed ? describe(now, isRestricted) : noRoom));
     }
 
     /** Reserves room for a new series of a rule, which can't wait for other entries' outcome. */
@@ -289,7 +296,7 @@ public final class HeadGauge {
 
     private boolean reserve(long bytes) {
       if (used + bytes > held && !extend(used + bytes - held)) {
-        noRoom = describe(room) + "; the new series of this request fill the rest";
+        noRoom = describe(room, isRestricted) + "; the new series of this request fill the rest";
         return false;
       }
       used += bytes;
@@ -358,7 +365,7 @@ public final class HeadGauge {
     }
   }
 
-  private String describe(HeadRoom now) {
+  private String describe(HeadRoom now, boolean isRestricted) {
     if (filledBy.isEmpty() && now.level() != Level.ROOM) {
       countSeries();
     }
@@ -369,7 +376,7 @@ public final class HeadGauge {
         + now.limitBytes()
         + " bytes (storage.head-bytes-max)"
         + (other == null ? "" : " on " + other.name)
-        + (filledBy.isEmpty() ? "" : "; " + filledBy);
+        + (filledBy.isEmpty() || isRestricted ? "" : "; " + filledBy);
   }
 
   public long seriesRefused() {

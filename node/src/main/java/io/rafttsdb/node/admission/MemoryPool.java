@@ -5,9 +5,11 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A memory budget shared by requests. Memory is accounted, not measured: a request reserves it
@@ -38,6 +40,13 @@ public final class MemoryPool {
   private static final long RESERVE_BYTES = 2 << 20;
 
   private final LongSupplier bytesMax;
+
+  /** Null unless this is a tenant's part of that pool. A tenant's share counts in both. */
+  private final @Nullable MemoryPool whole;
+
+  private final PerTenant<MemoryPool> tenants;
+  private final LongAdder refusedTaken;
+  private final LongAdder refusedTooLarge;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition freed = lock.newCondition();
 
@@ -48,12 +57,19 @@ public final class MemoryPool {
   private long takenByLarge;
   private long takenByLargeOrUrgent;
   private long peak;
-  private long refusedTaken;
-  private long refusedTooLarge;
 
   /** {@code bytesMax} is read on every use, as it may change. */
   public MemoryPool(LongSupplier bytesMax) {
+    this(bytesMax, null);
+  }
+
+  private MemoryPool(LongSupplier bytesMax, @Nullable MemoryPool whole) {
     this.bytesMax = bytesMax;
+    this.whole = whole;
+    this.refusedTaken = whole == null ? new LongAdder() : whole.refusedTaken;
+    this.refusedTooLarge = whole == null ? new LongAdder() : whole.refusedTooLarge;
+    this.tenants =
+        new PerTenant<>(() -> new MemoryPool(() -> bytesMax.getAsLong() / PerTenant.SHARE, this));
   }
 
   /**
@@ -66,7 +82,8 @@ public final class MemoryPool {
   public Numbers numbers() {
     lock.lock();
     try {
-      return new Numbers(taken, peak, bytesMax.getAsLong(), refusedTaken, refusedTooLarge);
+      return new Numbers(
+          taken, peak, bytesMax.getAsLong(), refusedTaken.sum(), refusedTooLarge.sum());
     } finally {
       lock.unlock();
     }
@@ -88,6 +105,44 @@ public final class MemoryPool {
   public Share take(long wantedBytes, Duration wait) throws InterruptedException {
     long smallBytes = Math.clamp(bytesMax.getAsLong() / SMALL_SHARE, STEP_BYTES, SMALL_BYTES);
     return take(wantedBytes, smallBytes, false, wait);
+  }
+
+  /**
+   * The same within a tenant's part, unless the name is empty. It waits there first, so that a
+   * tenant's queue holds up nobody else.
+   */
+  public Share takeFor(String tenant, long wantedBytes, Duration wait) throws InterruptedException {
+    if (tenant.isEmpty()) {
+      return take(wantedBytes, wait);
+    }
+    Deadline deadline = Deadline.after(wait);
+    TenantShare own = takeOfTenant(tenant, wantedBytes, wait);
+    try {
+      Share share = take(own.share.bytes(), deadline.left());
+      share.ofTenant = own;
+      return share;
+    } catch (InterruptedException | RuntimeException e) {
+      own.close();
+      throw e;
+    }
+  }
+
+  private record TenantShare(PerTenant<MemoryPool>.Lease lease, Share share) {
+    void close() {
+      share.close();
+      lease.close();
+    }
+  }
+
+  private TenantShare takeOfTenant(String tenant, long bytes, Duration wait)
+      throws InterruptedException {
+    PerTenant<MemoryPool>.Lease lease = tenants.lease(tenant);
+    try {
+      return new TenantShare(lease, lease.limiter().take(bytes, wait));
+    } catch (InterruptedException | RuntimeException e) {
+      lease.close();
+      throw e;
+    }
   }
 
   /**
@@ -157,13 +212,15 @@ public final class MemoryPool {
   private void checkSize(long bytes) {
     long max = oneBytesMax();
     if (bytes > max) {
-      refusedTooLarge++;
+      refusedTooLarge.increment();
       throw new MemoryRefused(
           Kind.TOO_LARGE,
           bytes,
           "the request needs more than "
               + megabytes(bytes)
-              + " of memory, and one request is currently limited to "
+              + " of memory, and one request"
+              + (whole == null ? "" : " of a tenant")
+              + " is currently limited to "
               + megabytes(max)
               + " of this node's heap: ask for fewer series, a larger step or a shorter"
               + " time, or give the node more heap (-Xmx)");
@@ -171,7 +228,7 @@ public final class MemoryPool {
   }
 
   private MemoryRefused taken(long bytes) {
-    refusedTaken++;
+    refusedTaken.increment();
     return new MemoryRefused(
         Kind.TAKEN,
         bytes,
@@ -181,7 +238,9 @@ public final class MemoryPool {
             + megabytes(taken)
             + " of the "
             + megabytes(bytesMax.getAsLong())
-            + " that this node has for concurrent reads; try again later");
+            + " that this node has for concurrent reads"
+            + (whole == null ? "" : " of one tenant")
+            + "; try again later");
   }
 
   private static String megabytes(long bytes) {
@@ -194,6 +253,7 @@ public final class MemoryPool {
     private final AtomicLong bytes = new AtomicLong(); // at least used; written under the lock
     private final long smallBytes;
     private final boolean isUrgent;
+    private volatile @Nullable TenantShare ofTenant;
 
     /** Threads may race for it, since it is only shown. */
     private long peakBytes;
@@ -206,15 +266,29 @@ public final class MemoryPool {
 
     /** Accounts for memory about to be allocated; never waits. A refused amount is not counted. */
     public void add(long more) {
+      TenantShare own = ofTenant;
+      if (own != null) {
+        own.share.add(more);
+      }
       if (used.addAndGet(more) > bytes.get()) {
         try {
           extend();
         } catch (MemoryRefused e) {
-          used.addAndGet(-more);
+          remove(more);
           throw e;
         }
       }
       peakBytes = Math.max(peakBytes, used.get());
+    }
+
+    /**
+     * For a request whose tenant is known only now. Never waits. Call it once, before other threads
+     * use the share.
+     */
+    public void assignTo(String tenant) throws InterruptedException {
+      TenantShare own = takeOfTenant(tenant, bytes(), Duration.ZERO);
+      ofTenant = own;
+      own.share.add(usedBytes());
     }
 
     public long peakBytes() {
@@ -249,6 +323,10 @@ public final class MemoryPool {
     /** Accounts for freed memory, which stays reserved until {@link #keepUsed}. */
     public void remove(long less) {
       used.addAndGet(-less);
+      TenantShare own = ofTenant;
+      if (own != null) {
+        own.share.remove(less);
+      }
     }
 
     public long bytes() {
@@ -257,6 +335,10 @@ public final class MemoryPool {
 
     /** Shrinks the reservation to what is used. */
     public void keepUsed() {
+      TenantShare own = ofTenant;
+      if (own != null) {
+        own.share.keepUsed();
+      }
       lock.lock();
       try {
         long size = Math.clamp(used.get(), 0, bytes.get());
@@ -272,6 +354,10 @@ public final class MemoryPool {
     public void close() {
       used.set(0);
       keepUsed();
+      TenantShare own = ofTenant;
+      if (own != null) {
+        own.close();
+      }
     }
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.diagnosis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.AccessCheck;
@@ -22,14 +23,15 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The senders, the queries and the overview of the whole cluster or, with {@code local=true}, of
- * this node.
+ * The senders, the queries, the tenants and the overview of the whole cluster or, with {@code
+ * local=true}, of this node.
  */
 public final class DiagnosisEndpoints {
 
   public static final String SENDERS = "/api/v1/cluster/senders";
   public static final String QUERIES = "/api/v1/cluster/queries";
   public static final String CANCEL = QUERIES + "/cancel";
+  public static final String TENANTS = "/api/v1/cluster/tenants";
   public static final String OVERVIEW = "/api/v1/cluster/overview";
 
   private static final String LOCAL = "local";
@@ -37,6 +39,7 @@ public final class DiagnosisEndpoints {
   private final OtherNodes nodes;
   private final Senders senders;
   private final QueryCosts queries;
+  private final TenantReports tenants;
   private final VitalsRecorder vitals;
   private final NodeMetrics metrics;
 
@@ -50,8 +53,10 @@ public final class DiagnosisEndpoints {
       OtherNodes nodes,
       Senders senders,
       QueryCosts queries,
+      TenantReports tenants,
       VitalsRecorder vitals,
       NodeMetrics metrics) {
+    this.tenants = tenants;
     this.nodes = nodes;
     this.senders = senders;
     this.queries = queries;
@@ -63,6 +68,11 @@ public final class DiagnosisEndpoints {
     router
         .get(SENDERS, Access.READ_OWN, limited(this::senders))
         .get(QUERIES, Access.READ_OWN, limited(this::queries))
+        .get(
+            TENANTS,
+            Access.READ_OWN,
+            PrometheusApi.handler(
+                request -> underPermit(request, () -> tenants.answer(request, isLocal(request)))))
         .get(OVERVIEW, Access.READ, limited(this::overview))
         .post(CANCEL, Access.ADMIN, this::cancel);
   }
@@ -73,15 +83,17 @@ public final class DiagnosisEndpoints {
   }
 
   private Router.Handler limited(Report report) {
-    return PrometheusApi.handler(request ->
-        (isLocal(request) ? answering : gathering)
-            .call(
-                Permits.WAIT_MAX,
-                () ->
-                    HttpReply.of(
-                        200,
-                        HttpReply.JSON,
-                        JsonRecords.toLine(report.of(request)).getBytes(UTF_8))));
+    return PrometheusApi.handler(request -> underPermit(request, () -> reply(report.of(request))));
+  }
+
+  private HttpReply underPermit(HttpRequest request, Permits.Work<HttpReply> work)
+      throws ApiError, InterruptedException {
+    return (isLocal(request) ? answering : gathering)
+        .call(request.tenant(), Permits.WAIT_MAX, work);
+  }
+
+  static HttpReply reply(Record report) {
+    return HttpReply.of(200, HttpReply.JSON, JsonRecords.toLine(report).getBytes(UTF_8));
   }
 
   private static boolean isLocal(HttpRequest request) {
@@ -113,13 +125,16 @@ public final class DiagnosisEndpoints {
   private Record queries(HttpRequest request) throws InterruptedException {
     AccessCheck.Pass pass = request.client().pass();
     String user = pass.rights().contains(Access.ADMIN) ? parameter(request, "user") : pass.user();
-    QueryReport own = queries.report(user, nodes.self() + "/");
+    String label = Objects.toString(request.userLabel(), parameter(request, "label"));
+    QueryReport own = queries.report(user, label, nodes.self() + "/");
     if (isLocal(request)) {
       return own;
     }
     var all =
         nodes.gather(
-            QUERIES + PeerRequest.query(Map.of(LOCAL, List.of("true"), "user", List.of(user))),
+            QUERIES
+                + PeerRequest.query(
+                    Map.of(LOCAL, List.of("true"), "user", List.of(user), "label", List.of(label))),
             QueryReport.class,
             own);
     return QueryReport.joined(all.byNode().values(), all.silent());

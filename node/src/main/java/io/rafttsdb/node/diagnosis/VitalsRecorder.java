@@ -211,7 +211,7 @@ public final class VitalsRecorder implements AutoCloseable {
         .forEach(replica -> checkup.ofReplica(replica.shard(), replica.checks().warning()));
     checkup.ofSeries(recent);
     checkup.ofSenders(senders.report("", ""));
-    checkup.ofQueries(queries.report("", ""), recent);
+    checkup.ofQueries(queries.report("", "", ""), recent);
     checkup.ofSafeguards();
     return new NodeVitals(
         checkup.problems(),

@@ -40,4 +40,9 @@ public enum Access {
   boolean isAdministrative() {
     return compareTo(WRITE) >= 0;
   }
+
+  /** Whether a client that is restricted to some series may call it. */
+  public boolean allowsLabel() {
+    return compareTo(READ_OWN) <= 0 || this == ADMIN_OWN;
+  }
 }

@@ -24,10 +24,18 @@ public interface AccessCheck {
    * The request may pass; with a label, only to the series that have it.
    *
    * @param user empty for a node, and where no user is needed
+   * @param tenants those of which each request must name one, or {@link TenantCheck#ANY}; empty for
+   *     other users
    * @param rights what else the client may call
    */
-  record Pass(String user, @Nullable UserLabel label, Set<Access> rights) implements Decision {
-    public static final Pass TO_ALL = new Pass("", null, Set.of(Access.values()));
+  record Pass(String user, @Nullable UserLabel label, Set<String> tenants, Set<Access> rights)
+      implements Decision {
+    public static final Pass TO_ALL = new Pass("", null, Set.of(), Set.of(Access.values()));
+
+    /** Empty unless the request is a tenant's. */
+    public String tenant() {
+      return label != null && label.isTenant() ? label.value() : "";
+    }
   }
 
   /** An access check gives 401 for an unknown user, 403 for one who lacks the permission. */

@@ -256,11 +256,20 @@ final class Connection extends ChannelInboundHandlerAdapter {
           503, "the CA of this connection's certificate is no longer trusted; connect again");
     }
     Decision decision = check(request, needed, task);
+    if (decision instanceof Pass pass) {
+      task.comesFrom(pass);
+      decision =
+          server
+              .node
+              .tenants()
+              .check(
+                  pass, needed, request.headers().getAll(TenantCheck.HEADER_NAME), task::address);
+    }
     if (decision instanceof Refusal refusal) {
       // A forwarding node relays this status, and its client did nothing wrong.
       return request.headers().contains(PeerFilter.TO)
           ? new Refusal(503, refusal.reason())
-          : refusal;
+          : server.node.tenants().explained(refusal, path(request));
     }
     if (server.node.otherSites().refuses(request, needed, server.security != null)) {
       return OtherSites.REFUSAL;

@@ -18,7 +18,6 @@ final class ForeignClients {
   private static final Map<String, String> OWN_PATHS =
       Map.of("/api/v1/push", "/api/v1/write", "/otlp/v1/metrics", OTLP, "/v1/metrics", OTLP);
 
-  private final LogGate tenants = new LogGate(Duration.ofHours(1));
   private final LogGate grpc = new LogGate(Duration.ofHours(1));
 
   /** Gives a request the path that its route has here. */
@@ -44,11 +43,7 @@ final class ForeignClients {
 
   /** Logs what would otherwise fail in silence. */
   void warn(HttpRequest head, Supplier<String> address) {
-    if (head.headers().contains("X-Scope-OrgID") && tenants.pass()) {
-      log.warn(
-          "{} sends the header X-Scope-OrgID, which is ignored: all tenants share series and rules. To keep them apart, give each a user with a label (docs/security.md)",
-          address.get());
-    }
+
     if (head.method().name().equals("PRI") && grpc.pass()) {
       log.warn(
           "{} speaks HTTP/2, probably OTLP over gRPC, which is not supported: use the exporter otlphttp",

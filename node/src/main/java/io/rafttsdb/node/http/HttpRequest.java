@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param segments what the named segments of the route matched, decoded
  * @param body belongs to the request; nobody else changes it
  * @param client who sent it
- * @param userLabel the label of the authenticated user, never taken from anything else the client
- *     sends; null for nodes, for users without a label, and if no users are configured
+ * @param userLabel the label of the authenticated user, or of the tenant that it may name; null for
+ *     nodes and for unrestricted requests
  */
 @SuppressWarnings("ArrayRecordComponent") // handed through once, never compared
 public record HttpRequest(
@@ -59,6 +59,16 @@ public record HttpRequest(
   /** The name is case-insensitive. Null if the header is missing. */
   public @Nullable String header(String name) {
     return headers.get(name.toLowerCase(Locale.ROOT));
+  }
+
+  /** Empty unless the request is a tenant's. */
+  public String tenant() {
+    return userLabel != null && userLabel.isTenant() ? userLabel.value() : "";
+  }
+
+  /** Whether it would have been checked differently, had this node known of tenants. */
+  public boolean predatesTenants() {
+    return userLabel != null ? !userLabel.isTenant() : headers.containsKey("x-scope-orgid");
   }
 
   /** If so, its fields are among the parameters. */

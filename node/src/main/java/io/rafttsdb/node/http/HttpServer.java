@@ -24,6 +24,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.rafttsdb.node.activity.ActivityTracker;
+import io.rafttsdb.node.admission.PerTenant;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -70,6 +71,7 @@ public final class HttpServer implements AutoCloseable {
   final ForeignClients foreignClients = new ForeignClients();
   final @Nullable ServerSecurity security; // null without TLS: every request is allowed
   final Semaphore requests;
+  final PerTenant<InFlight> tenants;
   final Semaphore bodyBytes;
   volatile boolean isDraining;
 
@@ -148,6 +150,12 @@ public final class HttpServer implements AutoCloseable {
     this.node = node;
     this.security = security;
     this.requests = new Semaphore(limits.requestsInFlight());
+    this.tenants =
+        new PerTenant<>(() ->
+            new InFlight(
+                new Semaphore(Math.ceilDiv(limits.requestsInFlight(), PerTenant.SHARE)),
+                new Semaphore(
+                    Math.max(limits.bodyBytes(), bodyBytesMax(limits) / PerTenant.SHARE))));
     this.bodyBytes = new Semaphore(bodyBytesMax(limits));
     SslContext tls = security == null ? null : security.tls();
     this.loops = loops;
@@ -265,7 +273,8 @@ public final class HttpServer implements AutoCloseable {
       ConnectionLimiter limiter,
       BooleanSupplier isElsewhereBetter,
       ActivityTracker activity,
-      OtherSites otherSites) {}
+      OtherSites otherSites,
+      TenantCheck tenants) {}
 
   /** Notified of each reply, for metrics. Called on any thread; must not block. */
   @FunctionalInterface
@@ -412,4 +421,7 @@ public final class HttpServer implements AutoCloseable {
       }
     }
   }
+
+  /** What a tenant has left of its share of the limits. */
+  record InFlight(Semaphore requests, Semaphore bodyBytes) {}
 }

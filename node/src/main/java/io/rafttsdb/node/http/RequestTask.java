@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.rafttsdb.node.activity.ActivityTracker.Activity;
+import io.rafttsdb.node.admission.PerTenant;
 import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
 import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
@@ -58,6 +59,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private boolean isAudited;
   private boolean isWrite;
   private boolean counted;
+  private Access access = Access.ANYONE;
+  private PerTenant<HttpServer.InFlight>.@Nullable Lease ofTenant;
   private byte[] body = NO_BYTES;
   private int bodyLength;
   private Router.@Nullable Route route;
@@ -84,18 +87,23 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   void needs(Access needed) {
+    access = needed;
     isWrite = needed == Access.SEND && !Connection.path(head).equals("/query");
   }
 
   /** For a request that is refused. */
   void claims(String user) {
-    pass = new AccessCheck.Pass(user, null, Set.of());
+    pass = new AccessCheck.Pass(user, null, Set.of(), Set.of());
   }
 
   @Override
   public void wrote(long count, WriteReceipt outcome) {
     samples = count;
     receipt = outcome;
+  }
+
+  void comesFrom(AccessCheck.Pass user) {
+    pass = user;
   }
 
   /** The node that forwards a write counts it. */
@@ -127,6 +135,15 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   @Nullable Refusal admit(AccessCheck.Pass given, Access needed) {
     pass = given;
     isAudited = needed.isAdministrative() && !PeerFilter.isOfNode(head.headers());
+    String tenant = tenant();
+    if (!tenant.isEmpty()) {
+      PerTenant<HttpServer.InFlight>.Lease lease = server.tenants.lease(tenant);
+      if (!lease.limiter().requests().tryAcquire()) {
+        lease.close();
+        return beyondShare("requests");
+      }
+      ofTenant = lease;
+    }
     // Probes bypass the limit: a failed one would cause a restart and make an overload worse.
     if (!head.uri().startsWith("/-/")) {
       counted = server.requests.tryAcquire();
@@ -160,6 +177,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
           "too many bytes of requests in flight (at most "
               + server.limits.bodyBytesInFlight()
               + "), try again later");
+    }
+    if (ofTenant != null && !ofTenant.limiter().bodyBytes().tryAcquire(more)) {
+      server.bodyBytes.release(more);
+      return beyondShare("bytes of requests");
     }
     if (bodyLength + more > body.length) {
       body = Arrays.copyOf(body, grown(bodyLength + more));
@@ -236,7 +257,32 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     }
   }
 
+  /** Also of a forwarded write, or a tenant would get a share of the leader from each node. */
+  private String tenant() {
+    String forwarded =
+        PeerFilter.isOfNode(head.headers())
+            ? head.headers().get(TenantCheck.FORWARDED_HEADER)
+            : null;
+    return forwarded == null || forwarded.equals(TenantCheck.ANY) ? pass.tenant() : forwarded;
+  }
+
+  private Refusal beyondShare(String what) {
+    return new Refusal(
+        503,
+        "tenant "
+            + tenant()
+            + " has its whole share of this node's "
+            + what
+            + " in flight, try again later");
+  }
+
   void releasePermits() {
+    PerTenant<HttpServer.InFlight>.Lease lease = ofTenant;
+    if (lease != null) {
+      lease.limiter().bodyBytes().release(bodyLength);
+      lease.limiter().requests().release();
+      lease.close();
+    }
     server.bodyBytes.release(bodyLength);
     if (counted) {
       server.requests.release();
@@ -438,7 +484,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
 
   private HttpReply handle(Router.Handler handler, HttpRequest request) {
     try {
-      return handler.handle(request);
+      HttpReply outdated = server.node.tenants().recheck(request, access);
+      return outdated != null ? outdated : handler.handle(request);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return HttpReply.unavailable("the server is shutting down");

@@ -125,6 +125,10 @@ public final class Router {
     return path.equals("/-/healthy") || path.equals("/-/ready");
   }
 
+  static boolean isOfRules(String path) {
+    return path.startsWith("/rules") || path.startsWith("/config/v1/rules");
+  }
+
   static boolean onlyAsks(String method) {
     return method.equals("GET") || method.equals("HEAD") || method.equals("OPTIONS");
   }
@@ -155,7 +159,7 @@ public final class Router {
     if (path.startsWith("/api/v1/admin/") || path.startsWith("/api/v1/cluster/")) {
       return strictest.compareTo(Access.ADMIN_OWN) < 0 ? Access.ADMIN : strictest;
     }
-    if (path.startsWith("/rules") || path.startsWith("/config/v1/rules")) {
+    if (isOfRules(path)) {
       return asked.equals("GET") ? Access.READ : Access.WRITE;
     }
     return path.startsWith("/-/") ? Access.ANYONE : strictest;

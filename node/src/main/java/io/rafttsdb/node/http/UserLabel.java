@@ -5,8 +5,10 @@ import java.util.regex.Pattern;
 /**
  * The label that a user is restricted to, such as {@code tenant=x}. The user reads only series with
  * this label, and it is added to everything the user writes.
+ *
+ * @param isTenant whether it is the cluster's tenant label; see {@link TenantCheck}
  */
-public record UserLabel(String name, String value) {
+public record UserLabel(String name, String value, boolean isTenant) {
 
   private static final Pattern NAME = Pattern.compile("[a-zA-Z_][a-zA-Z0-9_]{0,62}");
   private static final Pattern VALUE = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
@@ -26,7 +28,7 @@ public record UserLabel(String name, String value) {
   /** Reads {@code tenant=x}. */
   public static UserLabel parse(String text) {
     int equals = text.indexOf('=');
-    return new UserLabel(text.substring(0, Math.max(0, equals)), text.substring(equals + 1));
+    return new UserLabel(text.substring(0, Math.max(0, equals)), text.substring(equals + 1), false);
   }
 
   /** As {@link #parse} reads it. */

@@ -1,10 +1,13 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Once shard 0 has handed its series on, samples must not depend on its majority. Another local
  * replica can then vouch for the settings, since they are copied into every shard's log.
  */
-final class KnownSettings {
+public final class KnownSettings {
+
+  private static final Duration CONFIRM_WAIT = Duration.ofSeconds(5);
 
   private KnownSettings() {}
 
@@ -25,6 +30,36 @@ final class KnownSettings {
     Settings settings = shards.settings();
     String rules = settings == null ? "" : settings.ingest().relabelConfigs();
     return rules.isBlank() ? "" : rules;
+  }
+
+  public static TenantCheck.Source tenantLabel(ShardTable table) {
+    return new TenantCheck.Source() {
+      @Override
+      public @Nullable String label() {
+        ShardMap shards = table.current();
+        boolean isRecent =
+            !shards.isEmpty()
+                && (shards.home().hasCaughtUp() || witness(shards).isPresent())
+                && shards.localReplicas().stream()
+                    .noneMatch(each -> TenantSettings.in(each.storage().settings()).isOn());
+        TenantSettings tenants = TenantSettings.in(shards.settings());
+        return isRecent || tenants.isOn() ? tenants.label() : null; // once it is set, it stays
+      }
+
+      @Override
+      public boolean confirm() throws InterruptedException {
+        ShardMap shards = table.current();
+        if (shards.isEmpty()) {
+          return false;
+        }
+        try {
+          KnownSettings.confirm(shards, CONFIRM_WAIT);
+          return true;
+        } catch (ReplicaFailure.Unavailable e) {
+          return false;
+        }
+      }
+    };
   }
 
   /** Whether they have been up to date at some time since this node started. */
@@ -77,6 +112,7 @@ final class KnownSettings {
         && other != null
         && one.ingest().relabelConfigs().equals(other.ingest().relabelConfigs())
         && one.ingest().replicaLabel().equals(other.ingest().replicaLabel())
+        && one.ingest().tenants().label().equals(other.ingest().tenants().label())
         && one.ingest().protocols().equals(other.ingest().protocols());
   }
 }

@@ -1,10 +1,14 @@
 package io.rafttsdb.node.ingest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.relabel.RelabelRules;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -22,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * label. Runs once, before anything depends on the labels. Results are cached, because senders
  * repeat the same series.
  *
- * <p>A series whose labels can't be parsed is refused here and never passed on: later steps remove
- * the replica label first, and might accept the rest without the user's label.
+ * <p>No series is passed on without the user's label, not even one whose labels can't be parsed:
+ * later steps remove the replica label first, and might accept the rest.
  *
  * <p>Thread-safe.
  */
@@ -41,6 +45,11 @@ final class LabelRewriter {
   private final ConcurrentMap<Long, Rewritten> kept = new ConcurrentHashMap<>();
   private final AtomicLong ownBytes = new AtomicLong();
   private final AtomicLong allBytes;
+  private final int labelBytesMax;
+
+  // The user's label as a request would have it, and its name. Empty without one.
+  private final byte[] userLabel;
+  private final byte[] userName;
 
   /**
    * A cached result.
@@ -62,8 +71,15 @@ final class LabelRewriter {
   record Request(
       byte[] message, Written dropped, Refusals refusals, @Nullable SampleOrigins origins) {}
 
-  /** The user's label is set after the rules, so that no rule can change it. */
-  LabelRewriter(RelabelRules rules, @Nullable UserLabel user, AtomicLong allBytes) {
+  /**
+   * The user's label is set after the rules, so that no rule can change it. A tenant's is set
+   * before them too, so that they can match it.
+   */
+  LabelRewriter(
+      RelabelRules rules, @Nullable UserLabel user, int labelBytesMax, AtomicLong allBytes) {
+    this.labelBytesMax = labelBytesMax;
+    this.userLabel = user == null ? new byte[0] : bytes(Labels.of(user.name(), user.value()));
+    this.userName = user == null ? new byte[0] : user.name().getBytes(UTF_8);
     this.rules = rules;
     this.user = user;
     this.allBytes = allBytes;
@@ -85,8 +101,8 @@ final class LabelRewriter {
     return rules.text();
   }
 
-  boolean applies(RelabelRules parsed) {
-    return rules.equals(parsed);
+  boolean applies(RelabelRules parsed, int otherBytesMax) {
+    return rules.equals(parsed) && labelBytesMax == otherBytesMax;
   }
 
   /** The new message stays charged. Positions are tracked only if there are origins to fill in. */
@@ -103,6 +119,11 @@ final class LabelRewriter {
     while (request.hasMore()) {
       int start = request.position();
       int tag = request.tag();
+      if (tag == WriteMessage.METADATA && user != null && user.isTenant()) {
+        prefixFamily(request.message(), user.value(), out);
+        meter.work(request.position() - start);
+        continue;
+      }
       if (tag != WriteMessage.SERIES) {
         request.skip(tag);
         out.raw(message, start, request.position());
@@ -116,11 +137,9 @@ final class LabelRewriter {
       int samples = origins == null ? 0 : Written.count(fields).positions();
       fields.reset(message, labelsEnd, end);
       try {
-        byte[] changed = changed(message, labels, labelsEnd, meter, budget);
-        if (changed != null) {
-          out.varint(WriteMessage.SERIES, (long) changed.length + end - labelsEnd);
-          out.raw(changed, 0, changed.length);
-          out.raw(message, labelsEnd, end);
+        if (insertLabel(message, labels, labelsEnd, end, out)
+            || write(
+                changed(message, labels, labelsEnd, meter, budget), message, labelsEnd, end, out)) {
           if (origins != null) {
             origins.add(position, samples);
           }
@@ -153,6 +172,86 @@ final class LabelRewriter {
     return rewritten;
   }
 
+  /** Without rules, most series need neither parsing nor the cache. False if this one does. */
+  private boolean insertLabel(byte[] message, int start, int labelsEnd, int end, ProtoWriter out) {
+    boolean isSimple =
+        user != null
+            && rules.text().isEmpty()
+            && labelsEnd - start <= labelBytesMax - userLabel.length;
+    int place = isSimple ? RawLabels.placeOf(message, start, labelsEnd, userName) : -1;
+    if (place >= 0) {
+      out.varint(WriteMessage.SERIES, (long) userLabel.length + end - start);
+      out.raw(message, start, place);
+      out.raw(userLabel, 0, userLabel.length);
+      out.raw(message, place, end);
+    }
+    return place >= 0;
+  }
+
+  /** Writes a series with other labels; false if the rules have dropped it. */
+  private static boolean write(
+      byte @Nullable [] labels, byte[] message, int labelsEnd, int end, ProtoWriter out) {
+    if (labels != null) {
+      out.varint(WriteMessage.SERIES, (long) labels.length + end - labelsEnd);
+      out.raw(labels, 0, labels.length);
+      out.raw(message, labelsEnd, end);
+    }
+    return labels != null;
+  }
+
+  /** An empty name stays so, and is refused later. */
+  private static void prefixFamily(ProtoReader fields, String tenant, ProtoWriter out)
+      throws MalformedMessage {
+    byte[] prefix = MetricMetadata.prefixOf(tenant).getBytes(UTF_8);
+    int entry = out.beginField(WriteMessage.METADATA);
+    while (fields.hasMore()) {
+      int start = fields.position();
+      int tag = fields.tag();
+      if (tag == WriteMessage.METADATA_FAMILY) {
+        int end = fields.lengthDelimitedEnd();
+        start = fields.position();
+        int added = start < end ? prefix.length : 0;
+        out.varint(tag, (long) added + end - start);
+        out.raw(prefix, 0, added);
+        fields.moveTo(end);
+      } else {
+        fields.skip(tag);
+      }
+      out.raw(fields.bytes(), start, fields.position());
+    }
+    out.endField(entry);
+  }
+
+  /**
+   * Another value that was sent is kept as Prometheus keeps it in a scrape, or series that differ
+   * only in it would merge.
+   */
+  private static Labels withTenant(Labels sent, UserLabel tenant) {
+    String value = sent.get(tenant.name());
+    Labels.Builder labels = sent.toBuilder().set(tenant.name(), tenant.value());
+    if (!value.isEmpty() && !value.equals(tenant.value())) {
+      String name = tenant.name();
+      do {
+        name = "exported_" + name;
+      } while (sent.has(name));
+      labels.set(name, value);
+    }
+    return labels.build();
+  }
+
+  private void checkSize(Labels labels) throws BadItem {
+    if (labels.canonical().length > labelBytesMax) {
+      throw new BadItem(
+          "labels of "
+              + labels.canonical().length
+              + " bytes, expected at most "
+              + labelBytesMax
+              + " ("
+              + TenantSettings.LABEL_BYTES_MAX
+              + ")");
+    }
+  }
+
   private byte @Nullable [] changed(
       byte[] message, int start, int end, BudgetMeter meter, RequestBudget budget)
       throws MalformedMessage, BadItem {
@@ -162,9 +261,13 @@ final class LabelRewriter {
       return known.to;
     }
     byte[] from = Arrays.copyOfRange(message, start, end);
-    Labels labels = rules.applyToSeries(RawLabels.parse(message, start, end, meter), budget);
+    Labels sent = RawLabels.parse(message, start, end, meter);
+    Labels labels =
+        rules.applyToSeries(
+            user != null && user.isTenant() ? withTenant(sent, user) : sent, budget);
     if (labels != null && user != null) {
       labels = labels.toBuilder().set(user.name(), user.value()).build();
+      checkSize(labels);
     }
     byte[] to = labels == null ? null : bytes(labels);
     long bytes = ENTRY_BYTES + from.length + (to == null ? 0 : to.length);

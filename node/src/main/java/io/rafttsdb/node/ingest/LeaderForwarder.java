@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.api.ReadToken;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,8 +50,8 @@ final class LeaderForwarder {
   static final String SHARD_HEADER = "X-Raft-Tsdb-Shard";
 
   /**
-   * A checksum of the relabeling rules that the forwarding node has applied, which may be outdated
-   * if it has fallen behind. Nodes of release 0.1.0 do not send it.
+   * A checksum of the relabeling rules and the tenant label that the forwarding node has applied,
+   * which may be outdated if it has fallen behind. Nodes of release 0.1.0 do not send it.
    */
   static final String RULES_HEADER = "X-Raft-Tsdb-Relabeled-By";
 
@@ -70,18 +72,20 @@ final class LeaderForwarder {
 
   private final PeerTransport client;
   private final Instruments instruments;
+  private final Supplier<String> tenantLabel;
 
   /** Its buffers are larger than most messages, and at most a few hundred KiB. */
   private final AtomicReference<@Nullable Snappy> spareCompressor = new AtomicReference<>();
 
-  LeaderForwarder(PeerTransport client, Instruments instruments) {
+  LeaderForwarder(PeerTransport client, Instruments instruments, Supplier<String> tenantLabel) {
+    this.tenantLabel = tenantLabel;
     this.instruments = instruments;
     this.client = client;
   }
 
   /** The value of {@link #RULES_HEADER}. */
-  static String checksum(String rules) {
-    return Integer.toHexString(rules.hashCode());
+  static String checksum(String rules, String tenantLabel) {
+    return Integer.toHexString(31 * tenantLabel.hashCode() + rules.hashCode());
   }
 
   /** Sends a write to the leader. Never blocks. */
@@ -95,7 +99,7 @@ final class LeaderForwarder {
         send(
             search.addressOf(member),
             headers,
-            body.compressed(),
+            body.isCompressed() ? body.bytes() : compress(body.bytes()),
             left,
             search.whileLeading(member)));
   }
@@ -149,13 +153,20 @@ final class LeaderForwarder {
     static final Bundled NONE = new Bundled(Map.of(), 0);
   }
 
-  private List<WriteBundle> bundles(List<ShardMessage> messages) {
+  private byte[] compress(byte[] message) {
     Snappy snappy = Objects.requireNonNullElseGet(spareCompressor.getAndSet(null), Snappy::new);
+    byte[] block = snappy.compress(message, message.length);
+    if (message.length <= BUNDLED_MESSAGE_BYTES_MAX) {
+      spareCompressor.set(snappy);
+    }
+    return block;
+  }
+
+  private List<WriteBundle> bundles(List<ShardMessage> messages) {
+
     List<WriteBundle> bundles = new ArrayList<>();
     for (ShardMessage each : messages) {
-      WriteBundle.Part part =
-          new WriteBundle.Part(
-              each.shard(), snappy.compress(each.message(), each.message().length));
+      WriteBundle.Part part = new WriteBundle.Part(each.shard(), compress(each.message()));
       if (part.block().length > WriteBundle.BYTES_MAX) {
         continue; // it is forwarded alone
       }
@@ -164,7 +175,7 @@ final class LeaderForwarder {
       }
       bundles.getLast().add(part);
     }
-    spareCompressor.set(snappy);
+
     return bundles;
   }
 
@@ -199,12 +210,16 @@ final class LeaderForwarder {
         .toList();
   }
 
-  private static Map<String, String> headers(String rules, RequestBody body, Duration left) {
+  private Map<String, String> headers(String rules, RequestBody body, Duration left) {
     Map<String, String> headers = new HashMap<>();
     headers.put("Content-Type", WriteEndpoint.PROTOBUF);
     headers.put("Content-Encoding", "snappy");
     headers.put(LEFT_HEADER, Long.toString(left.toMillis()));
-    headers.put(RULES_HEADER, checksum(rules));
+    headers.put(RULES_HEADER, checksum(rules, tenantLabel.get()));
+    String restriction = body.owner().restriction();
+    if (restriction != null) {
+      headers.put(TenantCheck.FORWARDED_HEADER, restriction);
+    }
     if (body.wantsPositions()) {
       headers.put(RefusedPositions.HEADER, RefusedPositions.WANTED);
     }

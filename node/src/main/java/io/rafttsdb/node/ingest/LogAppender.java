@@ -237,13 +237,13 @@ final class LogAppender {
       throws BadRequest, TimeoutException, InterruptedException {
     // Existing series grow too. The Head may have filled up while this slice waited for its turn.
     if (!write.beganWhileFull && head.room().level() == Level.FULL) {
-      Optional<Refusal> refusal = head.refusal();
+      Optional<Refusal> refusal = head.refusal(write.body.isRestricted());
       if (refusal.isPresent()) {
         throw new TimeoutException(refusal.get().reason());
       }
     }
     Refusals refusals = new Refusals();
-    Reservation series = head.newReservation();
+    Reservation series = head.newReservation(write.body.isRestricted());
     try {
       RequestBody.Slice slice =
           decode(write, place, naming, refusals, new Allowance(budget, series::admit));

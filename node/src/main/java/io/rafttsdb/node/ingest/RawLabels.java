@@ -331,6 +331,39 @@ final class RawLabels {
     return routes.shardOf(hash);
   }
 
+  /**
+   * Where a label of this name belongs among sorted ones; -1 if they have it, or have to be parsed.
+   * Does not validate them.
+   */
+  static int placeOf(byte[] message, int start, int end, byte[] newName) {
+    int place = end;
+    for (int at = start; at < end; ) {
+      int label = message[at] == SeriesMessage.LABEL ? runLength(message, at + 1, end) : -1;
+      if (label < 0) {
+        return -1;
+      }
+      int labelEnd = at + 1 + label;
+      int nameTag = at + 1 + lengthSize(message, at + 1);
+      int name = plainRun(message, nameTag, labelEnd, SeriesMessage.LABEL_NAME);
+      int nameEnd = nameTag + 1 + name;
+      int value = name < 0 ? -1 : plainRun(message, nameEnd, labelEnd, SeriesMessage.LABEL_VALUE);
+      if (value < 0 || nameEnd + 1 + value != labelEnd) {
+        return -1;
+      }
+      int text = nameTag + 1 + lengthSize(message, nameTag + 1);
+      int order =
+          message[text] != newName[0]
+              ? Byte.compareUnsigned(message[text], newName[0])
+              : Arrays.compareUnsigned(message, text, nameEnd, newName, 0, newName.length);
+      if (order == 0) {
+        return -1;
+      }
+      place = order > 0 ? Math.min(place, at) : place;
+      at = labelEnd;
+    }
+    return place;
+  }
+
   /** Size of a string with its length prefix; -1 if it is empty or not canonically encoded. */
   private static int plainRun(byte[] message, int at, int end, int tag) {
     int run = at < end && message[at] == tag ? runLength(message, at + 1, end) : -1;

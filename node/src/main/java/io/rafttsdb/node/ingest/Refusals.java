@@ -251,6 +251,8 @@ public final class Refusals {
       case DUPLICATE -> RefusalReason.CONFLICTING;
       case SERIES_LIMIT -> RefusalReason.SERIES_LIMIT;
       case METRIC_LIMIT -> RefusalReason.METRIC_LIMIT;
+      case TENANT_LIMIT -> RefusalReason.TENANT_LIMIT;
+      case TOO_MANY_TENANTS -> RefusalReason.TOO_MANY_TENANTS;
     };
   }
 

@@ -1,7 +1,10 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.raft.Urgency;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -16,25 +19,59 @@ import org.jspecify.annotations.Nullable;
  * @param wantsPositions whether the sender has asked for {@link RefusedPositions}
  */
 @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, Urgency urgency) {
+record RequestBody(
+    byte[] bytes, boolean isCompressed, boolean wantsPositions, Urgency urgency, Owner owner) {
+
+  /**
+   * What the leader must know of the sender.
+   *
+   * @param restriction as {@link TenantCheck#FORWARDED_HEADER} has it; null for a sender without a
+   *     label
+   * @param predatesTenants see {@link HttpRequest#predatesTenants}
+   */
+  record Owner(@Nullable String restriction, boolean predatesTenants) {
+    static final Owner OPERATOR = new Owner(null, false);
+
+    static Owner of(HttpRequest request) {
+      String restriction =
+          request.userLabel() == null
+              ? null
+              : TenantSettings.isName(request.tenant()) ? request.tenant() : TenantCheck.ANY;
+      return new Owner(restriction, request.predatesTenants());
+    }
+
+    /** Whether these settings would have given the write another label, or refused it. */
+    boolean isOutdatedBy(@Nullable Settings settings) {
+      return predatesTenants && TenantSettings.in(settings).isOn();
+    }
+  }
 
   /** Ten thousand samples or more. Longer requests come from imports, which must not wait. */
   private static final int WAITING_BYTES_MAX = 4 << 20;
 
   static RequestBody snappy(byte[] block) {
-    return new RequestBody(block, true, false, Urgency.AT_ONCE);
+    return new RequestBody(block, true, false, Urgency.AT_ONCE, Owner.OPERATOR);
   }
 
   static RequestBody plain(byte[] message) {
-    return new RequestBody(message, false, false, Urgency.AT_ONCE);
+    return new RequestBody(message, false, false, Urgency.AT_ONCE, Owner.OPERATOR);
   }
 
   RequestBody wantingPositions() {
-    return new RequestBody(bytes, isCompressed, true, urgency);
+    return new RequestBody(bytes, isCompressed, true, urgency, owner);
+  }
+
+  RequestBody ownedBy(Owner other) {
+    return new RequestBody(bytes, isCompressed, wantsPositions, urgency, other);
+  }
+
+  /** If so, a refusal must not name the series of others. */
+  boolean isRestricted() {
+    return owner.restriction != null;
   }
 
   RequestBody with(Urgency other) {
-    return new RequestBody(bytes, isCompressed, wantsPositions, other);
+    return new RequestBody(bytes, isCompressed, wantsPositions, other, owner);
   }
 
   /** Lets a request wait for a group commit, unless that would slow its sender down. */
@@ -46,7 +83,7 @@ record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, U
 
   /** A message that was made from this request. */
   RequestBody derived(byte[] message) {
-    return new RequestBody(message, false, wantsPositions, urgency);
+    return new RequestBody(message, false, wantsPositions, urgency, owner);
   }
 
   /** The length of the message; 0 if that is invalid, which reading it will report. */
@@ -85,14 +122,9 @@ record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, U
             + problem.getMessage());
   }
 
-  /** Memory that {@link #compressed} takes: the compressor's buffer, and the result. */
+  /** Memory that compressing it takes: the compressor's buffer, and the result. */
   long compressingBytes() {
     return isCompressed ? 0 : 2L * bytes.length;
-  }
-
-  /** The body for forwarding to a leader. */
-  byte[] compressed() {
-    return isCompressed ? bytes : new Snappy().compress(bytes, bytes.length);
   }
 
   /** Makes something of the first {@code length} bytes, which are valid only during the call. */

@@ -11,6 +11,7 @@ import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Relay;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
 import io.rafttsdb.node.ingest.RequestSplitter.ShardMessage;
@@ -36,6 +37,7 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
 import java.time.Duration;
@@ -78,7 +80,7 @@ public final class ShardWriter {
   private static final int SPLITTING_BYTES_MIN = 64 << 10;
 
   private static final String RULES_CHANGED =
-      "a change of receive_relabel_configs has not reached every node yet";
+      "a change of receive_relabel_configs or tenant_label has not reached every node yet";
 
   private final ShardTable table;
   private final HeadGauge head;
@@ -91,7 +93,7 @@ public final class ShardWriter {
   private final OptionalMetadata optionalMetadata;
   private final LeaderWait leaderWait = new LeaderWait();
 
-  private static final int REWRITERS_MAX = 1_000;
+  private static final int REWRITERS_MAX = 2 * TenantSettings.COUNT_MAX;
 
   private final AtomicLong rewrittenBytes = new AtomicLong();
 
@@ -121,7 +123,8 @@ public final class ShardWriter {
     this.table = table;
     this.head = head;
     this.refusal = refusal;
-    this.forwarder = new LeaderForwarder(peers, instruments);
+    this.forwarder =
+        new LeaderForwarder(peers, instruments, () -> TenantSettings.in(table.settings()).label());
     this.instruments = instruments;
     this.optionalMetadata = new OptionalMetadata(instruments);
     this.decoders = new ArrayBlockingQueue<>(decodersMax);
@@ -268,7 +271,10 @@ public final class ShardWriter {
     }
     ShardReplica replica = shards.home();
     Member leader = replica.isLeader() ? null : replica.leader();
-    if (leader == null || !replica.hasCaughtUp() || !KnownSettings.rules(shards).isEmpty()) {
+    if (leader == null
+        || !replica.hasCaughtUp()
+        || block.owner().isOutdatedBy(shards.settings())
+        || !KnownSettings.rules(shards).isEmpty()) {
       return null;
     }
     Write write =
@@ -312,7 +318,9 @@ public final class ShardWriter {
       return WriteReply.refused(400, "the cluster has no shard " + shard);
     }
     if (rulesChecksum != null
-        && !rulesChecksum.equals(LeaderForwarder.checksum(KnownSettings.rules(shards)))) {
+        && !rulesChecksum.equals(
+            LeaderForwarder.checksum(
+                KnownSettings.rules(shards), TenantSettings.in(shards.settings()).label()))) {
       return WriteReply.unavailable(RULES_CHANGED);
     }
     return appendOrForward(
@@ -369,8 +377,12 @@ public final class ShardWriter {
           dropped = request.dropped();
           refusals = request.refusals();
         }
-        messages = decoder.split(relabelled, destinations(shards), settings, budget);
-        budget.release(labels == null ? 0 : relabelled.bytes().length);
+        if (labels != null && shards.routes().isHomeOnly() && relabelled.bytes().length > 0) {
+          messages = List.of(new ShardMessage(HOME_SHARD, relabelled.bytes(), null));
+        } else {
+          messages = decoder.split(relabelled, destinations(shards), settings, budget);
+          budget.release(labels == null ? 0 : relabelled.bytes().length);
+        }
       } finally {
         decoders.add(decoder.recycled());
       }
@@ -436,15 +448,19 @@ public final class ShardWriter {
       earlierReading.check(parsed);
       parsedRules = parsed;
     }
+    int labelBytesMax =
+        user != null && user.isTenant()
+            ? TenantSettings.in(shards.settings()).labelBytesMax()
+            : Integer.MAX_VALUE;
     LabelRewriter known = rewriters.get(Optional.ofNullable(user));
-    if (known != null && known.applies(parsed)) {
+    if (known != null && known.applies(parsed, labelBytesMax)) {
       return known;
     }
     if (rewriters.size() >= REWRITERS_MAX) { // users may have gone
       rewriters.values().forEach(LabelRewriter::forget);
       rewriters.clear();
     }
-    LabelRewriter present = new LabelRewriter(parsed, user, rewrittenBytes);
+    LabelRewriter present = new LabelRewriter(parsed, user, labelBytesMax, rewrittenBytes);
     LabelRewriter before = rewriters.put(Optional.ofNullable(user), present);
     if (before != null) {
       before.forget();
@@ -460,6 +476,9 @@ public final class ShardWriter {
       RequestBudget budget,
       long deadlineNanos)
       throws InterruptedException {
+    if (whole.owner().isOutdatedBy(shards.settings())) {
+      return WriteReply.unavailable(TenantCheck.JUST_SET);
+    }
     Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
     LeaderForwarder.Bundled bundled =
         forwarder.forwardInBundles(shards, whole, messages, rules, budget, left);
@@ -558,11 +577,14 @@ public final class ShardWriter {
           ? WriteReply.of(ShardLeaders.misdirected(shards, write.shard))
           : forward(write, new LeaderSearch(shards, write.shard));
     }
-    Optional<Refusal> refused = refusal.get().or(head::refusal);
+    Optional<Refusal> refused = refusal.get().or(() -> head.refusal(write.body.isRestricted()));
     if (refused.isPresent()) {
       return WriteReply.unavailable(refused.get().reason());
     }
     LeaderWait.awaitReady(replica, write.deadlineNanos);
+    if (write.body.owner().isOutdatedBy(replica.storage().settings())) {
+      return WriteReply.unavailable(TenantCheck.JUST_SET);
+    }
     try {
       WriteReply reply = appender.store(replica, write.body, write.deadlineNanos);
       reply.refusals().attachments().count(instruments);
@@ -613,6 +635,9 @@ public final class ShardWriter {
     if (left.isZero()) {
       return WriteReply.unavailable(
           "the write timed out before it could be forwarded to the leader; retry it");
+    }
+    if (write.body.owner().isOutdatedBy(table.settings())) {
+      return WriteReply.unavailable(TenantCheck.JUST_SET);
     }
     write.budget.charge(write.body.compressingBytes());
     IOException failure = null;

@@ -28,7 +28,7 @@ public record TransactionAppender(HeadGauge head) implements Proposer {
     if (samples == null) {
       return new Proposal(leader.proposals().commit(transaction), 0);
     }
-    Reservation room = head.newReservation();
+    Reservation room = head.newReservation(false);
     try {
       SampleBatch kept = admitted(samples, leader.storage(), room);
       CompletableFuture<Outcome> outcome =

@@ -159,7 +159,12 @@ public final class TranscodedWrite implements MessageSink {
     budget.extendDeadline(deadlineNanos);
     // A request waits at most once.
     RequestBody body = hasWritten ? message : message.sentBy(request.client());
-    WriteReply reply = writer.writeMessage(body, request.userLabel(), budget, deadlineNanos);
+    WriteReply reply =
+        writer.writeMessage(
+            body.ownedBy(RequestBody.Owner.of(request)),
+            request.userLabel(),
+            budget,
+            deadlineNanos);
     hasWritten = true;
     budget.release(message.bytes().length);
     budget.extendDeadline(WriteEndpoint.deadlineNanos());

@@ -8,6 +8,7 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
@@ -170,17 +171,19 @@ public final class WriteEndpoint {
     String rules = request.header(LeaderForwarder.RULES_HEADER);
     boolean mayWait = request.header(LeaderForwarder.MAY_WAIT_HEADER) != null;
     Urgency urgency = mayWait ? Urgency.MAY_WAIT : Urgency.AT_ONCE;
+    RequestBody.Owner owner =
+        new RequestBody.Owner(request.header(TenantCheck.FORWARDED_HEADER), false);
     String parts = request.header(WriteBundle.HEADER);
     if (parts == null) {
       String shard = request.header(LeaderForwarder.SHARD_HEADER);
       int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
-      RequestBody body = body(request).with(urgency);
+      RequestBody body = body(request).with(urgency).ownedBy(owner);
       return counted(
           writer.writeForwarded(body, to, rules, deadlineNanos).withPositions().forwarded());
     }
     List<Callable<WriteReply>> writes = new ArrayList<>();
     for (WriteBundle.Part part : WriteBundle.parse(parts, request.body()).parts()) {
-      RequestBody body = RequestBody.snappy(part.block()).with(urgency);
+      RequestBody body = RequestBody.snappy(part.block()).with(urgency).ownedBy(owner);
       writes.add(() -> writer.writeForwarded(body, part.shard(), rules, deadlineNanos));
     }
     return JoinedReplies.join(
@@ -197,7 +200,7 @@ public final class WriteEndpoint {
   }
 
   private static RequestBody body(HttpRequest request) {
-    RequestBody body = RequestBody.snappy(request.body());
+    RequestBody body = RequestBody.snappy(request.body()).ownedBy(RequestBody.Owner.of(request));
     return RefusedPositions.WANTED.equalsIgnoreCase(request.header(RefusedPositions.HEADER))
         ? body.wantingPositions()
         : body;
@@ -241,7 +244,10 @@ public final class WriteEndpoint {
             transcoders.add(transcoder.recycled());
           }
           budget.keepOnly(message.length);
-          RequestBody version1 = RequestBody.plain(message).sentBy(request.client());
+          RequestBody version1 =
+              RequestBody.plain(message)
+                  .ownedBy(RequestBody.Owner.of(request))
+                  .sentBy(request.client());
           WriteReply reply =
               writer.writeMessage(version1, request.userLabel(), budget, deadlineNanos);
           return refusals.isEmpty() || reply.isTooLong()

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.admission.PerTenant;
 import io.rafttsdb.node.api.ApiError;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -9,6 +10,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,9 @@ public final class Permits {
   private final int count;
   private final String advice;
   private final Semaphore free;
+  private final int countOfTenant;
+  private final PerTenant<Semaphore> tenants;
+  private final AtomicInteger waitingTenants = new AtomicInteger();
   private final LongAdder refused = new LongAdder();
   private final ThreadPoolExecutor threads;
 
@@ -43,6 +48,9 @@ public final class Permits {
     this.advice = flag.isEmpty() ? "" : ", or raise " + flag;
     this.count = count;
     this.free = new Semaphore(count, true);
+    int share = Math.max(1, count / PerTenant.SHARE);
+    this.countOfTenant = share;
+    this.tenants = new PerTenant<>(() -> new Semaphore(share, true));
     this.threads = threads(what, count);
   }
 
@@ -71,7 +79,7 @@ public final class Permits {
   }
 
   int waiting() {
-    return free.getQueueLength();
+    return free.getQueueLength() + waitingTenants.get();
   }
 
   /** Number of callers that timed out waiting for a permit. */
@@ -79,33 +87,73 @@ public final class Permits {
     return refused.sum();
   }
 
-  Permit acquire(Duration left) throws ApiError, InterruptedException {
-    long waitNanos = Math.min(left.toNanos(), WAIT_MAX.toNanos());
-    if (!free.tryAcquire(waitNanos, TimeUnit.NANOSECONDS)) {
-      refused.increment();
-      throw ApiError.unavailable(
-          count
-              + " "
-              + what
-              + " are already running, and the request timed out in the queue; try again later"
-              + advice);
+  /** {@code tenant} is empty for the requests of others. */
+  Permit acquire(String tenant, Duration left) throws ApiError, InterruptedException {
+    return acquire(
+        tenant,
+        Math.min(left.toNanos(), WAIT_MAX.toNanos()),
+        ", and the request timed out in the queue; try again later" + advice);
+  }
+
+  private Permit acquire(String tenant, long waitNanos, String outcome)
+      throws ApiError, InterruptedException {
+    long endNanos = System.nanoTime() + waitNanos;
+    Runnable releaseOfTenant =
+        tenant.isEmpty() ? () -> {} : acquireOfTenant(tenant, waitNanos, outcome);
+    try {
+      if (!free.tryAcquire(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+        throw refusal(count + " " + what, outcome);
+      }
+      return new Permit(releaseOfTenant);
+    } catch (ApiError | InterruptedException e) {
+      releaseOfTenant.run();
+      throw e;
     }
-    return new Permit();
+  }
+
+  /**
+   * A tenant waits in its own queue first, so that it holds up nobody else. Returns what gives the
+   * place back.
+   */
+  private Runnable acquireOfTenant(String tenant, long waitNanos, String outcome)
+      throws ApiError, InterruptedException {
+    PerTenant<Semaphore>.Lease own = tenants.lease(tenant);
+    waitingTenants.incrementAndGet();
+    try {
+      if (!own.limiter().tryAcquire(waitNanos, TimeUnit.NANOSECONDS)) {
+        throw refusal(countOfTenant + " " + what + " of tenant " + tenant, outcome);
+      }
+      return () -> {
+        own.limiter().release();
+        own.close();
+      };
+    } catch (ApiError | InterruptedException e) {
+      own.close();
+      throw e;
+    } finally {
+      waitingTenants.decrementAndGet();
+    }
+  }
+
+  private ApiError refusal(String which, String outcome) {
+    refused.increment();
+    return ApiError.unavailable(which + " are already running" + outcome);
   }
 
   public <T> T call(Duration left, Work<T> work) throws ApiError, InterruptedException {
-    try (Permit permit = acquire(left)) {
+    return call("", left, work);
+  }
+
+  public <T> T call(String tenant, Duration left, Work<T> work)
+      throws ApiError, InterruptedException {
+    try (Permit permit = acquire(tenant, left)) {
       return permit.call(work);
     }
   }
 
   /** Refuses the work unless a permit is free. */
-  void runNow(Runnable work) throws ApiError, InterruptedException {
-    if (!free.tryAcquire()) {
-      refused.increment();
-      throw ApiError.unavailable(count + " " + what + " are already running");
-    }
-    try (Permit permit = new Permit()) {
+  void runNow(String tenant, Runnable work) throws ApiError, InterruptedException {
+    try (Permit permit = acquire(tenant, 0, "")) {
       boolean _ =
           permit.call(() -> {
             work.run();
@@ -116,9 +164,12 @@ public final class Permits {
 
   /** Released by closing it. */
   final class Permit implements AutoCloseable {
+    private final Runnable releaseOfTenant;
     private boolean over;
 
-    private Permit() {}
+    private Permit(Runnable releaseOfTenant) {
+      this.releaseOfTenant = releaseOfTenant;
+    }
 
     /**
      * Runs work while the caller waits. Interrupting the caller interrupts the work, but the caller
@@ -161,6 +212,7 @@ public final class Permits {
       if (!over) {
         over = true;
         free.release();
+        releaseOfTenant.run();
       }
     }
   }

@@ -7,18 +7,22 @@ import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
+import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardLocator;
 import io.rafttsdb.node.read.ShardOperation;
 import io.rafttsdb.node.read.ShardReadServer;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.usage.QueryCosts;
+import io.rafttsdb.node.usage.TenantReport;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.storage.model.BudgetScope;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -28,6 +32,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Wires up a node's read endpoints, and reports their metrics. */
 public final class ReadEndpoints implements MetricSource {
@@ -115,6 +120,8 @@ public final class ReadEndpoints implements MetricSource {
     return Map.of(
         ListBlocks.NAME,
         _ -> new ListBlocks(),
+        CountTenants.NAME,
+        in -> new CountTenants(in.count()),
         SummarizeHead.NAME,
         SummarizeHead::readRequest,
         AggregateSeries.NAME,
@@ -128,6 +135,25 @@ public final class ReadEndpoints implements MetricSource {
       HttpRequest request, String name, Function<List<String>, PrometheusApi.JsonWriter> format)
       throws ApiError, InterruptedException {
     return new LookupEndpoints(engine, reads).allValues(request, name, format);
+  }
+
+  /**
+   * Answers with the series of one tenant and its largest metrics, or with those of all tenants.
+   */
+  public HttpReply tenantSeries(
+      HttpRequest request,
+      @Nullable UserLabel only,
+      Function<Map<String, TenantReport.Tenant>, HttpReply> format)
+      throws ApiError, InterruptedException {
+    Demand demand = new Demand(new ReadParameters(request).demand().consistency(), null, "", only);
+    return reads.withBudget(
+        request,
+        budget ->
+            format.apply(
+                CountTenants.of(
+                    reads.view(demand, budget.deadline().left()).storage(),
+                    only != null,
+                    new BudgetScope(budget))));
   }
 
   Reads reads() {

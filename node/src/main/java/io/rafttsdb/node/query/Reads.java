@@ -12,6 +12,7 @@ import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.read.Consistency;
 import io.rafttsdb.node.read.Demand;
@@ -192,7 +193,7 @@ public final class Reads {
     HttpReply run(PooledBudget budget) throws ApiError, InterruptedException;
   }
 
-  record Read(View view, PooledBudget budget, Permits permits, QueryCosts.Run run) {
+  record Read(View view, PooledBudget budget, Permits permits, String tenant, QueryCosts.Run run) {
 
     ShardedStorage storage() {
       return view.storage();
@@ -207,12 +208,12 @@ public final class Reads {
     }
 
     Permits.Permit permit() throws ApiError, InterruptedException {
-      return permits.acquire(left());
+      return permits.acquire(tenant, left());
     }
 
     /** Runs the expensive part of the read under a permit. */
     <T> T call(Permits.Work<T> work) throws ApiError, InterruptedException {
-      return permits.call(left(), work);
+      return permits.call(tenant, left(), work);
     }
 
     /** Runs a lookup under a permit. What it leaves charged stays so until the reply is sent. */
@@ -271,11 +272,15 @@ public final class Reads {
         budget -> {
           run.uses(budget.memory());
           Answer answer = parse(kind, request, budget, parsing);
-          return answer.to(new Read(view(demand, timeout), budget, permits(kind), run));
+          View view = view(demand, timeout);
+          if (view.storage().hasTenants() && request.predatesTenants()) {
+            throw ApiError.unavailable(TenantCheck.JUST_SET);
+          }
+          return answer.to(new Read(view, budget, permits(kind), request.tenant(), run));
         };
     boolean hasFailed = true;
     try {
-      HttpReply reply = acrossEngines(deadline, read);
+      HttpReply reply = acrossEngines(request.tenant(), deadline, read);
       hasFailed = false;
       return kind == Kind.REMOTE_READ ? listedWhileSent(reply, request) : reply;
     } catch (ApiError | InterruptedException | RuntimeException e) {
@@ -314,11 +319,11 @@ public final class Reads {
         reply.afterwards());
   }
 
-  private HttpReply acrossEngines(Deadline deadline, Task read)
+  private HttpReply acrossEngines(String tenant, Deadline deadline, Task read)
       throws ApiError, InterruptedException {
     for (int tries = 1; ; tries++) {
       try {
-        return withBudget(deadline, read);
+        return withBudget(tenant, deadline, read);
       } catch (EngineClosed e) {
         if (tries == ENGINES_MAX) {
           throw e;
@@ -330,18 +335,19 @@ public final class Reads {
   /** Answers a request whose only cost is parsing it. */
   HttpReply answerFromText(HttpRequest request, Parsing<HttpReply> parsing)
       throws ApiError, InterruptedException {
-    return withBudget(budget -> parse(Kind.LOOKUP, request, budget, parsing));
+    return withBudget(request, budget -> parse(Kind.LOOKUP, request, budget, parsing));
   }
 
   /** Answers a request that needs a budget, but no read index. */
-  HttpReply withBudget(Task task) throws ApiError, InterruptedException {
-    return withBudget(Deadline.after(limits.timeout()), task);
+  HttpReply withBudget(HttpRequest request, Task task) throws ApiError, InterruptedException {
+    return withBudget(request.tenant(), Deadline.after(limits.timeout()), task);
   }
 
-  private HttpReply withBudget(Deadline deadline, Task task) throws ApiError, InterruptedException {
+  private HttpReply withBudget(String tenant, Deadline deadline, Task task)
+      throws ApiError, InterruptedException {
     for (Duration pause = FIRST_PAUSE; ; pause = pause.multipliedBy(2)) {
       try {
-        return withLocalMemory(deadline, task);
+        return withLocalMemory(tenant, deadline, task);
       } catch (MemoryRefused e) {
         if (e.kind() != MemoryRefused.Kind.TAKEN_ELSEWHERE
             || pause.multipliedBy(2).compareTo(deadline.leftUpTo(MEMORY_WAIT_MAX)) > 0) {
@@ -352,12 +358,13 @@ public final class Reads {
     }
   }
 
-  private HttpReply withLocalMemory(Deadline deadline, Task task)
+  private HttpReply withLocalMemory(String tenant, Deadline deadline, Task task)
       throws ApiError, InterruptedException {
     long bytes = REPLY_BYTES + PARSING_BYTES;
     for (int runs = 1; ; runs++) {
       PooledBudget budget =
-          new PooledBudget(pool.take(bytes, deadline.leftUpTo(MEMORY_WAIT_MAX)), deadline);
+          new PooledBudget(
+              pool.takeFor(tenant, bytes, deadline.leftUpTo(MEMORY_WAIT_MAX)), deadline);
       boolean isHeld = false;
       try {
         budget.charge(REPLY_BYTES);
@@ -398,7 +405,8 @@ public final class Reads {
       throws ApiError, InterruptedException {
     return sizeOf(request) <= QUICKLY_PARSED_BYTES
         ? parsing.parse(budget)
-        : permits(kind).call(budget.deadline().left(), () -> parsing.parse(budget));
+        : permits(kind)
+            .call(request.tenant(), budget.deadline().left(), () -> parsing.parse(budget));
   }
 
   private static long sizeOf(HttpRequest request) {
@@ -412,13 +420,14 @@ public final class Reads {
   }
 
   /** Runs another node's read under a permit, without waiting for one. */
-  void serve(ShardReadServer.Purpose purpose, Runnable work) throws ApiError, InterruptedException {
+  void serve(ShardReadServer.Purpose purpose, String tenant, Runnable work)
+      throws ApiError, InterruptedException {
     Kind kind =
         switch (purpose) {
           case QUERY -> Kind.SHARD_READ;
           case STREAM -> Kind.SHARD_STREAM;
           case RULE -> Kind.SHARD_RULE;
         };
-    permits(kind).runNow(work);
+    permits(kind).runNow(tenant, work);
   }
 }

@@ -147,8 +147,12 @@ public final class RuleQueries {
    * {@code writingBytes} even then, when a refusal could only cut the reply short. As stored rules
    * and alerts must stay readable, that room is waited for, and not refused as too large.
    */
-  public HttpReply reply(long writingBytes, Answer answer) throws ApiError, InterruptedException {
-    PooledBudget budget = budget(REPLY_BYTES + writingBytes);
+  public HttpReply reply(String tenant, long writingBytes, Answer answer)
+      throws ApiError, InterruptedException {
+    PooledBudget budget =
+        new PooledBudget(
+            reads.memory().takeFor(tenant, REPLY_BYTES + writingBytes, MEMORY_WAIT),
+            Deadline.after(limits.timeout()));
     boolean isHeld = false;
     try {
       budget.charge(budget.memory().bytes());

@@ -19,10 +19,13 @@ import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.api.SampleChanges.Unchanged;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Labels.Bytewise;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
@@ -37,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +117,10 @@ final class ShardedStorage {
     return settings == null ? "" : settings.ingest().replicaLabel();
   }
 
+  boolean hasTenants() {
+    return TenantSettings.in(shards.settings()).isOn();
+  }
+
   long answerNanos(int shard) {
     return shards.answerNanos(shard);
   }
@@ -165,9 +173,15 @@ final class ShardedStorage {
     return results;
   }
 
-  /** From shard 0. A restricted view has the metadata of its visible metrics, whoever wrote it. */
+  /**
+   * From shard 0. A tenant has its own; another restricted view has the metadata of its visible
+   * metrics, whoever wrote it.
+   */
   SelectedMetadata metadata(BudgetScope budget) {
     SelectedMetadata all = shards.metadata();
+    if (hasTenants()) {
+      return new SelectedMetadata(all.index(), ofTenants(all.families(), budget));
+    }
     if (only == null) {
       return all;
     }
@@ -181,6 +195,27 @@ final class ShardedStorage {
           all.index(),
           all.families().stream().filter(each -> isOf(each.family(), metrics)).toList());
     }
+  }
+
+  /** With the tenants in the families' names, as a backup has them; throws on a restricted view. */
+  SelectedMetadata storedMetadata() {
+    requireUnrestricted();
+    return shards.metadata();
+  }
+
+  /** An unrestricted view has one entry of each name: that of no tenant, or else of the first. */
+  private List<MetricMetadata> ofTenants(List<MetricMetadata> stored, BudgetScope budget) {
+    String prefix = only == null ? "" : MetricMetadata.prefixOf(only.value());
+    Map<String, MetricMetadata> byName = new TreeMap<>(Bytewise.ORDER);
+    for (MetricMetadata each : stored) {
+      if (each.family().startsWith(prefix)) {
+        budget.charge(2L * BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(each.family()));
+        MetricMetadata shown = each.withoutTenant();
+        byName.merge(
+            shown.family(), shown, (first, next) -> each.tenant().isEmpty() ? next : first);
+      }
+    }
+    return List.copyOf(byName.values());
   }
 
   private static boolean isOf(String family, Set<String> metrics) {

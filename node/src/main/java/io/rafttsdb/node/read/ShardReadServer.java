@@ -15,6 +15,7 @@ import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.QueryFailure;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -77,7 +78,7 @@ public final class ShardReadServer {
   @FunctionalInterface
   public interface Workers {
     /** Runs the work on a platform thread and waits for it, or refuses at once. */
-    void run(Purpose purpose, Runnable work) throws ApiError, InterruptedException;
+    void run(Purpose purpose, String tenant, Runnable work) throws ApiError, InterruptedException;
   }
 
   private final Replicas replicas;
@@ -282,7 +283,7 @@ public final class ShardReadServer {
       ReadTarget target,
       @Nullable ShardReader fresh,
       WireReader in,
-      RequestBudget budget,
+      PooledBudget budget,
       FrameOutput frames)
       throws ReplicaMiss, ApiError, InterruptedException {
     ShardReader shard =
@@ -295,11 +296,19 @@ public final class ShardReadServer {
           ReplicaMiss.Kind.FAILED, "the replica has piece " + piece + ", not " + target.piece());
     }
     Purpose ofClient = decode(in::flag) ? Purpose.STREAM : Purpose.QUERY;
+    String labelText = decode(in::text);
+    UserLabel label = labelText.isEmpty() ? null : decode(() -> UserLabel.parse(labelText));
+    String tenant =
+        label != null && TenantSettings.in(shard.settings()).isOn() ? label.value() : "";
+    if (!tenant.isEmpty()) {
+      budget.memory().assignTo(tenant);
+    }
     workers.run(
         target.isOfRule() ? Purpose.RULE : ofClient,
+        tenant,
         () -> {
           try {
-            answer(decode(() -> question(in, shard, budget)), shard, new WireWriter(frames));
+            answer(decode(() -> question(in, label, shard, budget)), shard, new WireWriter(frames));
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
@@ -314,9 +323,10 @@ public final class ShardReadServer {
     }
   }
 
-  private Question<?> question(WireReader in, ShardReader shard, RequestBudget budget)
+  private Question<?> question(
+      WireReader in, @Nullable UserLabel label, ShardReader shard, RequestBudget budget)
       throws IOException {
-    String label = in.text();
+
     Mark since = in.flag() ? localMark(shard, in.bits(), in.number()) : null;
     ShardOperation.Decoder decoder = decoders.get(in.text());
     if (decoder == null) {
@@ -324,8 +334,7 @@ public final class ShardReadServer {
     }
     ShardOperation<?> operation = decoder.read(in);
     in.end();
-    return new Question<>(
-        operation, label.isEmpty() ? null : UserLabel.parse(label), since, budget);
+    return new Question<>(operation, label, since, budget);
   }
 
   private <T> void answer(Question<T> question, ShardReader shard, WireWriter out)

@@ -2,7 +2,9 @@ package io.rafttsdb.node.read;
 
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Matcher;
@@ -11,6 +13,7 @@ import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +65,19 @@ public final class ShardView {
   /** The asker must check that the index is of this replica's present engine. */
   SampleChanges.Unchanged unchangedSince(long index) {
     return shard.unchangedSince(new SampleChanges.Mark(shard.mark().engine(), index));
+  }
+
+  /** The series that count towards the limits, by tenant. */
+  public Map<String, AdmissionState.TenantSeries> tenants() {
+    Map<String, AdmissionState.TenantSeries> all = shard.admission().tenants();
+    if (only == null) {
+      return all;
+    }
+    AdmissionState.TenantSeries own =
+        only.name().equals(TenantSettings.in(shard.settings()).label())
+            ? all.get(only.value())
+            : null;
+    return own == null ? Map.of() : Map.of(only.value(), own);
   }
 
   /** For statistics over all series; throws on a restricted view. */

@@ -143,7 +143,7 @@ record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) 
 
   private HttpReply yaml(long writingBytes, HttpReply.BodyWriter writer)
       throws ApiError, InterruptedException {
-    return queries.reply(writingBytes, _ -> HttpReply.streamed(200, YAML, writer));
+    return queries.reply("", writingBytes, _ -> HttpReply.streamed(200, YAML, writer));
   }
 
   private HttpReply read(HttpRequest request)

@@ -150,6 +150,7 @@ record RuleListing(
   HttpReply alerts(HttpRequest request) throws ApiError, InterruptedException {
     List<StoredGroup> groups = groups(request);
     return queries.reply(
+        request.tenant(),
         writingBytes(groups),
         _ ->
             PrometheusApi.success(json -> {
@@ -199,6 +200,7 @@ record RuleListing(
     int limit = groupLimit(parameters);
     List<StoredGroup> groups = from(parameters.text("group_next_token"), groups(request));
     return queries.reply(
+        request.tenant(),
         writingBytes(groups),
         budget -> {
           List<ShownGroup> shown = shown(groups, filter(parameters, budget), budget);

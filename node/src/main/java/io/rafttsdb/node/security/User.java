@@ -2,7 +2,9 @@ package io.rafttsdb.node.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Sha256;
 import java.util.Arrays;
 import java.util.Base64;
@@ -11,6 +13,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -29,21 +32,39 @@ import org.jspecify.annotations.Nullable;
  * bring their own passwords or Prometheus's web.yml.
  *
  * @param secretHash in lower-case hexadecimal
- * @param label null: all series
+ * @param label null: all series, unless it has tenants
+ * @param tenants of which each request names one. They are a fifth word, after "-" for the label,
+ *     so that earlier releases refuse the file
  */
 public record User(
     String name,
     Set<Role> roles,
     String secretHash,
     @Nullable UserLabel label,
+    Set<String> tenants,
     @Nullable String oldSecretHash) {
 
+  private static final String TENANTS = "tenants=";
+  private static final String NO_LABEL = "-";
   private static final int SECRET_BYTES = 24;
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.@-]{0,62}");
   private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
 
   public User {
     roles = Set.copyOf(roles);
+    tenants = Set.copyOf(tenants);
+    if (!tenants.isEmpty() && label != null) {
+      throw new IllegalArgumentException(
+          "user " + name + " has both a label and tenants, expected one of them");
+    }
+    if (!tenants.equals(Set.of(TenantCheck.ANY))
+        && !tenants.stream().allMatch(TenantSettings::isName)) {
+      throw new IllegalArgumentException(
+          "expected * or tenants of "
+              + TenantSettings.NAME_FORM
+              + ", got "
+              + new TreeSet<>(tenants));
+    }
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "\""
@@ -62,11 +83,11 @@ public record User(
   }
 
   public User(String name, Set<Role> roles, String secretHash, @Nullable UserLabel label) {
-    this(name, roles, secretHash, label, null);
+    this(name, roles, secretHash, label, Set.of(), null);
   }
 
   public User withSecrets(String hash, @Nullable String oldHash) {
-    return new User(name, roles, hash, label, oldHash);
+    return new User(name, roles, hash, label, tenants, oldHash);
   }
 
   /** A new secret, 32 characters that need no escaping anywhere. */
@@ -83,19 +104,27 @@ public record User(
 
   static User parse(String line) {
     List<String> fields = Arrays.asList(line.strip().split("\\s+", -1));
-    if (fields.size() != 3 && fields.size() != 4) {
+    boolean hasTenants =
+        fields.size() == 5 && fields.get(3).equals(NO_LABEL) && fields.get(4).startsWith(TENANTS);
+    if (fields.size() != 3 && fields.size() != 4 && !hasTenants) {
       throw new IllegalArgumentException(
           "expected a name, roles, the SHA-256 of a secret and an optional label, got "
               + fields.size()
-              + " words");
+              + " words"
+              + (fields.size() == 5 ? "; tenants are written as - tenants=x,y" : ""));
     }
     Set<Role> roles = EnumSet.noneOf(Role.class);
     for (String word : fields.get(1).split(",", -1)) {
       roles.add(Role.of(word));
     }
-    UserLabel label = fields.size() == 3 ? null : UserLabel.parse(fields.get(3));
+    UserLabel label = fields.size() == 4 ? UserLabel.parse(fields.get(3)) : null;
+    Set<String> tenants =
+        hasTenants
+            ? Set.copyOf(List.of(fields.get(4).substring(TENANTS.length()).split(",", -1)))
+            : Set.of();
     String[] hashes = fields.get(2).split(",", 2);
-    return new User(fields.get(0), roles, hashes[0], label, hashes.length == 1 ? null : hashes[1]);
+    return new User(
+        fields.get(0), roles, hashes[0], label, tenants, hashes.length == 1 ? null : hashes[1]);
   }
 
   public String line() {
@@ -106,7 +135,10 @@ public record User(
         + " "
         + secretHash
         + (oldSecretHash == null ? "" : "," + oldSecretHash)
-        + (label == null ? "" : " " + label);
+        + (label == null ? "" : " " + label)
+        + (tenants.isEmpty()
+            ? ""
+            : " " + NO_LABEL + " " + TENANTS + String.join(",", new TreeSet<>(tenants)));
   }
 
   boolean may(Role role) {

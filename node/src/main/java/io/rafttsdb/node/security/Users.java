@@ -47,6 +47,7 @@ public final class Users {
           new Pass(
               user.name(),
               user.label(),
+              user.tenants(),
               Stream.of(Access.values())
                   .filter(access -> refusal(user, access) == null)
                   .collect(Collectors.toUnmodifiableSet())));
@@ -169,7 +170,14 @@ public final class Users {
           };
       return new Refusal(403, "user " + user.name() + " lacks the role " + role);
     }
-    if (user.label() != null && !enforcesLabel(access)) {
+    if (!user.tenants().isEmpty() && !access.allowsLabel()) {
+      return new Refusal(
+          403,
+          "user "
+              + user.name()
+              + " is restricted to tenants, and this path is for the whole cluster");
+    }
+    if (user.label() != null && !access.allowsLabel()) {
       return new Refusal(
           403,
           "user "
@@ -179,10 +187,6 @@ public final class Users {
               + ", which this path cannot enforce: use a user without a label");
     }
     return null;
-  }
-
-  private static boolean enforcesLabel(Access access) {
-    return access == Access.SEND || access == Access.READ_OWN || access == Access.ADMIN_OWN;
   }
 
   private static @Nullable Role roleOf(Access access) {

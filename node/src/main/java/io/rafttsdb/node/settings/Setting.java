@@ -21,6 +21,7 @@ public record Setting<S>(
   public enum Topic {
     STORAGE("Storage"),
     LIMITS("Series limits and relabeling"),
+    TENANTS("Tenants"),
     PROTOCOLS("Write protocols"),
     PAIRS("HA pairs"),
     RULES("Rules and alerts"),

@@ -26,6 +26,7 @@ import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -159,7 +160,37 @@ public final class SettingsTable {
               Topic.STORAGE,
               ClusterVersions.HISTORY,
               text -> RetentionFilter.encodeAll(RetentionFilterText.parse(text)),
-              s -> RetentionFilterText.format(s.history().retentionFilters())));
+              s -> RetentionFilterText.format(s.history().retentionFilters())),
+          new Setting<>(
+              TenantSettings.LABEL,
+              Topic.TENANTS,
+              ClusterVersions.TENANTS,
+              AS_TYPED,
+              s -> s.ingest().tenants().label()),
+          new Setting<>(
+              TenantSettings.SERIES_MAX,
+              Topic.TENANTS,
+              ClusterVersions.TENANTS,
+              SettingsText::count,
+              s -> SettingsText.count(s.ingest().tenants().seriesMax())),
+          new Setting<>(
+              TenantSettings.OVERRIDES,
+              Topic.TENANTS,
+              ClusterVersions.TENANTS,
+              AS_TYPED,
+              s -> s.ingest().tenants().overridesText()),
+          new Setting<>(
+              TenantSettings.TENANTS_MAX,
+              Topic.TENANTS,
+              ClusterVersions.TENANTS,
+              SettingsText::number,
+              s -> Integer.toString(s.ingest().tenants().tenantsMax())),
+          new Setting<>(
+              TenantSettings.LABEL_BYTES_MAX,
+              Topic.TENANTS,
+              ClusterVersions.TENANTS,
+              SettingsText::number,
+              s -> Integer.toString(s.ingest().tenants().labelBytesMax())));
 
   /** Key-values of shard 0. */
   static final List<Setting<RuleSettings>> OF_RULES =

@@ -2,6 +2,7 @@ package io.rafttsdb.node.shard;
 
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.usage.TenantUsage;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.ReplicaStatus;
@@ -10,8 +11,14 @@ import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
+import java.util.Comparator;
+import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
+import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 
 /** The Raft, log and storage metrics of each replica. */
@@ -120,16 +127,50 @@ public record ShardMetrics(ShardTable table, long headBytesMax, LongSupplier ref
   private static void limits(MetricSink sink, ShardReader storage, int pieces) {
     Settings settings = storage.settings();
     AdmissionState state = storage.admission();
+    LongUnaryOperator share =
+        limit -> IngestSettings.shareOf(limit, pieces, storage.clusterVersion());
     if (settings != null) {
       limit(
           sink.with("limit", "max_global_series_per_user"),
-          Math.ceilDiv(settings.ingest().seriesMax(), pieces),
+          share.applyAsLong(settings.ingest().seriesMax()),
           storage.stats().seriesCount() - state.deletedSeries());
       limit(
           sink.with("limit", "max_global_series_per_metric"),
-          Math.ceilDiv(settings.ingest().seriesOfMetricMax(), pieces),
+          share.applyAsLong(settings.ingest().seriesOfMetricMax()),
           state.largestMetric());
+      limit(
+          sink.with("limit", TenantSettings.TENANTS_MAX),
+          settings.ingest().tenants().isOn() ? settings.ingest().tenants().tenantsMax() : 0,
+          state.tenants().keySet().stream().filter(name -> !name.isEmpty()).count());
+      tenants(
+          sink, state, name -> share.applyAsLong(settings.ingest().tenants().seriesMaxOf(name)));
     }
+  }
+
+  private static void tenants(
+      MetricSink sink, AdmissionState state, ToLongFunction<String> shares) {
+    record Tenant(String name, long series, long share) {}
+    List<Tenant> all =
+        state.tenants().entrySet().stream()
+            .filter(each -> !each.getKey().isEmpty())
+            .map(each ->
+                new Tenant(
+                    each.getKey(), each.getValue().count(), shares.applyAsLong(each.getKey())))
+            .toList();
+    all.stream()
+        .filter(each -> each.share > 0)
+        .max(Comparator.comparingDouble(each -> (double) each.series / each.share))
+        .ifPresent(fullest ->
+            limit(sink.with("limit", TenantSettings.SERIES_MAX), fullest.share, fullest.series));
+    all.stream()
+        .sorted(Comparator.comparingLong(each -> -each.series))
+        .limit(TenantUsage.EXPORTED_MAX)
+        .forEach(each ->
+            sink.with(TenantSettings.METRIC_LABEL, each.name)
+                .gauge(
+                    PREFIX + "tenant_series",
+                    "Series of a tenant in this shard's Head.",
+                    each.series));
   }
 
   private static void limit(MetricSink sink, long share, long used) {
@@ -137,7 +178,7 @@ public record ShardMetrics(ShardTable table, long headBytesMax, LongSupplier ref
       sink.gauge(PREFIX + "series_limit", "This shard's share of a limit on series.", share);
       sink.gauge(
           PREFIX + "series_limit_used",
-          "Series that count towards it; for the limit per metric, those of the largest.",
+          "Series that count towards it; for a limit per metric or tenant, those of the fullest.",
           Math.max(0, used));
     }
   }

@@ -14,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,8 @@ public final class QueryCosts implements MetricSource {
   /** Begins at the time, so that an id from before a restart names no other query. */
   private final AtomicLong ids;
 
+  private volatile Consumer<Cost> observer = _ -> {};
+
   // Guarded by this.
   private final NavigableMap<Long, Map<Asked, Cost>> byHour = new TreeMap<>();
   private long count;
@@ -50,6 +53,11 @@ public final class QueryCosts implements MetricSource {
   public QueryCosts(InstantSource clock) {
     this.clock = clock;
     this.ids = new AtomicLong(Math.abs(clock.millis()));
+  }
+
+  /** It is told of each query that ends from now on. */
+  public void reportTo(Consumer<Cost> other) {
+    observer = other;
   }
 
   /** Call it, and {@link Run#end}, on the thread whose interrupt ends the query. */
@@ -118,6 +126,7 @@ public final class QueryCosts implements MetricSource {
   }
 
   private synchronized void add(Cost cost) {
+    observer.accept(cost);
     count++;
     seconds += cost.seconds();
     Map<Asked, Cost> costs = byHour.computeIfAbsent(expire(), _ -> new HashMap<>());
@@ -142,9 +151,12 @@ public final class QueryCosts implements MetricSource {
     return byHour.values().stream().flatMap(costs -> costs.values().stream()).toList();
   }
 
-  /** Of one user, unless that is empty. Each id begins with the prefix. */
-  public QueryReport report(String user, String idPrefix) {
-    Predicate<Asked> isShown = asked -> user.isEmpty() || user.equals(asked.caller().user());
+  /** Of one user and one label, unless these are empty. Each id begins with the prefix. */
+  public QueryReport report(String user, String label, String idPrefix) {
+    Predicate<Asked> isShown =
+        asked ->
+            (user.isEmpty() || user.equals(asked.caller().user()))
+                && (label.isEmpty() || label.equals(asked.caller().label()));
     return QueryReport.of(
         running.values().stream()
             .filter(run -> isShown.test(run.asked))

@@ -36,12 +36,6 @@ public final class Senders implements HttpServer.Listener, MetricSource {
 
   private static final long LISTED_MS = Duration.ofHours(24).toMillis();
 
-  /** The time constant of the rate's moving average. */
-  private static final double RATE_MS = 60_000;
-
-  /** A sender's first write stands for one scrape interval. */
-  private static final long FIRST_WRITE_MS = 15_000;
-
   private final HttpServer.Listener next;
   private final Instruments instruments;
   private final InstantSource clock;
@@ -66,28 +60,17 @@ public final class Senders implements HttpServer.Listener, MetricSource {
       long samples, long refusedSamples, long refusedRequests, long writes, long nanos) {}
 
   private static final class Counts {
-    final long firstMs;
+    final SampleRate rate;
     final Map<RefusalReason, Refused> refused = new TreeMap<>();
-    long lastMs;
+
     long samples;
     long dropped;
     long newSeries;
-    double decayed;
+
     @Nullable Long lagMs;
 
     Counts(long nowMs) {
-      firstMs = nowMs;
-      lastMs = nowMs;
-    }
-
-    double decayedAt(long nowMs) {
-      return decayed * Math.exp(Math.min(0, lastMs - nowMs) / RATE_MS);
-    }
-
-    double perSecond(long nowMs) {
-      return 1000
-          * decayedAt(nowMs)
-          / (-RATE_MS * Math.expm1(-Math.max(FIRST_WRITE_MS, nowMs - firstMs) / RATE_MS));
+      rate = new SampleRate(nowMs);
     }
   }
 
@@ -118,6 +101,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
   public void wrote(Write write) {
     byStatus.computeIfAbsent(write.status(), status -> requests(instruments, status)).inc();
     count(write, clock.millis());
+    next.wrote(write);
     write
         .receipt()
         .refused()
@@ -146,8 +130,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
       evicted++;
     }
     long accepted = Math.max(0, write.samples() - receipt.dropped());
-    sender.decayed = sender.decayedAt(nowMs) + (double) accepted;
-    sender.lastMs = nowMs;
+    sender.rate.add(accepted, nowMs);
     sender.newSeries += receipt.newSeries();
     sender.samples += accepted;
     sender.dropped += receipt.dropped();
@@ -209,12 +192,12 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     return new SenderReport.Sender(
         key.caller,
         protocolOf(key.path),
-        counts.perSecond(nowMs),
+        counts.rate.perSecond(nowMs),
         counts.samples,
         counts.dropped,
         counts.newSeries,
         counts.lagMs,
-        Math.max(0, nowMs - counts.lastMs),
+        Math.max(0, nowMs - counts.rate.lastMs()),
         refusals);
   }
 

@@ -13,6 +13,7 @@ import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.HttpServer.NodeHooks;
 import io.rafttsdb.node.http.OtherSites;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.TenantCheck;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -127,7 +128,13 @@ final class ActivityTrackerTest {
                 HttpLimits.DEFAULT,
                 _ -> {},
                 null,
-                new NodeHooks(null, limiter, () -> false, tracker, OtherSites.NONE));
+                new NodeHooks(
+                    null,
+                    limiter,
+                    () -> false,
+                    tracker,
+                    OtherSites.NONE,
+                    new TenantCheck(() -> "")));
         HttpClient client = HttpClient.newHttpClient()) {
       String url = "http://127.0.0.1:" + server.address().getPort() + "/api/v1/query";
       HttpRequest request =

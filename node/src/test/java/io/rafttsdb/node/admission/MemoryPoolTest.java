@@ -226,4 +226,23 @@ final class MemoryPoolTest {
       throw new IllegalStateException(e);
     }
   }
+
+  @Test
+  void aTenantGetsHalfHoweverItsSharesBegin() throws Exception {
+    try (MemoryPool.Share ofY = pool.takeFor("y", Long.MAX_VALUE, LONG);
+        MemoryPool.Share served = pool.take(MIB, LONG)) {
+      served.assignTo("y");
+      assertThatThrownBy(() -> served.add(10 * MIB)).hasMessageContaining("reads of one tenant");
+      assertThatThrownBy(() -> ofY.add(max.get() / 2))
+          .hasMessageContaining("one request of a tenant");
+      assertThatThrownBy(() -> pool.takeFor("y", 10 * MIB, Duration.ZERO))
+          .isInstanceOf(MemoryRefused.class);
+      pool.takeFor("x", Long.MAX_VALUE, Duration.ZERO).close();
+
+      ofY.keepUsed();
+      served.add(10 * MIB);
+    }
+    assertThat(pool.numbers().takenBytes()).isZero();
+    assertThat(pool.numbers().refusedTaken()).isEqualTo(2);
+  }
 }

@@ -36,7 +36,13 @@ class BackToBackTest {
                 })
             .build();
     NodeHooks hooks =
-        new NodeHooks(null, limiter, () -> false, ActivityTracker.disabled(), OtherSites.NONE);
+        new NodeHooks(
+            null,
+            limiter,
+            () -> false,
+            ActivityTracker.disabled(),
+            OtherSites.NONE,
+            new TenantCheck(() -> ""));
     try (PeerTransport client = new PeerTransport(null, () -> false);
         HttpServer server =
             new HttpServer(

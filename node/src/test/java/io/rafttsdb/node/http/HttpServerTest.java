@@ -86,7 +86,8 @@ class HttpServerTest {
                 new ConnectionLimiter(limits.connections(), filesLeft::get, nanos::get),
                 isElsewhereBetter::get,
                 ActivityTracker.disabled(),
-                OtherSites.NONE));
+                OtherSites.NONE,
+                new TenantCheck(() -> "")));
     return client();
   }
 

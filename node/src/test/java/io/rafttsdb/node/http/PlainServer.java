@@ -38,7 +38,13 @@ public final class PlainServer {
     HttpLimits limits = HttpLimits.DEFAULT;
     ConnectionLimiter limiter = new ConnectionLimiter(limits.connections(), () -> Long.MAX_VALUE);
     NodeHooks hooks =
-        new NodeHooks(filter, limiter, () -> false, ActivityTracker.disabled(), OtherSites.NONE);
+        new NodeHooks(
+            filter,
+            limiter,
+            () -> false,
+            ActivityTracker.disabled(),
+            OtherSites.NONE,
+            new TenantCheck(() -> ""));
     return new HttpServer(address, router, limits, _ -> {}, security, hooks);
   }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.testing.Slow;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -147,8 +149,8 @@ final class FullHeadTest {
   @Test
   void otherReservationsCauseNoPermanentRejection() {
     HeadGauge head = new HeadGauge(List::of, 1000, System::nanoTime);
-    try (HeadGauge.Reservation first = head.newReservation();
-        HeadGauge.Reservation second = head.newReservation()) {
+    try (HeadGauge.Reservation first = head.newReservation(false);
+        HeadGauge.Reservation second = head.newReservation(false)) {
       assertThat(first.admit(600)).isEmpty();
       assertThatThrownBy(() -> second.admit(600)).isInstanceOf(HeadGauge.RoomReserved.class);
       assertThat(first.admit(600).orElseThrow().reason()).startsWith("no new series: ");
@@ -249,11 +251,48 @@ final class FullHeadTest {
         LongStream.empty(),
         List.of(small, new HeadGauge.Voter("busy", 2000, Map.of(1, 10L, 9, 1790L))));
     assertThat(head.room().level()).isEqualTo(HeadGauge.HeadRoom.Level.CLOSED);
-    try (HeadGauge.Reservation room = head.newReservation()) {
+    try (HeadGauge.Reservation room = head.newReservation(false)) {
       assertThat(room.admit(1)).as("one series a minute").isEmpty();
       assertThat(room.admit(1).orElseThrow().reason()).contains("1800 of 2000", "on busy");
     }
     head.update(LongStream.empty(), List.of(small));
     assertThat(head.room().level()).isEqualTo(HeadGauge.HeadRoom.Level.ROOM);
+  }
+
+  @Test
+  void aRestrictedUserIsToldNoNamesByAnyNode() throws Exception {
+    try (NodesInProcess nodes =
+        new NodesInProcess(directory, 2, "storage.head-bytes-max = 16MiB")) {
+      nodes.startAll();
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() ->
+              nodes
+                      .post(0, "/api/v1/cluster/settings?tenant_label=tenant", new byte[0])
+                      .statusCode()
+                  == 200);
+      long now = System.currentTimeMillis();
+      AtomicInteger sent = new AtomicInteger();
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() ->
+              write(nodes, crowd(sent.incrementAndGet(), now))
+                  .body()
+                  .contains("metric crowd has "));
+
+      for (int node = 0; node < 2; node++) {
+        assertThat(
+                nodes
+                    .post(
+                        node,
+                        "/api/v1/write",
+                        crowd(sent.incrementAndGet(), now).body(),
+                        TenantCheck.HEADER,
+                        "x")
+                    .body())
+            .contains("the Head takes")
+            .doesNotContain("crowd", "label id");
+      }
+    }
   }
 }

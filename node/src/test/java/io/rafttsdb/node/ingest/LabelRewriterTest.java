@@ -2,13 +2,17 @@ package io.rafttsdb.node.ingest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.testing.SeededTest;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Labels are changed before anything depends on them, and what is dropped counts as written. */
@@ -42,7 +46,8 @@ final class LabelRewriterTest {
             .field(RawRequest.METADATA, RawRequest.metadata(1, "up", "Whether it is up.", ""))
             .field(RawRequest.SERIES, series("up", "b", 1))
             .bytes();
-    LabelRewriter rewriter = new LabelRewriter(RelabelRules.parse(RULES), null, new AtomicLong());
+    LabelRewriter rewriter =
+        new LabelRewriter(RelabelRules.parse(RULES), null, Integer.MAX_VALUE, new AtomicLong());
     Shard storage = new Shard();
     storage.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.OFF));
     storage.publish(1);
@@ -68,5 +73,40 @@ final class LabelRewriterTest {
       assertThat(batch.sampleCount()).isEqualTo(3);
       assertThat(batch.metadata()).hasSize(1);
     }
+  }
+
+  @SeededTest(3)
+  void insertingTheLabelEqualsParsing(long seed) throws Exception {
+    Random random = new Random(seed);
+    RawRequest request = new RawRequest();
+    for (int i = 0; i < 300; i++) {
+      String[] labels =
+          Stream.of("A", "__name__", "exported_tenant", "tenan", "tenant", "tenant2", "zone", "é")
+              .filter(name -> name.startsWith("_") || random.nextBoolean())
+              .flatMap(name ->
+                  Stream.of(
+                      name,
+                      "x"
+                          .repeat(
+                              random.nextInt(random.nextBoolean() ? 3 : 250)
+                                  + (name.startsWith("_") ? 1 : 0))))
+              .toArray(String[]::new);
+      request.field(
+          RawRequest.SERIES,
+          new RawRequest()
+              .raw(RawRequest.labels(labels))
+              .field(RawRequest.SAMPLE, RawRequest.sample(1, 1))
+              .bytes());
+    }
+
+    assertThat(ofTenant(RelabelRules.NONE, request.bytes()))
+        .isEqualTo(
+            ofTenant(RelabelRules.parse("[{regex: none, action: labeldrop}]"), request.bytes()));
+  }
+
+  private static byte[] ofTenant(RelabelRules rules, byte[] message) throws Exception {
+    return new LabelRewriter(rules, new UserLabel("tenant", "x", true), 512, new AtomicLong())
+        .rewrite(message, message.length, null, RequestBudget.UNLIMITED)
+        .message();
   }
 }

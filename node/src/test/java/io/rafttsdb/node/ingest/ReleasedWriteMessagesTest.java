@@ -71,6 +71,6 @@ final class ReleasedWriteMessagesTest {
     assertThat(LeaderForwarder.MAY_WAIT_HEADER).isEqualTo("X-Raft-Tsdb-May-Wait");
     assertThat(LeaderForwarder.HANDED_OVER_HEADER).isEqualTo("X-Raft-Tsdb-Handed-Over");
     assertThat(WriteReply.RETRIED).isEqualTo("X-Raft-Tsdb-Retried");
-    assertThat(LeaderForwarder.checksum("rules")).isEqualTo("67d48f7");
+    assertThat(LeaderForwarder.checksum("rules", "")).isEqualTo("67d48f7");
   }
 }

@@ -79,7 +79,8 @@ public final class RemoteWrite1Target implements FuzzTarget {
     CheckedWrite write = new CheckedWrite();
     List<SampleBatch> batches;
     try {
-      LabelRewriter labels = new LabelRewriter(RelabelRules.NONE, USER, new AtomicLong());
+      LabelRewriter labels =
+          new LabelRewriter(RelabelRules.NONE, USER, Integer.MAX_VALUE, new AtomicLong());
       RequestBody rewritten =
           RequestBody.plain(
               write.decoder().rewrite(body, labels, RequestBudget.UNLIMITED).message());

@@ -15,7 +15,6 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
-import io.rafttsdb.wire.Snappy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -136,14 +135,6 @@ class RequestSplitterTest {
                 .bytes());
     assertThat(shardMessages.getLast().message())
         .isEqualTo(new RawRequest().field(RawRequest.SERIES, up).bytes());
-  }
-
-  @Test
-  void aForwardedShardMessageIsReadUnchanged() throws MalformedMessage {
-    ShardMessage shardMessage =
-        split(new RawRequest().field(RawRequest.SERIES, UP).bytes()).getFirst();
-    assertThat(Snappy.decompress(RequestBody.plain(shardMessage.message()).compressed()))
-        .isEqualTo(shardMessage.message());
   }
 
   /** In whatever order labels come, with whatever lengths, and with empty ones between them. */

@@ -29,14 +29,16 @@ public final class WritePath {
   public record Decoded(SampleBatch batch, long duplicates) {}
 
   private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache());
-  private LabelRewriter rewriter = new LabelRewriter(RelabelRules.NONE, null, new AtomicLong());
+  private LabelRewriter rewriter =
+      new LabelRewriter(RelabelRules.NONE, null, Integer.MAX_VALUE, new AtomicLong());
 
   public List<Part> split(byte[] message, Settings settings, int shards) throws BadRequest {
     RequestBody body = RequestBody.plain(message);
     String rules = settings.ingest().relabelConfigs();
     if (!rules.isBlank()) {
       if (!rewriter.rules().equals(rules)) {
-        rewriter = new LabelRewriter(RelabelRules.parse(rules), null, new AtomicLong());
+        rewriter =
+            new LabelRewriter(RelabelRules.parse(rules), null, Integer.MAX_VALUE, new AtomicLong());
       }
       body = RequestBody.plain(decoder.rewrite(body, rewriter, RequestBudget.UNLIMITED).message());
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.api.ApiError;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -67,11 +68,27 @@ final class PermitsTest {
   void workForAnotherNodeIsRefusedInsteadOfQueued() throws Exception {
     Permits one = new Permits("shard reads", 1);
 
-    one.runNow(() ->
-        assertThatThrownBy(() -> one.runNow(() -> {}))
-            .hasMessage("1 shard reads are already running"));
+    one.runNow(
+        "",
+        () ->
+            assertThatThrownBy(() -> one.runNow("", () -> {}))
+                .hasMessage("1 shard reads are already running"));
 
     assertThat(one.refused()).isOne();
     assertThat(one.running()).isZero();
+  }
+
+  @Test
+  void aTenantGetsHalf() throws Exception {
+    try (Permits.Permit _ = permits.acquire("y", Duration.ZERO)) {
+      assertThatThrownBy(() -> permits.acquire("y", Duration.ZERO))
+          .hasMessageStartingWith("1 tests of tenant y are already running");
+      try (Permits.Permit _ = permits.acquire("x", Duration.ZERO)) {
+        assertThatThrownBy(() -> permits.acquire("z", Duration.ZERO))
+            .hasMessageStartingWith("2 tests are");
+      }
+      permits.acquire("z", Duration.ZERO).close();
+    }
+    permits.acquire("y", Duration.ZERO).close();
   }
 }

@@ -160,8 +160,8 @@ final class ReadLimitsTest {
             MEMORY_BYTES,
             new QueryPolicy(MINUTE, 1, 1, MINUTE));
     Permits permits = reads.permits(Reads.Kind.QUERY);
-    try (Permits.Permit _ = permits.acquire(Duration.ZERO)) {
-      assertThatThrownBy(() -> permits.acquire(Duration.ZERO))
+    try (Permits.Permit _ = permits.acquire("", Duration.ZERO)) {
+      assertThatThrownBy(() -> permits.acquire("", Duration.ZERO))
           .hasMessageContaining("--query.max-concurrency");
     }
   }

@@ -57,7 +57,7 @@ final class ServedShard implements ShardReadServer.Replicas {
   }
 
   ServedShard(int series, int samples) {
-    this(series, samples, (_, work) -> work.run());
+    this(series, samples, (_, _, work) -> work.run());
   }
 
   @Override

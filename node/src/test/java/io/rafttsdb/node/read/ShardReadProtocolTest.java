@@ -194,7 +194,7 @@ final class ShardReadProtocolTest {
         new ServedShard(
             1,
             1,
-            (_, _) -> {
+            (_, _, _) -> {
               working.countDown();
               new CountDownLatch(1).await();
             });
@@ -234,7 +234,7 @@ final class ShardReadProtocolTest {
         new ServedShard(
             1,
             1,
-            (_, work) -> {
+            (_, _, work) -> {
               longerThanTheSilence.await();
               work.run();
             });

@@ -30,7 +30,7 @@ public final class ShardReadTarget implements FuzzTarget {
           new FindUnchanged(List.of(1L)),
           new FindExemplars(List.of(ServedShard.ALL.getFirst().matchers()), 0, 1));
 
-  private final ServedShard served = new ServedShard(3, 5, (_, work) -> runChecked(work));
+  private final ServedShard served = new ServedShard(3, 5, (_, _, work) -> runChecked(work));
 
   /** The server would report a bug to the asker as it does a refusal. */
   private static void runChecked(Runnable work) {

@@ -74,4 +74,12 @@ public final class TestAuthority {
   public SSLContext client() throws IOException {
     return Authorities.client(authority.certificate());
   }
+
+  /** The same of an admin who names one of these tenants in each request. */
+  public String addGateway(String name, String... tenants) throws IOException {
+    String secret = User.newSecret(RandomGenerator.getDefault());
+    User user = new User(name, Set.of(Role.ADMIN), User.hash(secret), null, Set.of(tenants), null);
+    Files.writeString(users, user.line() + "\n", UTF_8, APPEND);
+    return secret;
+  }
 }

@@ -145,7 +145,9 @@ final class UsersTest {
     assertThat(user.line()).endsWith(" tenant=x=y");
     assertThat(User.parse(user.line())).isEqualTo(user);
     assertThat(check(users, Access.READ_OWN, "Bearer s", false))
-        .isEqualTo(new Pass("team-x", label, Set.of(Access.ANYONE, Access.USER, Access.READ_OWN)));
+        .isEqualTo(
+            new Pass(
+                "team-x", label, Set.of(), Set.of(Access.ANYONE, Access.USER, Access.READ_OWN)));
     assertThat(check(users, Access.READ_OWN, "Bearer " + SECRET, false))
         .isInstanceOfSatisfying(Pass.class, pass -> assertThat(pass.label()).isNull());
     assertThat(check(users, Access.READ_OWN, "Bearer s", true)).isEqualTo(Pass.TO_ALL);

@@ -5,6 +5,7 @@ package io.rafttsdb.node.simulation;
  * acts: in {@link RandomSettings}, {@link Scrapers} or {@link Operator}.
  */
 enum Feature {
+  /** This one and the next also bring tenants, with their limits. */
   SERIES_LIMIT,
   METRIC_LIMIT,
   HA_PAIRS,

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.api.IngestSettings.Preference;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.List;
@@ -49,7 +50,17 @@ final class RandomSettings {
         settings
             .ingest()
             .with(
-                Map.of(IngestSettings.SERIES_MAX, "0", IngestSettings.SERIES_OF_METRIC_MAX, "0")));
+                Map.of(
+                    IngestSettings.SERIES_MAX,
+                    "0",
+                    IngestSettings.SERIES_OF_METRIC_MAX,
+                    "0",
+                    TenantSettings.SERIES_MAX,
+                    "",
+                    TenantSettings.OVERRIDES,
+                    "",
+                    TenantSettings.TENANTS_MAX,
+                    "")));
   }
 
   /** Often off, so that blocks of both encodings meet. */
@@ -82,7 +93,24 @@ final class RandomSettings {
         chance.mostly(Feature.SERIES_LIMIT) ? chance.between(14, 40) : 0,
         chance.mostly(Feature.METRIC_LIMIT) ? chance.between(3, 8) : 0,
         shards,
-        protocols(new SplittableRandom(nowMs)));
+        protocols(new SplittableRandom(nowMs)),
+        tenants(new SplittableRandom(-nowMs)));
+  }
+
+  /**
+   * Drawn apart, like the settings of the protocols. Pods come and go, so as tenants they do too.
+   */
+  private TenantSettings tenants(SplittableRandom random) {
+    if (!(chance.uses(Feature.SERIES_LIMIT) || chance.uses(Feature.METRIC_LIMIT))
+        || random.nextInt(4) == 0) {
+      return TenantSettings.NONE;
+    }
+    return new TenantSettings(
+        "pod",
+        random.nextInt(3, 12),
+        Map.of("p" + random.nextInt(4), random.nextLong(4)),
+        random.nextInt(2, 8),
+        random.nextInt(1000, 2000));
   }
 
   /** Drawn apart, so that the seeds keep the histories in which they find rare faults. */

@@ -179,6 +179,7 @@ final class Simulation implements Closeable {
         restoreTwin(shard);
       }
     }
+    shards.forEach(shard -> TenantRecount.check(shard.steady.storage(), shard.twin.storage()));
     if (chance.oneIn(15)) {
       chance.oneOf(shards).checkAnswers();
     }

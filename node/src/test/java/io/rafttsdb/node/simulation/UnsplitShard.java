@@ -124,7 +124,12 @@ final class UnsplitShard {
     if (judged.refused().stream()
         .map(AppendResult.Refused::reason)
         .anyMatch(
-            Set.of(AppendResult.Reason.SERIES_LIMIT, AppendResult.Reason.METRIC_LIMIT)::contains)) {
+            Set.of(
+                    AppendResult.Reason.SERIES_LIMIT,
+                    AppendResult.Reason.METRIC_LIMIT,
+                    AppendResult.Reason.TENANT_LIMIT,
+                    AppendResult.Reason.TOO_MANY_TENANTS)
+                ::contains)) {
       coverage.add(Coverage.Event.CHILD_REACHED_A_LIMIT);
       return false;
     }

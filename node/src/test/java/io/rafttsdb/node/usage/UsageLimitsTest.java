@@ -62,8 +62,8 @@ final class UsageLimitsTest {
         slow.end(false);
       }
     }
-    assertThat(queries.report("", "").running()).isEmpty();
-    assertThat(queries.report("", "").costliest())
+    assertThat(queries.report("", "", "").running()).isEmpty();
+    assertThat(queries.report("", "", "").costliest())
         .hasSizeLessThanOrEqualTo(60)
         .extracting(cost -> cost.asked().query())
         .contains("slow");

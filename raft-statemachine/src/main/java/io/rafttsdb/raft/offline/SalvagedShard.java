@@ -22,6 +22,7 @@ import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Matcher;
 import java.io.Closeable;
@@ -417,7 +418,7 @@ final class SalvagedShard implements Closeable {
       warnings.add(
           "the settings are lost: this node's configuration and the defaults apply, with the"
               + " retention turned off, and without labels for InfluxDB buckets and OTLP resources."
-              + " Set them again with `raft-tsdb settings`");
+              + " Set them again with `raft-tsdb settings`. If the cluster had tenants, set tenant_label before clients return: until then X-Scope-OrgID is ignored");
       return NO_RETENTION.over(configured.with(IngestSettings.DEFAULT));
     }
     if (!areBlocksAtRisk) {
@@ -433,6 +434,7 @@ final class SalvagedShard implements Closeable {
   void configure(Settings settings) {
     if (shard.settings() == null
         || !settings.ingest().protocols().equals(ProtocolSettings.LEGACY)
+        || !settings.ingest().tenants().equals(TenantSettings.NONE)
         || !settings.history().equals(HistorySettings.DEFAULT)) {
       // The only member runs this release, and an earlier version could not hold all settings.
       raiseVersion(ClusterVersions.KNOWN);

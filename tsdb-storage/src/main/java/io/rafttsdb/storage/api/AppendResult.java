@@ -96,7 +96,9 @@ public sealed interface AppendResult {
     OUT_OF_ORDER("out of order sample"),
     DUPLICATE("duplicate sample for timestamp"),
     SERIES_LIMIT("new series beyond the cluster's limit (max_global_series_per_user)"),
-    METRIC_LIMIT("new series beyond the limit of a metric (max_global_series_per_metric)");
+    METRIC_LIMIT("new series beyond the limit of a metric (max_global_series_per_metric)"),
+    TENANT_LIMIT("new series beyond the tenant's limit (max_series_per_tenant)"),
+    TOO_MANY_TENANTS("new tenant beyond the cluster's limit (max_tenants)");
 
     private final String words;
 

@@ -75,8 +75,14 @@ public final class ClusterVersions {
   /** The recovery of a shard marks its stopped replicas on disk, and seeks their newest log. */
   public static final int HELD_REPLICAS = LONG_HISTORY;
 
+  /**
+   * The settings include {@link TenantSettings}, and a shard's share of a series limit has a
+   * margin.
+   */
+  public static final int TENANTS = 13;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = LONG_HISTORY;
+  public static final int KNOWN = TENANTS;
 
   private ClusterVersions() {}
 }

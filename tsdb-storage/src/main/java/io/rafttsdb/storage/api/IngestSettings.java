@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
  * @param seriesOfMetricMax limit on series of one metric in the Head; 0 for none
  * @param shards the number of shards, among which these limits are divided
  * @param protocols {@link ProtocolSettings#LEGACY} before {@link ClusterVersions#SENDERS}
+ * @param tenants {@link TenantSettings#NONE} before {@link ClusterVersions#TENANTS}
  */
 public record IngestSettings(
     String replicaLabel,
@@ -36,7 +37,8 @@ public record IngestSettings(
     long seriesMax,
     long seriesOfMetricMax,
     int shards,
-    ProtocolSettings protocols) {
+    ProtocolSettings protocols,
+    TenantSettings tenants) {
 
   // The keys of texts().
   public static final String REPLICA_LABEL = "ha_replica_label";
@@ -96,9 +98,13 @@ public record IngestSettings(
         seriesMax >= 0 && seriesOfMetricMax >= 0,
         "series limits of 0 or more",
         seriesMax + " and " + seriesOfMetricMax);
+    check(
+        !tenants.isOn() || !tenants.label().equals(replicaLabel),
+        "different labels for " + TenantSettings.LABEL + " and " + REPLICA_LABEL,
+        replicaLabel + " for both");
   }
 
-  /** With {@link ProtocolSettings#LEGACY}. */
+  /** With {@link ProtocolSettings#LEGACY}, and without tenants. */
   public IngestSettings(
       String replicaLabel,
       String clusterLabel,
@@ -119,7 +125,8 @@ public record IngestSettings(
         seriesMax,
         seriesOfMetricMax,
         shards,
-        ProtocolSettings.LEGACY);
+        ProtocolSettings.LEGACY,
+        TenantSettings.NONE);
   }
 
   /** These settings without those that members of a cluster version may not know. */
@@ -127,7 +134,11 @@ public record IngestSettings(
     if (clusterVersion < ClusterVersions.HA_PAIRS) {
       return OFF;
     }
-    return clusterVersion < ClusterVersions.SENDERS ? with(ProtocolSettings.LEGACY.texts()) : this;
+    IngestSettings known =
+        clusterVersion < ClusterVersions.TENANTS ? with(TenantSettings.NONE.texts()) : this;
+    return clusterVersion < ClusterVersions.SENDERS
+        ? known.with(ProtocolSettings.LEGACY.texts())
+        : known;
   }
 
   private static void check(boolean isRight, String expected, Object got) {
@@ -136,9 +147,15 @@ public record IngestSettings(
     }
   }
 
-  /** One shard's share of a limit. */
-  public long shareOf(long limit) {
-    return Math.ceilDiv(limit, shards);
+  /**
+   * The share of a limit for one of so many shards. The hash spreads series unevenly, so it has a
+   * margin of about four standard deviations.
+   */
+  public static long shareOf(long limit, int shards, int clusterVersion) {
+    long even = Math.ceilDiv(limit, shards);
+    return clusterVersion < ClusterVersions.TENANTS
+        ? even
+        : even + Math.min(limit - even, (long) Math.ceil(4 * Math.sqrt((double) even)));
   }
 
   /** Whether a replica is preferred for samples at this time. */
@@ -157,6 +174,7 @@ public record IngestSettings(
   public Labels texts() {
     Labels.Builder texts = new Labels.Builder();
     protocols.addTo(texts);
+    tenants.addTo(texts);
     return texts
         .set(REPLICA_LABEL, replicaLabel)
         .set(CLUSTER_LABEL, clusterLabel)
@@ -186,7 +204,8 @@ public record IngestSettings(
         Long.parseLong(texts.get(SERIES_MAX)),
         Long.parseLong(texts.get(SERIES_OF_METRIC_MAX)),
         Integer.parseInt(texts.get(SHARDS)),
-        ProtocolSettings.of(texts::get));
+        ProtocolSettings.of(texts::get),
+        TenantSettings.of(texts::get));
   }
 
   /**

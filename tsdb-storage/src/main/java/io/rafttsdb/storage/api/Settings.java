@@ -224,6 +224,14 @@ public record Settings(
     }
 
     public Settings over(Settings present) {
+      String label = present.ingest().tenants().label();
+      if (!label.isEmpty() && !ingest.getOrDefault(TenantSettings.LABEL, label).equals(label)) {
+        throw new IllegalArgumentException(
+            TenantSettings.LABEL
+                + " is "
+                + label
+                + " and can't be changed, since the stored series have that label");
+      }
       return new Settings(
           present.blockRangeMs(),
           outOfOrderWindowMs == null ? present.outOfOrderWindowMs() : outOfOrderWindowMs,

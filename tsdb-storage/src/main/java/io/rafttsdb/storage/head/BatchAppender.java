@@ -79,7 +79,7 @@ final class BatchAppender {
     if (unknown != SampleBatch.NO_REF) {
       return new AppendResult.UnknownRef(unknown);
     }
-    contents.limits.prepare(settings.ingest());
+    contents.limits.prepare(settings.ingest(), contents.totals.seriesCount());
     for (int start = 0; start < named.length; start += TOUCH_ROWS) {
       int end = Math.min(start + TOUCH_ROWS, named.length);
       contents.touched = MemSeries.touch(named, start, end);

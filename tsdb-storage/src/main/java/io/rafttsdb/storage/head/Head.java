@@ -286,7 +286,9 @@ public final class Head implements Closeable {
     contents.digest.add(Kind.DELETE, liveCount);
     contents.immutableHeads.delete(inOrder.build(), unwanted, minMs, maxMs);
     contents.outOfOrder.delete(unwanted, minMs, maxMs);
-    contents.limits.samplesRemoved();
+    if (unwanted.count() > 0) {
+      contents.limits.samplesRemoved();
+    }
   }
 
   /** The matching series below a ref, dropped ones included. Thread-safe. */

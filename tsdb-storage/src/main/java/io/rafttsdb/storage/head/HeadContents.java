@@ -113,7 +113,8 @@ final class HeadContents {
   /** Stores metric metadata, and returns how many entries were rejected. */
   @SuppressWarnings("ReferenceEquality") // the same table if nothing changed
   int addMetadata(List<MetricMetadata> entries) {
-    MetadataTable.Changed change = metadata.with(entries);
+    MetadataTable.Changed change =
+        metadata.with(entries, settings != null && settings.ingest().tenants().isOn());
     if (change.table() != metadata) {
       changedWithoutSamples();
       metadata = change.table();
@@ -363,6 +364,7 @@ final class HeadContents {
       changedMaxMs = Long.MIN_VALUE;
     }
     digest.published(entryIndex);
+    limits.showTenants(settings, totals.seriesCount());
     return new HeadState(
         entryIndex,
         changes,

@@ -105,7 +105,8 @@ public final class HeadQuerier {
     return new AdmissionState(
         head.contents.tooOldBeforeMs,
         head.contents.limits.shownDeleted,
-        head.contents.limits.shownLargest);
+        head.contents.limits.shownLargest,
+        head.contents.limits.shownTenants);
   }
 
   public HeadStats stats() {

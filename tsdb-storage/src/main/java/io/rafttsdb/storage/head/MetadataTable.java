@@ -10,7 +10,9 @@ import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -30,13 +32,17 @@ record MetadataTable(List<MetricMetadata> all, long bytes) {
   static final long BYTES_MAX = 16 << 20;
   static final int FAMILY_BYTES_MAX = 16 << 10;
 
+  /** A tenant may take one part in this many of the table. */
+  static final int TENANT_SHARE = 5;
+
   static final MetadataTable EMPTY = new MetadataTable(List.of(), 0);
 
   /** The updated table, and the number of rejected entries. */
   record Changed(MetadataTable table, int refused) {}
 
   /** Applies entries in order; the last one of a family wins. */
-  Changed with(List<MetricMetadata> entries) {
+  Changed with(List<MetricMetadata> entries, boolean hasTenants) {
+    Map<String, Size> tenants = new HashMap<>();
     SortedMap<String, MetricMetadata> changes = new TreeMap<>(Bytewise.ORDER);
     int added = 0;
     int refused = 0;
@@ -54,6 +60,17 @@ record MetadataTable(List<MetricMetadata> all, long bytes) {
         refused++;
         continue;
       }
+      if (hasTenants && !entry.tenant().isEmpty()) {
+        Size own =
+            tenants
+                .computeIfAbsent(entry.tenant(), this::sizeOf)
+                .plus(present == null ? 1 : 0, grown - total);
+        if (own.families > FAMILIES_MAX / TENANT_SHARE || own.bytes > BYTES_MAX / TENANT_SHARE) {
+          refused++;
+          continue;
+        }
+        tenants.put(entry.tenant(), own);
+      }
       added += present == null ? 1 : 0;
       total = grown;
       changes.put(entry.family(), entry);
@@ -61,6 +78,24 @@ record MetadataTable(List<MetricMetadata> all, long bytes) {
     MetadataTable table =
         changes.isEmpty() ? this : new MetadataTable(merged(changes.values(), added), total);
     return new Changed(table, refused);
+  }
+
+  private record Size(int families, long bytes) {
+    Size plus(int moreFamilies, long moreBytes) {
+      return new Size(families + moreFamilies, bytes + moreBytes);
+    }
+  }
+
+  private Size sizeOf(String tenant) {
+    String prefix = MetricMetadata.prefixOf(tenant);
+    int place = place(prefix);
+    Size size = new Size(0, 0);
+    for (int i = place < 0 ? -place - 1 : place;
+        i < all.size() && all.get(i).family().startsWith(prefix);
+        i++) {
+      size = size.plus(1, all.get(i).bytes());
+    }
+    return size;
   }
 
   private List<MetricMetadata> merged(Collection<MetricMetadata> changes, int added) {
@@ -123,7 +158,7 @@ record MetadataTable(List<MetricMetadata> all, long bytes) {
       MetricType type = type(input);
       families.add(new MetricMetadata(text(input), type, text(input), text(input)));
     }
-    Changed read = EMPTY.with(families);
+    Changed read = EMPTY.with(families, false);
     if (read.refused() > 0 || !read.table().all().equals(families)) {
       throw input.corrupt(
           "sorted, unique metric families within the size limits", "an entry that is not");

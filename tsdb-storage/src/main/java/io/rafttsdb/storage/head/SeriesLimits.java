@@ -1,11 +1,13 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Piece;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * never rejected. From {@link ClusterVersions#RECOVERY} on, {@link DeletedSeries} do not count, and
  * one that gets another sample is checked like a new one.
  *
- * <p>The counts per metric are a cache that no snapshot holds, so they must always equal what a
+ * <p>The {@link SeriesCounts} are a cache that no snapshot holds, so they must always equal what a
  * restarted node would count. Every new series passes through here. Their sum therefore differs
  * from the number of counted series exactly when some were dropped, by whatever command, and they
  * are then counted again.
@@ -26,16 +28,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class SeriesLimits {
 
+  /**
+   * With its deleted series a tenant may have so many times its limit, or deleting would let it
+   * fill the Head.
+   */
+  private static final int HELD_FACTOR = 2;
+
   private final SeriesTable table;
   private final DeletedSeries deleted;
   private final IntSupplier clusterVersion;
   private final Supplier<Optional<Piece>> piece;
-  private @Nullable Map<String, Integer> byMetric;
+  private @Nullable SeriesCounts cached;
   private long counted;
 
   // For other threads to show; apply decides nothing by them.
   volatile long shownDeleted;
   volatile long shownLargest;
+  volatile Map<String, AdmissionState.TenantSeries> shownTenants = Map.of();
   private boolean isLargestOutdated = true;
 
   SeriesLimits(
@@ -50,17 +59,20 @@ final class SeriesLimits {
   }
 
   /** Call before each request. */
-  void prepare(IngestSettings settings) {
-    boolean hasLimit = settings.seriesMax() > 0 || settings.seriesOfMetricMax() > 0;
+  void prepare(IngestSettings settings, long live) {
+    boolean hasLimit =
+        settings.seriesMax() > 0 || settings.seriesOfMetricMax() > 0 || settings.tenants().isOn();
     boolean isActive = hasLimit && clusterVersion.getAsInt() >= ClusterVersions.RECOVERY;
     if (isActive && deleted.refresh() && deleted.count() > 0) {
-      byMetric = null;
+      cached = null;
       isLargestOutdated = true;
     }
     shownDeleted = deleted.count();
     if (isLargestOutdated && settings.seriesOfMetricMax() > 0) {
       isLargestOutdated = false;
-      shownLargest = count().values().stream().max(Integer::compare).orElse(0);
+      shownLargest =
+          (settings.tenants().isOn() ? counts(settings, live - deleted.count()) : count(settings))
+              .ofLargestMetric();
     }
   }
 
@@ -71,7 +83,7 @@ final class SeriesLimits {
 
   /** As {@link #refusal}, for a deleted series. */
   @Nullable Reason readmit(MemSeries series, IngestSettings settings, long live) {
-    Reason refusal = refusal(series.labels(), settings, live);
+    Reason refusal = refusal(series.labels(), settings, live, false);
     if (refusal == null) {
       deleted.remove(series);
     }
@@ -84,24 +96,42 @@ final class SeriesLimits {
    * @param live the number of live series, deleted ones included
    */
   @Nullable Reason refusal(Labels labels, IngestSettings settings, long live) {
+    return refusal(labels, settings, live, true);
+  }
+
+  private @Nullable Reason refusal(
+      Labels labels, IngestSettings settings, long live, boolean isNew) {
     long present = live - deleted.count();
-    if (settings.seriesMax() > 0 && present >= shareOf(settings.seriesMax(), settings)) {
+    if (reaches(present, settings.seriesMax(), settings)) {
       return Reason.SERIES_LIMIT;
     }
-    if (settings.seriesOfMetricMax() == 0) {
+    TenantSettings tenants = settings.tenants();
+    if (settings.seriesOfMetricMax() == 0 && !tenants.isOn()) {
       return null;
     }
-    Map<String, Integer> counts = byMetric;
-    if (counts == null || isOutdated(present)) {
-      counts = count();
-      byMetric = counts;
-      counted = present;
+    SeriesCounts counts = counts(settings, present);
+    String tenant = tenants.isOn() ? labels.get(tenants.label()) : "";
+    String metric = labels.metricName();
+    if (!tenant.isEmpty()) {
+      long ofTenant = counts.ofTenant(tenant);
+      if (ofTenant == 0 && counts.tenantCount() >= tenants.tenantsMax()) {
+        return Reason.TOO_MANY_TENANTS;
+      }
+      if (reaches(
+          isNew ? Math.max(ofTenant, counts.heldBy(tenant) / HELD_FACTOR) : ofTenant,
+          tenants.seriesMaxOf(tenant),
+          settings)) {
+        return Reason.TENANT_LIMIT;
+      }
     }
-    int known = counts.getOrDefault(labels.metricName(), 0);
-    if (known >= shareOf(settings.seriesOfMetricMax(), settings)) {
+    int known = counts.ofMetric(tenant, metric);
+    if (reaches(known, settings.seriesOfMetricMax(), settings)) {
       return Reason.METRIC_LIMIT;
     }
-    counts.put(labels.metricName(), known + 1);
+    counts.add(tenant, metric);
+    if (isNew) {
+      counts.hold(tenant);
+    }
     counted++;
     if (known >= shownLargest) {
       shownLargest = known + 1L;
@@ -110,9 +140,36 @@ final class SeriesLimits {
   }
 
   /** The settings are equal in all shards, so they can only give the share of the first ones. */
-  private long shareOf(long limit, IngestSettings settings) {
-    Optional<Piece> own = piece.get();
-    return own.isPresent() ? Math.ceilDiv(limit, own.get().count()) : settings.shareOf(limit);
+  private boolean reaches(long series, long limit, IngestSettings settings) {
+    return limit > 0
+        && series
+            >= IngestSettings.shareOf(
+                limit,
+                piece.get().map(Piece::count).orElse(settings.shards()),
+                clusterVersion.getAsInt());
+  }
+
+  /**
+   * Call when a state is published, so that the tenants' counts are shown without waiting for a
+   * write.
+   */
+  void showTenants(@Nullable Settings settings, long live) {
+    if (settings != null && settings.ingest().tenants().isOn()) {
+      prepare(settings.ingest(), live);
+      shownTenants = counts(settings.ingest(), live - deleted.count()).view();
+    } else {
+      shownTenants = Map.of();
+    }
+  }
+
+  private SeriesCounts counts(IngestSettings settings, long present) {
+    SeriesCounts counts = cached;
+    if (counts == null || isOutdated(present)) {
+      counts = count(settings);
+      cached = counts;
+      counted = present;
+    }
+    return counts;
   }
 
   /** Members of release 0.1.0 keep outdated counts, and all members must decide alike. */
@@ -120,19 +177,13 @@ final class SeriesLimits {
     return counted != present && clusterVersion.getAsInt() >= ClusterVersions.DIGESTS;
   }
 
-  private Map<String, Integer> count() {
-    Map<String, Integer> counts = new HashMap<>();
-    table.forEach(series -> {
-      if (series.page.isLive(series.ref) && !deleted.contains(series)) {
-        counts.merge(series.labels().metricName(), 1, Integer::sum);
-      }
-    });
-    return counts;
+  private SeriesCounts count(IngestSettings settings) {
+    return SeriesCounts.of(table, settings.tenants().label(), deleted);
   }
 
   /** Discards the counts, after a cut of the Head or a change of the limits. */
   void changed() {
-    byMetric = null;
+    cached = null;
     isLargestOutdated = true;
     deleted.invalidate();
   }
@@ -140,7 +191,7 @@ final class SeriesLimits {
   /** After a delete, or a cut of out-of-order samples, which may leave only deleted ones. */
   void samplesRemoved() {
     if (deleted.count() > 0) {
-      byMetric = null;
+      cached = null;
       isLargestOutdated = true;
     }
     deleted.invalidate();

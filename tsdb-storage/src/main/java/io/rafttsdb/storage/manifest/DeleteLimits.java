@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.manifest;
 
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
@@ -8,6 +9,7 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Limits the size of the deletes in a manifest, which every node holds in memory and writes into
@@ -27,6 +29,9 @@ public final class DeleteLimits {
    * 64 MiB; the difference is left for the parts.
    */
   static final long COPIED_BYTES_MAX = 48 << 20;
+
+  /** A tenant may take one part in this many of each limit on the pending deletes. */
+  private static final int TENANT_SHARE = 10;
 
   private DeleteLimits() {}
 
@@ -79,6 +84,44 @@ public final class DeleteLimits {
               + " nodes, or use shorter selectors or a shorter time range");
     }
     return regexBytes == 0 ? change : withRegexesUpTo(changed, regexBytesMax);
+  }
+
+  /**
+   * Why the leader refuses a delete that {@link #admit} has accepted: its tenant has used up its
+   * share.
+   */
+  public static Optional<Refusal> ofTenant(
+      Manifest before, ManifestChange change, String tenantLabel, long regexBytesMax) {
+    if (tenantLabel.isEmpty() || !isStored(change, before)) {
+      return Optional.empty();
+    }
+    List<BlockDelete> pending = ((Accepted) change).manifest().deletes();
+    String tenant = tenantOf(pending.getLast(), tenantLabel);
+    List<BlockDelete> own =
+        pending.stream()
+            .filter(each -> !each.isByFilter() && tenantOf(each, tenantLabel).equals(tenant))
+            .toList();
+    boolean fits =
+        own.size() <= Manifest.DELETES_MAX / TENANT_SHARE
+            && bytesOf(own) <= PENDING_BYTES_MAX / TENANT_SHARE
+            && regexBytes(own) <= regexBytesMax / TENANT_SHARE;
+    return fits || tenant.isEmpty()
+        ? Optional.empty()
+        : Refusal.because(
+            "the "
+                + own.size()
+                + " pending deletes of tenant "
+                + tenant
+                + " would exceed its share of their number or size; use fewer and shorter selectors, or have the operator call clean_tombstones");
+  }
+
+  /** The enforced label comes last, after any that the user has written. */
+  private static String tenantOf(BlockDelete delete, String label) {
+    return delete.matchers().reversed().stream()
+        .filter(each -> each.type() == Matcher.Type.EQUAL && each.name().equals(label))
+        .map(Matcher::value)
+        .findFirst()
+        .orElse("");
   }
 
   private static ManifestChange withRegexesUpTo(Manifest changed, long bytesMax) {

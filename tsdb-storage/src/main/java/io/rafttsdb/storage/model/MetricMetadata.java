@@ -10,10 +10,27 @@ public record MetricMetadata(String family, MetricType type, String help, String
   /** Memory accounted in addition to the texts. */
   private static final int FIXED_BYTES = 128;
 
+  /** Between a tenant and the family's name. No tenant's name has it. */
+  private static final char TENANT_END = 0x1f;
+
   public MetricMetadata {
     Texts.checkEncodable(family, "the name of a metric family");
     Texts.checkEncodable(help, "a help text");
     Texts.checkEncodable(unit, "a unit");
+  }
+
+  /** What the stored families of a tenant begin with. */
+  public static String prefixOf(String tenant) {
+    return tenant + TENANT_END;
+  }
+
+  /** Empty if it is no tenant's. */
+  public String tenant() {
+    return family.substring(0, Math.max(0, family.indexOf(TENANT_END)));
+  }
+
+  public MetricMetadata withoutTenant() {
+    return new MetricMetadata(family.substring(family.indexOf(TENANT_END) + 1), type, help, unit);
   }
 
   public int bytes() {

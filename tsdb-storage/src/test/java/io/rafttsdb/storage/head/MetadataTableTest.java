@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class MetadataTableTest {
@@ -29,7 +30,7 @@ class MetadataTableTest {
         entries.add(metadata(family, "h" + random.nextInt(3)));
       }
       entries.forEach(each -> expected.put(each.family(), each));
-      MetadataTable.Changed changed = table.with(entries);
+      MetadataTable.Changed changed = table.with(entries, false);
       assertThat(changed.refused()).isZero();
       table = changed.table();
       assertThat(table.all()).containsExactlyElementsOf(expected.values());
@@ -40,9 +41,9 @@ class MetadataTableTest {
 
   @Test
   void aRepeatChangesNothing() {
-    MetadataTable table = MetadataTable.EMPTY.with(List.of(metadata("a", "h"))).table();
-    assertThat(table.with(List.of(metadata("a", "h"))).table()).isSameAs(table);
-    assertThat(table.with(List.of(metadata("a", "i"), metadata("a", "h"))).table().all())
+    MetadataTable table = MetadataTable.EMPTY.with(List.of(metadata("a", "h")), false).table();
+    assertThat(table.with(List.of(metadata("a", "h")), false).table()).isSameAs(table);
+    assertThat(table.with(List.of(metadata("a", "i"), metadata("a", "h")), false).table().all())
         .isEqualTo(table.all());
   }
 
@@ -52,11 +53,11 @@ class MetadataTableTest {
     for (int i = 0; i < MetadataTable.FAMILIES_MAX; i++) {
       many.add(metadata("m" + i, "h"));
     }
-    MetadataTable full = MetadataTable.EMPTY.with(many).table();
+    MetadataTable full = MetadataTable.EMPTY.with(many, false).table();
     assertThat(full.count()).isEqualTo(MetadataTable.FAMILIES_MAX);
 
     MetadataTable.Changed changed =
-        full.with(List.of(metadata("new", "h"), metadata("m7", "other")));
+        full.with(List.of(metadata("new", "h"), metadata("m7", "other")), false);
     assertThat(changed.refused()).isEqualTo(1);
     assertThat(changed.table().get("new")).isNull();
     assertThat(changed.table().get("m7")).isEqualTo(metadata("m7", "other"));
@@ -69,7 +70,7 @@ class MetadataTableTest {
     for (int i = 0; i < 2_000; i++) {
       large.add(metadata("m" + i, text));
     }
-    MetadataTable.Changed changed = MetadataTable.EMPTY.with(large);
+    MetadataTable.Changed changed = MetadataTable.EMPTY.with(large, false);
     assertThat(changed.refused()).isPositive();
     assertThat(changed.table().count()).isEqualTo(2_000 - changed.refused());
     assertThat(changed.table().bytes())
@@ -78,10 +79,36 @@ class MetadataTableTest {
     for (int i = 0; i < 20; i++) {
       longer.add(metadata("m" + i, text + "x".repeat(800)));
     }
-    assertThat(changed.table().with(longer).refused()).isBetween(1, 20);
+    assertThat(changed.table().with(longer, false).refused()).isBetween(1, 20);
 
-    assertThat(MetadataTable.EMPTY.with(List.of(metadata("m", text + "x".repeat(1_000)))).refused())
+    assertThat(
+            MetadataTable.EMPTY
+                .with(List.of(metadata("m", text + "x".repeat(1_000))), false)
+                .refused())
         .isEqualTo(1);
-    assertThat(MetadataTable.EMPTY.with(List.of(metadata("", "h"))).refused()).isEqualTo(1);
+    assertThat(MetadataTable.EMPTY.with(List.of(metadata("", "h")), false).refused()).isEqualTo(1);
+  }
+
+  @Test
+  void aTenantFillsOnlyItsShare() {
+    int share = MetadataTable.FAMILIES_MAX / MetadataTable.TENANT_SHARE;
+    String ofY = MetricMetadata.prefixOf("y");
+    MetadataTable.Changed filled =
+        MetadataTable.EMPTY.with(
+            IntStream.rangeClosed(0, share).mapToObj(i -> metadata(ofY + i, "h")).toList(), true);
+    assertThat(filled.refused()).isOne();
+
+    assertThat(filled.table().with(List.of(metadata(ofY + "new", "h")), true).refused()).isOne();
+    assertThat(
+            filled
+                .table()
+                .with(
+                    List.of(
+                        metadata(ofY + 1, "changed"),
+                        metadata(MetricMetadata.prefixOf("yy") + 1, "h"),
+                        metadata("y", "h")),
+                    true)
+                .refused())
+        .isZero();
   }
 }

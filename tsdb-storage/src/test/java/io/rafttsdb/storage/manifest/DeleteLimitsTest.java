@@ -152,4 +152,24 @@ class DeleteLimitsTest {
 
     assertThat(refusal(admit(REPEATS, 0))).contains("clean_tombstones");
   }
+
+  @Test
+  void aTenantHasATenthOfThePendingDeletes() {
+    enterBlocks(1);
+    Matcher x = new Matcher(Matcher.Type.EQUAL, "tenant", "x");
+    Matcher y = new Matcher(Matcher.Type.EQUAL, "tenant", "y");
+    for (int i = 0; i < Manifest.DELETES_MAX / 10; i++) {
+      assertThat(isBeyondShare(List.of(y))).isFalse();
+      accept(manifest.delete(List.of(x, y), 0, 0));
+    }
+    assertThat(isBeyondShare(List.of(y))).isTrue();
+    assertThat(isBeyondShare(List.of(x))).isFalse();
+    assertThat(isBeyondShare(List.of(REPEATS.getFirst(), x))).isTrue();
+    assertThat(isBeyondShare(REPEATS)).isFalse();
+  }
+
+  private boolean isBeyondShare(List<Matcher> matchers) {
+    return DeleteLimits.ofTenant(manifest, manifest.delete(matchers, 0, 0), "tenant", REGEX_MAX)
+        .isPresent();
+  }
 }

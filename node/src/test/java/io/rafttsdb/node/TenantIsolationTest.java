@@ -1,0 +1,333 @@
+package io.rafttsdb.node;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.node.http.TenantCheck;
+import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.security.TestAuthority;
+import io.rafttsdb.node.security.User.Role;
+import io.rafttsdb.storage.api.TenantSettings;
+import io.rafttsdb.testing.Slow;
+import io.rafttsdb.wire.ProtoWriter;
+import io.rafttsdb.wire.Snappy;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tenants of a scaled-out cluster, who talk to a node that has none of their series. */
+@Slow
+final class TenantIsolationTest {
+  private static final int EMPTY_NODE = 3;
+  private static final int LIMIT = 200;
+  private static final long NOW_S = System.currentTimeMillis() / 1000;
+  private static final String ALL = URLEncoder.encode("{__name__=~\".+\"}", UTF_8);
+  private static final String TEXT = "/api/v1/import/prometheus";
+  private static final String DELETE = "/api/v1/admin/tsdb/delete_series";
+
+  /** Enough for each route to answer with all that it has. */
+  private static final String PARAMETERS =
+      "?query=%s&match[]=%1$s&start=%d&end=%d&step=60&label=owner&include_metadata=true&q=SHOW+DATABASES&tenant=y"
+          .formatted(ALL, NOW_S - 60, NOW_S);
+
+  /** These show times, or the asker's own earlier requests. */
+  private static final Pattern OF_REQUESTS = Pattern.compile(".*/(senders|queries|query_trace)");
+
+  @TempDir private static Path directory;
+  private static NodesInProcess nodes;
+  private static HttpClient http;
+  private static String admin;
+  private static String ofX;
+  private static String gateway;
+
+  private record Client(String secret, String tenant) {
+    String ask(String method, String path, byte[] body, String type) throws Exception {
+      HttpRequest.Builder request =
+          HttpRequest.newBuilder(nodes.uri(EMPTY_NODE, path))
+              .timeout(NodesInProcess.LIMIT)
+              .header("Authorization", "Bearer " + secret)
+              .header("Content-Type", type)
+              .header("User-Agent", "agent-of-" + tenant)
+              .method(method, BodyPublishers.ofByteArray(body));
+      if (!tenant.isEmpty()) {
+        request.header(TenantCheck.HEADER, tenant);
+      }
+      HttpResponse<byte[]> answer = http.send(request.build(), BodyHandlers.ofByteArray());
+      return answer.statusCode() + " " + new String(answer.body(), ISO_8859_1);
+    }
+
+    String get(String path) throws Exception {
+      return ask("GET", path, new byte[0], "text/plain");
+    }
+
+    String post(String path, String body) throws Exception {
+      return ask("POST", path, body.getBytes(UTF_8), "text/plain");
+    }
+  }
+
+  @BeforeAll
+  static void start() throws Exception {
+    TestAuthority authority = TestAuthority.in(directory.resolve("certificates"));
+    for (int node = 1; node <= EMPTY_NODE; node++) {
+      authority.certify("n" + node);
+    }
+    String more =
+        "admin-api = true\n"
+            + TestAuthority.configuration(authority.certify("n0")).replace("n0.", "NODE.");
+    admin = authority.add("admin", Role.ADMIN);
+    ofX = authority.add("team-x", UserLabel.parse("tenant=x"), Role.ADMIN);
+    gateway = authority.addGateway("gateway", "x", "y");
+    http = HttpClient.newBuilder().sslContext(authority.client()).build();
+    nodes = new NodesInProcess(directory, EMPTY_NODE + 1, more, authority.client(), admin);
+    nodes.startAll();
+    operate(
+        "/api/v1/cluster/settings?tenant_label=tenant&max_series_per_tenant="
+            + LIMIT
+            + "&receive_relabel_configs="
+            + URLEncoder.encode(
+                "[{source_labels: [tenant, __name__], regex: 'r;noise', action: drop}]", UTF_8));
+    store(new Client(ofX, ""), "ours");
+    nodes.startScaleOut("shards=2&replicas=3");
+    nodes.awaitScaleOut();
+    operate("/api/v1/cluster/members/n" + EMPTY_NODE + "/drain");
+    await()
+        .atMost(NodesInProcess.LIMIT.multipliedBy(2))
+        .ignoreExceptions()
+        .until(() ->
+            nodes.shards(EMPTY_NODE).localReplicas().size() == 1
+                && nodes.shards(EMPTY_NODE).members().voters().stream()
+                    .noneMatch(voter -> voter.name().equals("n" + EMPTY_NODE)));
+    await("the restart as a listener")
+        .atMost(NodesInProcess.LIMIT)
+        .during(Duration.ofSeconds(3))
+        .until(() -> new Client(admin, "x").get("/api/v1/metadata").startsWith("200"));
+  }
+
+  @AfterAll
+  static void stop() {
+    http.close();
+    nodes.close();
+  }
+
+  private static void operate(String path) {
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() -> assertThat(new Client(admin, "").post(path, "")).startsWith("20"));
+  }
+
+  private static void store(Client client, String word) {
+    String text =
+        "# TYPE shared counter\n# HELP shared WORD\n"
+            + IntStream.range(0, 16)
+                .mapToObj(i ->
+                    "shared_total{owner=\"WORD\",n=\"%d\"} 1 %d # {trace=\"WORD\"} 1 %2$d\n"
+                        .formatted(i, NOW_S))
+                .collect(Collectors.joining())
+            + "# TYPE WORD gauge\nWORD{tenant=\"x\",WORD=\"1\"} 1 "
+            + NOW_S
+            + "\n# EOF\n";
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() ->
+            assertThat(
+                    client.ask(
+                        "POST",
+                        TEXT,
+                        text.replace("WORD", word).getBytes(UTF_8),
+                        "application/openmetrics-text"))
+                .startsWith("204"));
+  }
+
+  /** By method and pattern. Deletes are only tried. */
+  private static Map<String, String> askEveryRoute(Client client) throws Exception {
+    Map<String, String> answers = new TreeMap<>();
+    for (String route : nodes.routes(EMPTY_NODE)) {
+      String[] parts = route.split(" ", 2);
+      String path =
+          parts[1].replaceAll("\\{.*?}", "owner")
+              + PARAMETERS
+              + (parts[1].equals(DELETE) ? "&dry_run=true" : "&time=" + NOW_S);
+      byte[] body = parts[1].equals("/api/v1/read") ? remoteRead() : new byte[0];
+      answers.put(route, client.ask(parts[0], path, body, "application/x-protobuf"));
+    }
+    return answers;
+  }
+
+  private static byte[] remoteRead() {
+    ProtoWriter matcher =
+        new ProtoWriter().varint(0x08, 2).field(0x12, "__name__").field(0x1a, ".+");
+    ProtoWriter query =
+        new ProtoWriter().varint(0x08, 0).varint(0x10, Long.MAX_VALUE).field(0x1a, matcher);
+    ProtoWriter request = new ProtoWriter().field(0x0a, query).varint(0x10, 1);
+    return new Snappy().compress(request.bytes(), request.length());
+  }
+
+  private static Map<String, String> answersToX() throws Exception {
+    Map<String, String> all = new TreeMap<>();
+    for (var user :
+        Map.of(
+                "by its user",
+                new Client(ofX, ""),
+                "by a gateway",
+                new Client(gateway, "x"),
+                "by an admin",
+                new Client(admin, "x"))
+            .entrySet()) {
+      askEveryRoute(user.getValue())
+          .forEach((route, answer) -> {
+            assertThat(answer).as(route).doesNotStartWith("5");
+            if (!route.matches(".*\\.(js|txt)")) {
+              assertThat(answer).as(route).doesNotContain("theirs", "agent-of-y", "tenant=y");
+            }
+            all.put(
+                route + " " + user.getKey(),
+                OF_REQUESTS.matcher(route).matches()
+                    ? answer.substring(0, 3)
+                    : answer.replaceAll("\"requests\":\\{.*?}", ""));
+          });
+    }
+    return all;
+  }
+
+  @Test
+  void nothingThatOneTenantDoesChangesAnAnswerToAnother() throws Exception {
+    Map<String, String> before = answersToX();
+    for (String route :
+        List.of(
+            "GET /api/v1/query",
+            "GET /api/v1/query_range",
+            "GET /api/v1/query_exemplars",
+            "GET /api/v1/metadata",
+            "GET /api/v1/search/metric_names",
+            "GET /federate",
+            "POST /api/v1/read",
+            "POST " + DELETE,
+            "GET /api/v1/cluster/tenants")) {
+      assertThat(before.get(route + " by a gateway"))
+          .as(route)
+          .startsWith("200")
+          .containsPattern("\\bours");
+    }
+
+    Client y = new Client(gateway, "y");
+    store(y, "theirs");
+    writeByOtherProtocols(y);
+    assertThat(
+            y.post(
+                TEXT,
+                IntStream.range(0, 2 * LIMIT)
+                    .mapToObj(i -> "theirs{n=\"" + i + "\"} 1\n")
+                    .collect(Collectors.joining())))
+        .startsWith("400")
+        .contains("max_series_per_tenant");
+    assertThat(askEveryRoute(y).get("GET /api/v1/metadata")).contains("\"help\":\"theirs\"");
+    askEveryRoute(new Client(admin, "y"));
+    assertThat(answersToX()).containsExactlyEntriesOf(before);
+
+    assertThat(
+            y.post(
+                DELETE + "?match[]=" + ALL + "&match[]=" + URLEncoder.encode("{tenant='x'}", UTF_8),
+                ""))
+        .startsWith("204");
+    assertThat(y.get("/api/v1/cluster/tenants"))
+        .contains("\"name\":\"y\",\"series\":0,\"seriesLimit\":" + LIMIT)
+        .containsPattern("\"refusedSamples\":[1-9]");
+    assertThat(answersToX()).containsExactlyEntriesOf(before);
+    assertThat(new Client(admin, "").get("/api/v1/cluster/tenants"))
+        .contains("\"name\":\"x\",\"series\":17,", "\"name\":\"y\"");
+  }
+
+  private static void writeByOtherProtocols(Client y) throws Exception {
+    byte[] remoteWrite =
+        RemoteWriteRequest.of(
+                List.of(
+                    TimeSeries.of(Map.of("__name__", "theirs", "tenant", "x"), NOW_S * 1000, 1)))
+            .body();
+    String otlp =
+        """
+        {"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"ours","description":"theirs","gauge":{"dataPoints":[
+          {"timeUnixNano":"%d000000000","asDouble":2,"attributes":[{"key":"tenant","value":{"stringValue":"x"}}]}]}}]}]}]}
+        """
+            .formatted(NOW_S);
+    assertThat(y.ask("POST", "/api/v1/push", remoteWrite, "application/x-protobuf"))
+        .startsWith("204");
+    assertThat(y.ask("POST", "/otlp/v1/metrics", otlp.getBytes(UTF_8), "application/json"))
+        .startsWith("200");
+    for (String path : List.of("/write?db=theirs", "/api/v2/write?bucket=theirs")) {
+      assertThat(y.post(path + "&precision=s", "theirs,tenant=x value=1 " + NOW_S))
+          .startsWith("204");
+    }
+  }
+
+  @Test
+  void aTenantCannotChangeTheCommonRules() throws Exception {
+    for (Client client :
+        List.of(new Client(ofX, ""), new Client(gateway, "y"), new Client(admin, "y"))) {
+      assertThat(
+              client.post(
+                  "/prometheus/config/v1/rules/theirs",
+                  "{name: g, rules: [{record: r, expr: '1'}]}"))
+          .startsWith("403 tenants have no rules of their own");
+    }
+    assertThat(new Client(admin, "").get("/api/v1/rules")).contains("\"groups\":[]");
+  }
+
+  @Test
+  void aSentTenantLabelIsKeptUnderAnotherName() throws Exception {
+    Client client = new Client(admin, "e");
+    assertThat(
+            client.post(
+                TEXT,
+                "m{tenant=\"a\"} 1\nm{tenant=\"b\",exported_tenant=\"a\"} 1\nm{tenant=\"e\"} 1\n"))
+        .startsWith("204");
+    assertThat(client.get("/api/v1/series?match[]=m").replace("\"", ""))
+        .contains(
+            "{__name__:m,tenant:e}",
+            "{__name__:m,exported_tenant:a,tenant:e}",
+            "exported_exported_tenant:b");
+  }
+
+  @Test
+  void relabelingSeesTheTenant() throws Exception {
+    for (String tenant : List.of("r", "s")) {
+      assertThat(new Client(admin, tenant).post(TEXT, "noise 1\n")).startsWith("204");
+    }
+    assertThat(new Client(admin, "").get("/api/v1/label/tenant/values?match[]=noise"))
+        .contains("[\"s\"]");
+  }
+
+  @Test
+  void longLabelsAreRefused() throws Exception {
+    assertThat(new Client(admin, "l").post(TEXT, "m{a=\"" + "a".repeat(9000) + "\"} 1\n"))
+        .startsWith("400")
+        .contains(TenantSettings.LABEL_BYTES_MAX);
+  }
+
+  @Test
+  void theLabelStays() throws Exception {
+    for (String change : List.of("tenant_label=", "tenant_label=team", "ha_replica_label=tenant")) {
+      assertThat(new Client(admin, "").post("/api/v1/cluster/settings?" + change, ""))
+          .startsWith("400")
+          .contains("tenant_label");
+    }
+  }
+}
