@@ -6,6 +6,7 @@ import { ClusterView } from "./cluster/view";
 import { countProblems, overviewView } from "./diagnosis/overview";
 import { queriesView } from "./diagnosis/queries";
 import { sendersView } from "./diagnosis/senders";
+import { tenantsView } from "./diagnosis/tenants";
 import { byId, h, put } from "./lib/dom";
 import { clock, showUtc } from "./lib/format";
 import { MetricsView } from "./metrics/view";
@@ -15,7 +16,9 @@ import { RulesView } from "./rules/view";
 const NODES_PAUSE_MS = 5_000;
 const PROBLEMS_PAUSE_MS = 60_000;
 const BLOCKS_PAUSE_MS = 30_000;
-const reports = new Map(Object.entries({ overview: overviewView(), senders: sendersView(), queries: queriesView() }));
+const reports = new Map(
+  Object.entries({ overview: overviewView(), senders: sendersView(), queries: queriesView(), tenants: tenantsView() }),
+);
 const VIEWS = [...reports.keys(), "query", "metrics", "rules", "cluster", "configuration"];
 
 const queries = new QueryView();

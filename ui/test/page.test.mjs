@@ -656,6 +656,22 @@ test("a refused sender is in the overview and among the senders, as text", async
   assert.equal(await page.locator("main img").count(), 0);
 });
 
+test("tenants are shown with their largest metrics, as text", async () => {
+  await page.goto(`${node}/#tenants`);
+  await page.getByText("This cluster has no tenants").waitFor();
+  const requests = { samplesPerSecond: 2, refusedSamples: 7, refusedWrites: 0, queries: 3, failedQueries: 0, querySeconds: 1 };
+  await page.route(/cluster\/tenants/, (route) => {
+    const largestMetrics = route.request().url().endsWith("=shop") ? [{ name: MARKUP, series: 90 }] : [];
+    const tenants = [{ name: "shop", series: 90, seriesLimit: 100, largestMetrics, requests }];
+    return route.fulfill({ json: { label: "tenant", tenants, omitted: 0, silentNodes: [] } });
+  });
+  await page.reload();
+  await page.getByRole("link", { name: "shop" }).click();
+  await page.getByText(MARKUP).waitFor();
+  assert.match(await page.locator("tr", { hasText: "shop" }).innerText(), /90\s+100\s+2\s+7/);
+  assert.equal(await page.locator("main img").count(), 0);
+});
+
 test("a running query is shown as text, and can be canceled", async () => {
   const query = `stddev_over_time(vector(time())[20d:1s]) # ${MARKUP}`;
   const running = fetch(`${node}/api/v1/query_range?${new URLSearchParams({ query, start: 1e6, end: 1e6 + 1e4, step: 1 })}`, {

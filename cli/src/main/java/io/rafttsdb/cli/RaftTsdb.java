@@ -29,6 +29,7 @@ import io.rafttsdb.cli.diagnosis.OverviewCommand;
 import io.rafttsdb.cli.diagnosis.QueriesCommand;
 import io.rafttsdb.cli.diagnosis.ReportCommand;
 import io.rafttsdb.cli.diagnosis.SendersCommand;
+import io.rafttsdb.cli.diagnosis.TenantsCommand;
 import io.rafttsdb.cli.rules.RulesCommand;
 import io.rafttsdb.cli.samples.BenchCommand;
 import io.rafttsdb.cli.samples.DeleteCommand;
@@ -69,6 +70,7 @@ import picocli.CommandLine.Spec;
       StatusCommand.class,
       OverviewCommand.class,
       SendersCommand.class,
+      TenantsCommand.class,
       QueriesCommand.class,
       QueryCommand.class,
       WriteCommand.class,

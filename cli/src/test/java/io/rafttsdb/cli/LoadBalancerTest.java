@@ -98,6 +98,7 @@ final class LoadBalancerTest {
     assertThat(run("export fresh")).contains("21.5");
     run("bench --series 5 --duration 1s");
     assertThat(run("settings retention_time=30d")).contains("30d");
+    assertThat(run("tenants")).contains("has no tenants");
     assertThat(run("senders")).contains("127.0.0.1");
     assertThat(run("queries")).contains("old[3d]");
     assertThat(attempt("overview").out()).contains("n0", "n3");

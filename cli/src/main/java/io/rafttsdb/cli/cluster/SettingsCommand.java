@@ -11,6 +11,7 @@ import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.InstantSource;
@@ -51,7 +52,9 @@ public final class SettingsCommand implements Callable<Integer> {
   @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Settings to change.")
   private List<String> assignments = new ArrayList<>();
 
-  @Option(names = "--yes", description = "Do not ask before a change that deletes samples.")
+  @Option(
+      names = "--yes",
+      description = "Do not ask before a change that deletes samples, or gives them to tenants.")
   private boolean isConfirmed;
 
   /** Adds the names to the help only when it is shown, so that other commands start no slower. */
@@ -103,6 +106,12 @@ public final class SettingsCommand implements Callable<Integer> {
     if (filters != null
         && !isConfirmed
         && !new FilterConfirmation(cluster, InstantSource.system().instant()).confirms(filters)) {
+      return ExitCode.NOT_DONE;
+    }
+    String tenantLabel = changes.get(TenantSettings.LABEL);
+    if (tenantLabel != null
+        && !isConfirmed
+        && !new TenantConfirmation(cluster).confirms(tenantLabel)) {
       return ExitCode.NOT_DONE;
     }
     RetentionConfirmation.Answer consent =

@@ -12,6 +12,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.BackupBlock;
@@ -484,5 +485,44 @@ final class RestoreCommandTest {
     assertThat(settings(second)).containsEntry("retention_filter", "m{}:150d, {a=\"b\"}:300d");
     ran(second, "settings", "--yes", "retention_filter=");
     assertThat(settings(second)).containsEntry("retention_filter", "");
+  }
+
+  @Test
+  void tenantsComeBackWithTheirSettingsAndMetadata() throws Exception {
+    NodesInProcess shared = start("");
+    String path = "/api/v1/import/prometheus";
+    shared.post(0, path, "m{team=\"z\"} 1\n".getBytes(StandardCharsets.UTF_8));
+    refused(shared, "settings", "tenant_label=team");
+    ran(
+        shared,
+        "settings",
+        "--yes",
+        "tenant_label=team",
+        "max_series_per_tenant=50",
+        "max_series_overrides=y=70, z=none",
+        "max_tenants=9",
+        "max_tenant_label_bytes=999");
+    for (String tenant : List.of("x", "y")) {
+      shared.post(
+          0,
+          path,
+          ("# HELP m of " + tenant + "\nm 1\n").getBytes(StandardCharsets.UTF_8),
+          TenantCheck.HEADER,
+          tenant);
+    }
+    assertThat(ran(shared, "tenants")).containsPattern("(?s)x +1 +50 .*y +1 +70 .*z +1 +none ");
+    assertThat(ran(shared, "tenants", "x")).containsPattern("LARGEST METRICS +SERIES\\s+m +1");
+    String saved =
+        ran(shared, "backup", "--to", Files.createDirectory(directory.resolve("shared")).toString())
+            .strip();
+
+    NodesInProcess fresh = start("shards = 2");
+    ran(fresh, "restore", "--from", saved);
+
+    assertThat(settings(fresh)).isEqualTo(settings(shared));
+    for (String tenant : List.of("x", "y")) {
+      assertThat(fresh.get(0, METADATA, TenantCheck.HEADER, tenant).body())
+          .contains("\"m\":", "of " + tenant);
+    }
   }
 }

@@ -299,6 +299,7 @@ final class RouteRows {
         "reports from tables of a fixed size",
         "GET /api/v1/cluster/overview",
         "GET /api/v1/cluster/senders",
+        "GET /api/v1/cluster/tenants",
         "GET /api/v1/cluster/queries",
         "GET /api/v1/cluster/diagnostics",
         "GET /api/v1/admin/log",

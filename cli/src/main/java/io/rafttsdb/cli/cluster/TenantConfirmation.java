@@ -1,0 +1,69 @@
+package io.rafttsdb.cli.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.terminal.Terminal;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.TenantSettings;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Asks before tenant_label is set, which can't be undone. A script is stopped only if stored series
+ * would go to tenants.
+ */
+record TenantConfirmation(ClusterOptions cluster) {
+
+  /** Counting stops here, since the node sends the labels of each series. */
+  private static final int COUNTED_MAX = 10_000;
+
+  private static final int EXAMPLES = 5;
+
+  boolean confirms(String label) throws IOException, InterruptedException {
+    if (!label.matches("[a-zA-Z_]\\w*")
+        || !"".equals(cluster.settings().get(TenantSettings.LABEL))) {
+      return true; // nothing changes, or the node refuses it with the reason
+    }
+    List<Map<String, String>> series =
+        cluster
+            .request("POST", "/api/v1/series")
+            .with("limit", COUNTED_MAX + 1)
+            .contentType("application/x-www-form-urlencoded")
+            .body(
+                BodyPublishers.ofString(
+                    "match%5B%5D=" + ClusterOptions.escaped("{" + label + "!=''}"), UTF_8))
+            .json()
+            .list("data", JsonObject::texts);
+    if (series.isEmpty() && !Terminal.isInteractive()) {
+      return true;
+    }
+    say(
+        series.isEmpty()
+            ? "no series has the label " + label + " yet"
+            : (series.size() > COUNTED_MAX
+                    ? "more than " + COUNTED_MAX
+                    : Integer.toString(series.size()))
+                + " series already have the label "
+                + label
+                + ", and will belong to tenants such as "
+                + series.stream()
+                    .map(each -> each.getOrDefault(label, ""))
+                    .distinct()
+                    .limit(EXAMPLES)
+                    .collect(Collectors.joining(", ")));
+    return Terminal.confirms(
+        "tenant_label can't be changed later, and users with a label of another name will be refused. Continue?",
+        this::say);
+  }
+
+  private void say(String line) {
+    PrintWriter err = cluster.command().commandLine().getErr();
+    err.println(Terminal.escaped(line));
+    err.flush();
+  }
+}

@@ -1,0 +1,100 @@
+package io.rafttsdb.cli.diagnosis;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.cli.terminal.TextTable;
+import io.rafttsdb.node.diagnosis.DiagnosisEndpoints;
+import io.rafttsdb.node.usage.TenantReport;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "tenants",
+    description = "Shows each tenant's series, limit, writes and queries.",
+    footer = {"  raft-tsdb tenants", "  raft-tsdb tenants shop"})
+public final class TenantsCommand implements Callable<Integer> {
+
+  @Parameters(
+      paramLabel = "NAME",
+      arity = "0..1",
+      description = "Only this tenant, with its largest metrics.")
+  private @Nullable String name;
+
+  @Option(names = "--json", description = "Print the node's answer, for scripts.")
+  private boolean isJson;
+
+  @Mixin private ClusterOptions cluster;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    var _ =
+        Shown.report(
+            cluster,
+            cluster.request("GET", DiagnosisEndpoints.TENANTS).with("tenant", name),
+            TenantReport.class,
+            isJson,
+            this::print);
+    return ExitCode.OK;
+  }
+
+  private void print(TenantReport report) {
+    if (report.tenants().isEmpty()) {
+      cluster.say(
+          report.label().isEmpty()
+              ? "This cluster has no tenants. The setting tenant_label turns them on; see docs/tenants.md."
+              : "No tenant has series or has sent a request yet.");
+    } else {
+      TextTable table =
+          new TextTable(
+              List.of(
+                  "TENANT",
+                  "SERIES",
+                  "LIMIT",
+                  "ACCEPTED/S",
+                  "REFUSED SAMPLES",
+                  "REFUSED WRITES",
+                  "QUERIES",
+                  "FAILED",
+                  "QUERY TIME"));
+      report.tenants().forEach(each -> table.add(row(each)));
+      table.print(cluster.out());
+      if (report.omitted() > 0) {
+        cluster.say("and " + Humanize.count(report.omitted()) + " more; ask for one by its name");
+      }
+      cluster.say("Refusals and queries count from each node's start.");
+      printMetrics(report.tenants().getFirst().largestMetrics());
+    }
+    Shown.silentNodes(report.silentNodes(), cluster);
+  }
+
+  private static List<String> row(TenantReport.Tenant tenant) {
+    TenantReport.Requests requests = tenant.requests();
+    return List.of(
+        tenant.name(),
+        Long.toString(tenant.series()),
+        tenant.seriesLimit() == 0 ? "none" : Long.toString(tenant.seriesLimit()),
+        String.format(Locale.ROOT, "%.1f", requests.samplesPerSecond()),
+        Long.toString(requests.refusedSamples()),
+        Long.toString(requests.refusedWrites()),
+        Long.toString(requests.queries()),
+        Long.toString(requests.failedQueries()),
+        Shown.time(requests.querySeconds()));
+  }
+
+  private void printMetrics(List<TenantReport.Metric> largest) {
+    if (!largest.isEmpty()) {
+      TextTable table = new TextTable(List.of("LARGEST METRICS", "SERIES"));
+      largest.forEach(each -> table.add(List.of(each.name(), Long.toString(each.series()))));
+      cluster.say("");
+      table.print(cluster.out());
+    }
+  }
+}
