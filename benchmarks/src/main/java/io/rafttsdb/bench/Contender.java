@@ -49,13 +49,14 @@ sealed interface Contender {
    *
    * @param isBaseline whether it is the other version in {@code BASELINE_HOME}
    */
-  record RaftTsdb(int copies, boolean isBaseline, BlockEncoding encoding, int shards)
+  record RaftTsdb(
+      int copies, boolean isBaseline, BlockEncoding encoding, int shards, boolean hasTenants)
       implements Contender {
 
     static final Path LAUNCHER = Arguments.HOME.resolve("raft-tsdb");
 
     RaftTsdb(int copies, boolean isBaseline) {
-      this(copies, isBaseline, BlockEncoding.PROMETHEUS, 1);
+      this(copies, isBaseline, BlockEncoding.PROMETHEUS, 1, false);
     }
 
     @Override
@@ -63,12 +64,18 @@ sealed interface Contender {
       if (encoding == BlockEncoding.DENSE) {
         new NodeBlocks(server).useDenseEncoding();
       }
+      if (hasTenants) {
+        new NodeBlocks(server).set("tenant_label=tenant");
+      }
     }
 
     @Override
     public String name() {
       if (encoding == BlockEncoding.DENSE) {
         return "dense x" + copies;
+      }
+      if (hasTenants) {
+        return "tenants x" + copies;
       }
       if (shards > 1) {
         return "sharded x" + copies;

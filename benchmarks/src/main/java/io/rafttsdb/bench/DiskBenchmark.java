@@ -123,7 +123,8 @@ final class DiskBenchmark {
   private static RunningContender startNode(BlockEncoding encoding, Path data)
       throws IOException, InterruptedException {
     return RunningContender.start(
-        new Contender.RaftTsdb(1, /* isBaseline= */ false, encoding, 1), data);
+        new Contender.RaftTsdb(1, /* isBaseline= */ false, encoding, 1, /* hasTenants= */ false),
+        data);
   }
 
   /** The set must be older than all that the node has. */

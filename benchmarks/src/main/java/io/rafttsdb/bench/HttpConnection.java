@@ -29,6 +29,7 @@ final class HttpConnection implements AutoCloseable {
   private final String head;
   private final String authority;
 
+  /** The fragment of the URL, if any, names the tenant of the writes. */
   HttpConnection(URI url) throws IOException {
     this.url = url;
     connect();
@@ -40,6 +41,7 @@ final class HttpConnection implements AutoCloseable {
             + authority
             + "\r\n"
             + "Content-Type: application/x-protobuf\r\nContent-Encoding: snappy\r\n"
+            + (url.getFragment() == null ? "" : "X-Scope-OrgID: " + url.getFragment() + "\r\n")
             + "X-Prometheus-Remote-Write-Version: 0.1.0\r\nContent-Length: ";
   }
 

@@ -36,9 +36,14 @@ record IngestOptions(
           new Contender.VictoriaMetrics(3),
           new Contender.RaftTsdb(3, /* isBaseline= */ true),
           new Contender.RaftTsdb(1, /* isBaseline= */ true),
-          new Contender.RaftTsdb(3, /* isBaseline= */ false, BlockEncoding.DENSE, 1),
-          new Contender.RaftTsdb(1, /* isBaseline= */ false, BlockEncoding.DENSE, 1),
-          new Contender.RaftTsdb(3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 6));
+          new Contender.RaftTsdb(
+              3, /* isBaseline= */ false, BlockEncoding.DENSE, 1, /* hasTenants= */ false),
+          new Contender.RaftTsdb(
+              1, /* isBaseline= */ false, BlockEncoding.DENSE, 1, /* hasTenants= */ false),
+          new Contender.RaftTsdb(
+              3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 6, /* hasTenants= */ false),
+          new Contender.RaftTsdb(
+              3, /* isBaseline= */ false, BlockEncoding.PROMETHEUS, 1, /* hasTenants= */ true));
 
   static IngestOptions parse(String[] arguments) {
     return parse(arguments, "ingest.json", ROUNDS_DEFAULT);
@@ -114,6 +119,6 @@ record IngestOptions(
         "system "
             + name
             + ", expected raft-tsdb-x3, raft-tsdb-x1, baseline-x3, baseline-x1, prometheus,"
-            + " dense-x3, dense-x1, sharded-x3, victoria-metrics or victoria-metrics-x3");
+            + " dense-x3, dense-x1, sharded-x3, tenants-x3, victoria-metrics or victoria-metrics-x3");
   }
 }

@@ -28,14 +28,18 @@ record NodeBlocks(URI node) {
   private static final int SETTLED_SECONDS = 10;
 
   void useDenseEncoding() throws IOException, InterruptedException {
-    // A new cluster writes the newest kind of dense blocks only once it has raised its version.
+    set("block_encoding=dense");
+  }
+
+  /** Waits until a new cluster has raised its version, on which the meaning of settings depends. */
+  void set(String settings) throws IOException, InterruptedException {
     for (int second = 0; second < WAIT_SECONDS_MAX; second++) {
-      if (clusterVersion() >= ClusterVersions.LONG_HISTORY) {
+      if (clusterVersion() >= ClusterVersions.KNOWN) {
         break;
       }
       TimeUnit.SECONDS.sleep(1);
     }
-    post(SETTINGS + "block_encoding=dense");
+    post(SETTINGS + settings);
   }
 
   int clusterVersion() throws IOException {

@@ -111,11 +111,16 @@ final class RunningContender implements AutoCloseable {
    * our nodes, as by a load balancer; the first two use the leader and a follower.
    */
   List<URI> urlsOf(int sender) {
-    if (!(contender instanceof Contender.RaftTsdb)) {
+    if (!(contender instanceof Contender.RaftTsdb ours)) {
       return urls;
     }
     int node = (url().getPort() - port + sender) % contender.copies();
-    return List.of(URI.create("http://127.0.0.1:" + (port + node) + url().getPath()));
+    return List.of(
+        URI.create(
+            "http://127.0.0.1:"
+                + (port + node)
+                + url().getPath()
+                + (ours.hasTenants() ? "#x" : "")));
   }
 
   List<URI> nodes() {
