@@ -1,6 +1,7 @@
 package io.rafttsdb.raft.ratis;
 
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -21,47 +22,76 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  */
 record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisions)
     implements ServerInterceptor {
-
   private static final long POLL_MS = 2;
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!"appendEntries".equals(call.getMethodDescriptor().getBareMethodName())) {
-      return next.startCall(
-          call, headers); // TermCheck has the same replies, on the network's thread
+    // TermCheck has the same kind of replies.
+    boolean appends = "appendEntries".equals(call.getMethodDescriptor().getBareMethodName());
+    return next.startCall(appends ? new HeldCall<>(call) : call, headers);
+  }
+
+  /**
+   * Keeps the order of the replies, and never blocks its caller, which may hold the group's turn.
+   */
+  private final class HeldCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    /** The leader's limit on outstanding appends bounds this chain. Guarded by this. */
+    private CompletableFuture<?> held = CompletableFuture.completedFuture(null);
+
+    HeldCall(ServerCall<Q, A> call) {
+      super(call);
     }
-    return next.startCall(
-        new SimpleForwardingServerCall<>(call) {
-          @Override
-          public void sendMessage(A message) {
-            if (message instanceof AppendEntriesReplyProto reply
-                && reply.getServerReply().getSuccess()
-                && !reply.getIsHearbeat()
-                && !awaitForced(reply, call)) {
-              close(
-                  Status.UNAVAILABLE.withDescription("the entries are not on this node's disk yet"),
-                  new Metadata());
-            } else {
-              super.sendMessage(message);
-            }
-          }
-        },
-        headers);
+
+    @Override
+    public synchronized void sendMessage(A message) {
+      AppendEntriesReplyProto reply = (AppendEntriesReplyProto) message;
+      if (held.isDone() && isForced(reply)) {
+        super.sendMessage(message);
+        return;
+      }
+      held =
+          held.thenRunAsync(
+              () -> {
+                if (awaitForced(reply, this)) {
+                  super.sendMessage(message);
+                } else {
+                  super.close(
+                      Status.UNAVAILABLE.withDescription(
+                          "the entries did not reach this node's disk"),
+                      new Metadata());
+                }
+              },
+              Thread::startVirtualThread);
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+      held = held.whenComplete((_, _) -> super.close(status, trailers));
+    }
+  }
+
+  private Optional<RaftServer.Division> senderOf(AppendEntriesReplyProto reply) {
+    return divisions.apply(RaftGroupId.valueOf(reply.getServerReply().getRaftGroupId().getId()));
+  }
+
+  private boolean isForced(AppendEntriesReplyProto reply) {
+    return !reply.getServerReply().getSuccess()
+        || reply.getIsHearbeat()
+        || senderOf(reply)
+            .filter(each -> each.getRaftLog().getFlushIndex() >= reply.getMatchIndex())
+            .isPresent();
   }
 
   /** Waits as long as Ratis would for any other entry: the leader does not ask twice. */
   private boolean awaitForced(AppendEntriesReplyProto reply, ServerCall<?, ?> call) {
-    RaftServer.Division division =
-        divisions
-            .apply(RaftGroupId.valueOf(reply.getServerReply().getRaftGroupId().getId()))
-            .orElse(null);
+    RaftServer.Division division = senderOf(reply).orElse(null);
     if (division == null) {
       return false;
     }
     long term = division.getInfo().getCurrentTerm();
     try {
-      while (division.getRaftLog().getFlushIndex() < reply.getMatchIndex()) {
+      while (!isForced(reply)) {
         TimeUnit.MILLISECONDS.sleep(POLL_MS);
         // In a later term, other entries may have taken their places.
         if (division.getInfo().getCurrentTerm() > term

@@ -3,10 +3,12 @@ package io.rafttsdb.raft.ratis;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -15,7 +17,9 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogEntryHeader;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -89,7 +93,9 @@ public record ForgottenMembers(Function<RaftGroupId, Optional<RaftServer.Divisio
       return;
     }
     RaftConfiguration before = division.getRaftConf();
-    boolean wasOffered = before.getLogEntryIndex() >= division.getRaftLog().getNextIndex();
+    boolean wasOffered =
+        !configurations(division.getRaftLog(), before.getLogEntryIndex())
+            .contains(before.getLogEntryIndex());
     delivery.run();
     synchronized (division) { // Ratis's lock for the configurations of an append
       if (division.getRaftConf().equals(before)) {
@@ -127,7 +133,7 @@ public record ForgottenMembers(Function<RaftGroupId, Optional<RaftServer.Divisio
   private static void adopt(RaftServer.Division division, long fromIndex) {
     RaftLogBase log = (RaftLogBase) division.getRaftLog();
     try (var _ = log.readLock()) { // keeps out the next truncation, which then removes what it must
-      for (long index = fromIndex; log.isOpened() && index < log.getNextIndex(); index++) {
+      for (long index : configurations(log, fromIndex)) {
         LogEntryProto entry = log.get(index);
         if (entry != null) {
           adopt(division, entry);
@@ -135,6 +141,22 @@ public record ForgottenMembers(Function<RaftGroupId, Optional<RaftServer.Divisio
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Their indexes. Reading the entries themselves would load the log's whole tail. */
+  private static List<Long> configurations(RaftLog log, long fromIndex) {
+    try (var _ = ((RaftLogBase) log).readLock()) {
+      long start = Math.max(fromIndex, log.getStartIndex());
+      LogEntryHeader[] headers =
+          ((RaftLogBase) log).isOpened() && log.getStartIndex() >= 0 && start < log.getNextIndex()
+              ? log.getEntries(start, log.getNextIndex())
+              : new LogEntryHeader[0];
+      return Stream.of(headers)
+          .filter(each ->
+              each.getLogEntryBodyCase() == LogEntryProto.LogEntryBodyCase.CONFIGURATIONENTRY)
+          .map(LogEntryHeader::getIndex)
+          .toList();
     }
   }
 

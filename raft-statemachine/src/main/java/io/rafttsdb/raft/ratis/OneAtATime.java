@@ -51,7 +51,7 @@ final class OneAtATime implements ServerInterceptor {
         }
       }
 
-      /** A call with a single message runs only now. */
+      // A call with a single message runs only now.
       @Override
       public void onHalfClose() {
         Q held = vote;

@@ -95,10 +95,12 @@ public final class RatisServer {
                                 startup.isOpen(group)
                                     ? division(started.get(), group)
                                     : Optional.empty()))
-                .intercept(new ForcedReplies(group -> division(started.get(), group)))
                 .intercept(new ForgottenMembers(group -> division(started.get(), group)))
                 .intercept(new OutdatedVoter(group -> division(started.get(), group)))
+                .intercept(
+                    startup) // again, since the group may have stopped during the wait for a turn
                 .intercept(new OneAtATime())
+                .intercept(new ForcedReplies(group -> division(started.get(), group)))
                 .intercept(grace)
                 .intercept(reads)
                 .intercept(incarnation)
