@@ -137,6 +137,9 @@ public final class RestoreCommand implements Callable<Integer> {
     BackupDescription backup = chosen.backup().description();
     StateRestore state =
         new StateRestore(cluster, Objects.requireNonNullElse(backup.state(), BackupState.NONE));
+    if (!state.keepsTenants()) {
+      return false;
+    }
     RetentionCheck retention =
         RetentionCheck.of(cluster, clock.instant()).withSettings(state.plannedSettings());
 

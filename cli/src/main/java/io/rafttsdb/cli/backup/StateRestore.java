@@ -24,6 +24,7 @@ import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
@@ -84,6 +85,36 @@ final class StateRestore {
     Map<String, String> planned = new LinkedHashMap<>(present);
     planned.putAll(changes());
     return planned;
+  }
+
+  /**
+   * False if the backup's tenants would not be kept apart. Says why, and warns while they are not
+   * yet.
+   */
+  boolean keepsTenants() {
+    String label = state.tenantLabel();
+    String own = present.get(TenantSettings.LABEL);
+    if (label.isEmpty() || label.equals(own)) {
+      return true;
+    }
+    String command = "`" + settingsCommand(cluster, TenantSettings.LABEL + "=" + label) + "`";
+    if (label.equals(plannedSettings().get(TenantSettings.LABEL))) {
+      cluster.say(
+          "warning: the backup has tenants, and this cluster ignores X-Scope-OrgID until its settings are restored. If clients reach it already, run "
+              + command
+              + " now");
+      return true;
+    }
+    cluster.say(
+        "not done: the backup has tenants by the label "
+            + label
+            + ", which this cluster would not keep apart. "
+            + (own == null
+                ? "Upgrade it first"
+                : own.isEmpty()
+                    ? "Run " + command + " first"
+                    : "Its tenant_label is " + own + ": restore into a new cluster"));
+    return false;
   }
 
   private Map<String, String> changes() {

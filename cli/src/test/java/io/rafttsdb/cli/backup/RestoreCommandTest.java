@@ -516,6 +516,12 @@ final class RestoreCommandTest {
         ran(shared, "backup", "--to", Files.createDirectory(directory.resolve("shared")).toString())
             .strip();
 
+    assertThat(Path.of(saved, "raft-tsdb.json")).content().contains("\"version\" : 3");
+    assertThat(backup.resolve("raft-tsdb.json")).content().doesNotContain("tenant");
+    NodesInProcess other = start("");
+    ran(other, "settings", "--yes", "tenant_label=org");
+    assertThat(refused(other, "restore", "--from", saved)).contains("would not keep apart");
+
     NodesInProcess fresh = start("shards = 2");
     ran(fresh, "restore", "--from", saved);
 

@@ -53,6 +53,9 @@ public record BackupDescription(
    */
   private static final long DENSE_VERSION = 2;
 
+  /** Likewise for tenants, whose data an earlier release would restore for all to see. */
+  private static final long TENANTS_VERSION = 3;
+
   private static final String ENCODING = "encoding";
   private static final String SOURCE_CHECKSUM = "sourceChecksum";
   private static final String SOURCE_TOMBSTONES = "sourceTombstones";
@@ -187,7 +190,11 @@ public record BackupDescription(
     JsonObject json =
         new JsonObject()
             .with("format", FORMAT)
-            .with("version", hasDenseBlocks() ? DENSE_VERSION : VERSION)
+            .with(
+                "version",
+                state != null && !state.tenantLabel().isEmpty()
+                    ? TENANTS_VERSION
+                    : hasDenseBlocks() ? DENSE_VERSION : VERSION)
             .with("name", name)
             .with("clusterId", clusterId)
             .with("node", node)
@@ -301,7 +308,7 @@ public record BackupDescription(
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   static BackupDescription from(JsonObject top) throws IOException {
     if (!top.text("format").equals(FORMAT)
-        || !List.of(VERSION, DENSE_VERSION).contains(top.number("version"))) {
+        || !List.of(VERSION, DENSE_VERSION, TENANTS_VERSION).contains(top.number("version"))) {
       throw new IOException(
           "description of format "
               + top.text("format")
@@ -311,8 +318,8 @@ public record BackupDescription(
               + FORMAT
               + ", version "
               + VERSION
-              + " or "
-              + DENSE_VERSION);
+              + " to "
+              + TENANTS_VERSION);
     }
     return new BackupDescription(
         top.text("name"),

@@ -3,11 +3,13 @@ package io.rafttsdb.node.backup;
 import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.settings.RuleSettings;
+import io.rafttsdb.node.settings.Setting;
 import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import java.io.IOException;
@@ -47,12 +49,21 @@ public record BackupState(
     if (settings != null) {
       texts.putAll(SettingsTable.texts(settings));
       texts.put(IngestSettings.RELABEL_CONFIGS, settings.ingest().relabelConfigs());
+      // An earlier release would report them as not restored.
+      if (settings.ingest().tenants().equals(TenantSettings.NONE)) {
+        SettingsTable.names(Setting.Topic.TENANTS).forEach(texts::remove);
+      }
     }
     RuleSettings ofRules = RuleSettings.of(firstShard.keyValues(RuleSettings.PREFIX));
     texts.putAll(SettingsTable.texts(ofRules));
     texts.put(RuleSettings.ALERT_RELABEL_CONFIGS, ofRules.alertRelabeling().text());
     return new BackupState(
         texts, RuleNamespaces.storedFiles(firstShard::keyValues), firstShard.metadata());
+  }
+
+  /** Empty if the cluster had no tenants. */
+  public String tenantLabel() {
+    return settings.getOrDefault(TenantSettings.LABEL, "");
   }
 
   /** The settings as the API must be given them to mean what they meant. */
