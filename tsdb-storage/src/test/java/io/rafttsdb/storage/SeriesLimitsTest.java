@@ -51,7 +51,9 @@ final class SeriesLimitsTest {
     SampleBatch.Builder batch = new SampleBatch.Builder();
     for (String name : names) {
       batch
-          .series(Labels.of("__name__", name.substring(0, 1), "of", name))
+          .series(
+              Labels.of(
+                  "__name__", name.substring(0, 1), "of", name, "team", "t" + name.charAt(1) % 3))
           .sample(timestampMs, Double.doubleToRawLongBits(1));
     }
     return batch.build();
@@ -141,6 +143,20 @@ final class SeriesLimitsTest {
     Random random = new Random(seed);
     raise(1, ClusterVersions.RECOVERY);
     limit(seed % 2 == 0 ? IngestSettings.SERIES_MAX : IngestSettings.SERIES_OF_METRIC_MAX, 3, 1);
+    if (seed % 3 == 0) {
+      raise(ClusterVersions.RECOVERY + 1, ClusterVersions.TENANTS);
+      storage.configure(
+          new Settings(RANGE_MS, 0)
+              .with(
+                  IngestSettings.OFF.with(
+                      Map.of(
+                          TenantSettings.LABEL,
+                          "team",
+                          TenantSettings.SERIES_MAX,
+                          "1",
+                          TenantSettings.TENANTS_MAX,
+                          "2"))));
+    }
     long nowMs = T0;
     for (int step = 0; step < 60; step++) {
       nowMs += RANGE_MS / 5;

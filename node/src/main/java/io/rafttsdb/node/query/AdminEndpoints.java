@@ -1,7 +1,6 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.admission.PerTenant;
 import io.rafttsdb.node.admission.PooledBudget;
 import io.rafttsdb.node.api.AdminApi;
 import io.rafttsdb.node.api.ApiError;
@@ -53,9 +52,6 @@ public final class AdminEndpoints {
   private final ShardLeaders leaders;
   private final InstantSource clock;
 
-  /** After a delete each replica counts its series again, while the writes of all tenants wait. */
-  private final Permits ofTenants = new Permits("deletes", PerTenant.SHARE);
-
   public AdminEndpoints(
       ShardTable table,
       ReadEndpoints queries,
@@ -84,11 +80,7 @@ public final class AdminEndpoints {
       // Never passed on: a leader of release 0.2.0 would ignore the parameter, and delete.
       return new LookupEndpoints(parser, reads).series(sent);
     }
-    Permits.Work<HttpReply> delete =
-        () -> reads.withBudget(sent, budget -> deleteSeries(sent, budget));
-    return sent.tenant().isEmpty()
-        ? delete.run()
-        : ofTenants.call(sent.tenant(), Permits.WAIT_MAX, delete);
+    return reads.withBudget(sent, budget -> deleteSeries(sent, budget));
   }
 
   private HttpReply deleteSeries(HttpRequest sent, PooledBudget budget)

@@ -97,7 +97,8 @@ public sealed interface AppendResult {
     DUPLICATE("duplicate sample for timestamp"),
     SERIES_LIMIT("new series beyond the cluster's limit (max_global_series_per_user)"),
     METRIC_LIMIT("new series beyond the limit of a metric (max_global_series_per_metric)"),
-    TENANT_LIMIT("new series beyond the tenant's limit (max_series_per_tenant)"),
+    TENANT_LIMIT(
+        "new series beyond the tenant's limit (max_series_per_tenant or its override; twice that with deleted series)"),
     TOO_MANY_TENANTS("new tenant beyond the cluster's limit (max_tenants)");
 
     private final String words;

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.head.DecisionDigest.Kind;
@@ -286,9 +287,7 @@ public final class Head implements Closeable {
     contents.digest.add(Kind.DELETE, liveCount);
     contents.immutableHeads.delete(inOrder.build(), unwanted, minMs, maxMs);
     contents.outOfOrder.delete(unwanted, minMs, maxMs);
-    if (unwanted.count() > 0) {
-      contents.limits.samplesRemoved();
-    }
+    contents.limits.deletedFrom(unwanted, TenantSettings.in(contents.settings()));
   }
 
   /** The matching series below a ref, dropped ones included. Thread-safe. */

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Numbers of series by tenant and metric. Those of no tenant are under the empty name. The apply
- * thread adds to them; any thread may read.
+ * thread changes them; any thread may read.
  */
 final class SeriesCounts {
   private final Map<String, OfTenant> tenants = new ConcurrentHashMap<>();
@@ -51,6 +51,15 @@ final class SeriesCounts {
             tenant, _ -> new OfTenant(new AtomicLong(), new ConcurrentHashMap<>()));
     counts.total.incrementAndGet();
     counts.byMetric.merge(metric, 1, Integer::sum);
+  }
+
+  void remove(String tenant, String metric) {
+    tenants.computeIfPresent(
+        tenant,
+        (_, counts) -> {
+          counts.byMetric.computeIfPresent(metric, (_, count) -> count == 1 ? null : count - 1);
+          return counts.total.decrementAndGet() == 0 ? null : counts;
+        });
   }
 
   void hold(String tenant) {

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.head;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -7,7 +9,9 @@ import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
+import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.Labels;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -186,6 +190,36 @@ final class SeriesLimits {
     cached = null;
     isLargestOutdated = true;
     deleted.invalidate();
+  }
+
+  /**
+   * After a delete in these series. With tenants it counts no others again, since the writes of all
+   * would wait for that.
+   */
+  void deletedFrom(Refs refs, TenantSettings tenants) {
+    SeriesCounts counts = cached;
+    if (counts == null || !tenants.isOn()) {
+      samplesRemoved();
+      return;
+    }
+    BitSet wasCounted = new BitSet();
+    for (int i = 0; i < refs.count(); i++) {
+      wasCounted.set(
+          i,
+          table.isLive(refs.get(i))
+              && !deleted.contains(requireNonNull(table.series(refs.get(i)))));
+    }
+    deleted.invalidate();
+    boolean _ = deleted.refresh();
+    wasCounted.stream()
+        .mapToObj(i -> requireNonNull(table.series(refs.get(i))))
+        .filter(deleted::contains)
+        .map(MemSeries::labels)
+        .forEach(labels -> {
+          counts.remove(labels.get(tenants.label()), labels.metricName());
+          counted--;
+        });
+    isLargestOutdated = true;
   }
 
   /** After a delete, or a cut of out-of-order samples, which may leave only deleted ones. */
