@@ -215,6 +215,10 @@ final class UserCommand implements Callable<Integer> {
   }
 
   private void advise(PrintWriter err) {
+    if (label != null && label.contains(",")) {
+      err.println(
+          "The label has a single value, with a comma in it. For several tenants, use --tenants instead.");
+    }
     if (rotates) {
       err.println(
           "Upgrade all nodes first: release 0.2.0 can't read this file, and would not start with it.");

@@ -46,6 +46,9 @@ public final class TenantsCommand implements Callable<Integer> {
   }
 
   private void print(TenantReport report) {
+    if (name != null && report.tenants().stream().anyMatch(each -> !each.name().equals(name))) {
+      cluster.say("warning: this user sees only its own tenant, not " + name);
+    }
     if (report.tenants().isEmpty()) {
       cluster.say(
           report.label().isEmpty()
@@ -69,7 +72,8 @@ public final class TenantsCommand implements Callable<Integer> {
       if (report.omitted() > 0) {
         cluster.say("and " + Humanize.count(report.omitted()) + " more; ask for one by its name");
       }
-      cluster.say("Refusals and queries count from each node's start.");
+      cluster.say(
+          "Counts the requests made as each tenant, from each node's start. `senders` has all refusals.");
       printMetrics(report.tenants().getFirst().largestMetrics());
     }
     Shown.silentNodes(report.silentNodes(), cluster);
