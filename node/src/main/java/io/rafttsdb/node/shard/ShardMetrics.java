@@ -11,7 +11,6 @@ import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.AdmissionState;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
-import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.util.Comparator;
@@ -127,8 +126,8 @@ public record ShardMetrics(ShardTable table, long headBytesMax, LongSupplier ref
   private static void limits(MetricSink sink, ShardReader storage, int pieces) {
     Settings settings = storage.settings();
     AdmissionState state = storage.admission();
-    LongUnaryOperator share =
-        limit -> IngestSettings.shareOf(limit, pieces, storage.clusterVersion());
+    // Without the margin, so that 80 % of a share still means 80 % of the limit.
+    LongUnaryOperator share = limit -> Math.ceilDiv(limit, pieces);
     if (settings != null) {
       limit(
           sink.with("limit", "max_global_series_per_user"),
