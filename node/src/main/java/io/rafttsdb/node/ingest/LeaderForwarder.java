@@ -58,6 +58,12 @@ final class LeaderForwarder {
   /** Present if the write may wait for a group commit, which only the sender's node can tell. */
   static final String MAY_WAIT_HEADER = "X-Raft-Tsdb-May-Wait";
 
+  /**
+   * Present if the leader must add the tenant's label. Every member of a cluster with tenants knows
+   * it.
+   */
+  static final String UNLABELED_HEADER = "X-Raft-Tsdb-Unlabeled";
+
   /** On a 503: the write was interrupted by a change of leader, and the successor is known. */
   static final String HANDED_OVER_HEADER = "X-Raft-Tsdb-Handed-Over";
 
@@ -219,6 +225,9 @@ final class LeaderForwarder {
     String restriction = body.owner().restriction();
     if (restriction != null) {
       headers.put(TenantCheck.FORWARDED_HEADER, restriction);
+    }
+    if (body.owner().lacksLabel()) {
+      headers.put(UNLABELED_HEADER, "true");
     }
     if (body.wantsPositions()) {
       headers.put(RefusedPositions.HEADER, RefusedPositions.WANTED);

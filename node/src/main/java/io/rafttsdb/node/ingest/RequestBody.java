@@ -28,16 +28,17 @@ record RequestBody(
    * @param restriction as {@link TenantCheck#FORWARDED_HEADER} has it; null for a sender without a
    *     label
    * @param predatesTenants see {@link HttpRequest#predatesTenants}
+   * @param lacksLabel whether the leader has yet to give the series the label of that tenant
    */
-  record Owner(@Nullable String restriction, boolean predatesTenants) {
-    static final Owner OPERATOR = new Owner(null, false);
+  record Owner(@Nullable String restriction, boolean predatesTenants, boolean lacksLabel) {
+    static final Owner OPERATOR = new Owner(null, false, false);
 
     static Owner of(HttpRequest request) {
       String restriction =
           request.userLabel() == null
               ? null
               : TenantSettings.isName(request.tenant()) ? request.tenant() : TenantCheck.ANY;
-      return new Owner(restriction, request.predatesTenants());
+      return new Owner(restriction, request.predatesTenants(), false);
     }
 
     /** Whether these settings would have given the write another label, or refused it. */
@@ -63,6 +64,10 @@ record RequestBody(
 
   RequestBody ownedBy(Owner other) {
     return new RequestBody(bytes, isCompressed, wantsPositions, urgency, other);
+  }
+
+  RequestBody lackingLabel(boolean lacks) {
+    return ownedBy(new Owner(owner.restriction, owner.predatesTenants, lacks));
   }
 
   /** If so, a refusal must not name the series of others. */

@@ -260,8 +260,8 @@ public final class ShardWriter {
   }
 
   /**
-   * Forwards a request of a user without an enforced label, and never blocks. Returns null unless
-   * {@link #writeRequest(RequestBody, UserLabel, long)} would forward it undecoded.
+   * Forwards a request undecoded, and never blocks. Returns null unless another node leads the only
+   * shard, and there are no relabeling rules.
    */
   @Nullable CompletableFuture<Relay.Outcome> relay(
       RequestBody block, Function<WriteReply, HttpReply> answer) {
@@ -577,6 +577,9 @@ public final class ShardWriter {
           ? WriteReply.of(ShardLeaders.misdirected(shards, write.shard))
           : forward(write, new LeaderSearch(shards, write.shard));
     }
+    if (write.body.owner().lacksLabel()) {
+      return labelAndWrite(write, TenantSettings.in(shards.settings()));
+    }
     Optional<Refusal> refused = refusal.get().or(() -> head.refusal(write.body.isRestricted()));
     if (refused.isPresent()) {
       return WriteReply.unavailable(refused.get().reason());
@@ -602,6 +605,22 @@ public final class ShardWriter {
     } catch (ReplicaFailure | TimeoutException e) {
       return afterFailure(write, shards, replica, e);
     }
+  }
+
+  /**
+   * For a tenant's request that a follower has passed on undecoded, which saves compressing it
+   * again.
+   */
+  private WriteReply labelAndWrite(Write write, TenantSettings tenants)
+      throws InterruptedException {
+    String tenant = write.body.owner().restriction();
+    if (!tenants.isOn() || tenant == null || !TenantSettings.isName(tenant)) {
+      return WriteReply.unavailable(RULES_CHANGED);
+    }
+    return writeRequest(
+        write.body.lackingLabel(false),
+        new UserLabel(tenants.label(), tenant, true),
+        write.deadlineNanos);
   }
 
   /** Passes a write on if it has failed because this node stopped leading. */

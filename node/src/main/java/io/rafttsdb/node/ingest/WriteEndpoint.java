@@ -18,6 +18,7 @@ import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.usage.Senders;
 import io.rafttsdb.raft.Urgency;
 import io.rafttsdb.storage.api.Refusal;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -75,6 +76,12 @@ public final class WriteEndpoint {
   /** The request and its message at their limits; more is charged as needed. */
   private static final int VERSION_2_BYTES_MAX = 2 * MessageSink.MESSAGE_BYTES_MAX;
 
+  /**
+   * A longer request might outgrow a message with its tenant's label, which only its first node can
+   * handle.
+   */
+  private static final int UNLABELED_BYTES_MAX = 1 << 20;
+
   private final ShardWriter writer;
 
   private final BlockingQueue<Version2Transcoder> transcoders;
@@ -125,16 +132,20 @@ public final class WriteEndpoint {
   }
 
   private @Nullable CompletableFuture<Relay.Outcome> relay(HttpRequest request) {
-    if (request.userLabel() != null || request.header(LeaderForwarder.LEFT_HEADER) != null) {
+    boolean hasLabel = request.userLabel() != null;
+    if ((hasLabel && !TenantSettings.isName(request.tenant()))
+        || request.header(LeaderForwarder.LEFT_HEADER) != null) {
       return null;
     }
     try {
       checkEncoding(request.header("content-encoding"));
       RequestBody body = body(request);
-      return isVersion2(request.header("content-type")) || body.isTooLong()
+      return isVersion2(request.header("content-type"))
+              || body.isTooLong()
+              || (hasLabel && body.decodedLength() > UNLABELED_BYTES_MAX)
           ? null
           : writer.relay(
-              body.sentBy(request.client()),
+              body.sentBy(request.client()).lackingLabel(hasLabel),
               reply -> reply.reportedTo(request.client()).withPositions().plain());
     } catch (BadRequest e) {
       return null; // the handler refuses it
@@ -172,7 +183,10 @@ public final class WriteEndpoint {
     boolean mayWait = request.header(LeaderForwarder.MAY_WAIT_HEADER) != null;
     Urgency urgency = mayWait ? Urgency.MAY_WAIT : Urgency.AT_ONCE;
     RequestBody.Owner owner =
-        new RequestBody.Owner(request.header(TenantCheck.FORWARDED_HEADER), false);
+        new RequestBody.Owner(
+            request.header(TenantCheck.FORWARDED_HEADER),
+            false,
+            request.header(LeaderForwarder.UNLABELED_HEADER) != null);
     String parts = request.header(WriteBundle.HEADER);
     if (parts == null) {
       String shard = request.header(LeaderForwarder.SHARD_HEADER);
