@@ -9,10 +9,12 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.ProgramName;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ConversionTarget;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -99,6 +101,17 @@ record DirectoryImport(
     }
   }
 
+  /** Unlike a restore, an import changes no setting. */
+  private void warnOfTenants(@Nullable BackupState state) throws IOException, InterruptedException {
+    String label = state == null ? "" : state.tenantLabel();
+    if (!label.isEmpty() && !label.equals(cluster.settings().get(TenantSettings.LABEL))) {
+      cluster.say(
+          "warning: the backup has tenants by the label "
+              + label
+              + ", which is not this cluster's tenant_label: their series will not be kept apart");
+    }
+  }
+
   /** Imports what it can; returns false if anything was left out. */
   boolean run() throws IOException, InterruptedException {
     ImportedBackup backup = backupOf(supply.directory());
@@ -115,6 +128,7 @@ record DirectoryImport(
     String haReplicaLabel = cluster.settings().getOrDefault("ha_replica_label", "");
     List<Step> steps = plan.steps(haReplicaLabel);
     if (backup != null) {
+      warnOfTenants(backup.description().state());
       List<Path> order = backup.description().blocks().stream().map(supply::pathOf).toList();
       steps =
           steps.stream()

@@ -521,6 +521,7 @@ final class RestoreCommandTest {
     NodesInProcess other = start("");
     ran(other, "settings", "--yes", "tenant_label=org");
     assertThat(refused(other, "restore", "--from", saved)).contains("would not keep apart");
+    assertThat(ran(other, "import", saved)).contains("will not be kept apart");
 
     NodesInProcess fresh = start("shards = 2");
     ran(fresh, "restore", "--from", saved);
