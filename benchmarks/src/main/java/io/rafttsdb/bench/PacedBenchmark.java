@@ -127,8 +127,7 @@ final class PacedBenchmark {
   }
 
   /** Takes nearly all CPU time for a while. The rest of the minute is for the senders' backlog. */
-  private static void overload() throws InterruptedException {
-    Thread.sleep(OVERLOAD);
+  private static void overload() {
     long endNanos = System.nanoTime() + OVERLOAD.toNanos();
     for (int i = 0; i < BUSY_THREADS_PER_CORE * Runtime.getRuntime().availableProcessors(); i++) {
       Thread.ofPlatform()
