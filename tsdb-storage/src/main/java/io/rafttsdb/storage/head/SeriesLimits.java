@@ -197,6 +197,9 @@ final class SeriesLimits {
    * would wait for that.
    */
   void deletedFrom(Refs refs, TenantSettings tenants) {
+    if (refs.count() == 0) {
+      return;
+    }
     SeriesCounts counts = cached;
     if (counts == null || !tenants.isOn()) {
       samplesRemoved();
