@@ -42,7 +42,8 @@ final class LeaderForwarder {
 
   /**
    * Marks a forwarded request and gives its remaining milliseconds: a duration, so that clocks need
-   * not agree. Such a request is never forwarded again.
+   * not agree. Such a request is not forwarded again, except once after it has got its {@linkplain
+   * #UNLABELED_HEADER label}.
    */
   static final String LEFT_HEADER = "X-Raft-Tsdb-Forwarded-Ms-Left";
 

@@ -102,6 +102,8 @@ record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
         }
       }
       return true;
+    } catch (IllegalStateException e) {
+      return false; // the log was closed
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
