@@ -15,6 +15,8 @@ import java.util.stream.Stream;
  * survive a power loss.
  */
 public final class DurableFiles {
+  private static final int REWRITTEN_BYTES = 256 << 10;
+
   private DurableFiles() {}
 
   /** Forces a file or a directory. */
@@ -29,6 +31,25 @@ public final class DurableFiles {
     Path parent = path.toAbsolutePath().getParent();
     if (parent != null) {
       force(parent);
+    }
+  }
+
+  /**
+   * Forces what another process has written. If its fsync failed, Linux keeps the bytes in memory
+   * but takes them for stored, so they are written again.
+   */
+  static void rewrite(Path file) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      ByteBuffer buffer = ByteBuffer.allocate(REWRITTEN_BYTES);
+      long position = 0;
+      while (channel.read(buffer.clear(), position) > 0) {
+        buffer.flip();
+        while (buffer.hasRemaining()) {
+          position += channel.write(buffer, position);
+        }
+      }
+      channel.force(true);
     }
   }
 

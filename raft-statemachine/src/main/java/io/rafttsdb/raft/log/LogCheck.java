@@ -103,6 +103,7 @@ public final class LogCheck {
     for (Path foreign : SegmentFile.listForeign(directory)) {
       hide(directory, foreign);
     }
+    forceTail();
     long term = Math.max(lastTerm, snapshotTerm);
     if (HardState.term(directory).orElse(term) < term) {
       LOG.warn(
@@ -121,6 +122,20 @@ public final class LogCheck {
    * @param hasTakenPart whether this node may have voted or acknowledged entries
    */
   public record Checked(List<Repair> repairs, Set<String> voters, boolean hasTakenPart) {}
+
+  /**
+   * The last process may have ended between a write and its fsync. Ratis takes whatever it finds
+   * for forced: it acknowledges those entries, and closes their segment without an fsync.
+   */
+  private void forceTail() throws IOException {
+    List<SegmentFile> segments = SegmentFile.list(directory);
+    if (!segments.isEmpty()) {
+      DurableFiles.rewrite(segments.getLast().path());
+    }
+    if (HardState.isIn(directory)) {
+      DurableFiles.force(directory);
+    }
+  }
 
   private void noteVoters(LogEntryProto entry) {
     if (entry.hasConfigurationEntry()) {
