@@ -65,6 +65,9 @@ public final class FilePull {
     }
     try (FileChannel channel = FileChannel.open(target, StandardOpenOption.WRITE)) {
       channel.force(true);
+    } catch (IOException e) {
+      Files.deleteIfExists(target); // Linux would report a second fsync as a success
+      throw e;
     }
   }
 

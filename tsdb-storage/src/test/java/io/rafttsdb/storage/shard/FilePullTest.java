@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A file of another node, on a disk with more or less room. */
@@ -37,6 +39,17 @@ final class FilePullTest {
     assertThat(file).doesNotExist();
 
     Files.write(file, new byte[] {1, 2}); // of an earlier pull: less lacks
+    pullInto(file);
+    assertThat(file).hasBinaryContent(BYTES);
+  }
+
+  /** Linux would report a second fsync as a success. Forcing a device file fails there. */
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a file whose fsync fails")
+  void aFileWhoseFsyncFailedIsDownloadedAgain() throws Exception {
+    roomBytes = BYTES.length;
+    Path file = Files.createSymbolicLink(directory.resolve("unforced"), Path.of("/dev/null"));
+    assertThatThrownBy(() -> pullInto(file)).isInstanceOf(IOException.class);
     pullInto(file);
     assertThat(file).hasBinaryContent(BYTES);
   }
