@@ -45,7 +45,7 @@ public final class Ballast {
     this.noRoomNanos = nanoTime.getAsLong();
   }
 
-  public void adjust(DiskState state) throws IOException {
+  public void releaseIfFull(DiskState state) throws IOException {
     if (state.freeBytes() < LEFT_BYTES_MIN && Files.deleteIfExists(file)) {
       log.warn(
           "low disk space ({} bytes free): deleting the reserve file {} so that the Raft"
@@ -53,6 +53,10 @@ public final class Ballast {
           state.freeBytes(),
           file);
     }
+  }
+
+  public void adjust(DiskState state) throws IOException {
+    releaseIfFull(state);
     if (state.roomBytes() < BYTES) {
       noRoomNanos = nanoTime.getAsLong();
     } else if (nanoTime.getAsLong() - noRoomNanos >= ROOM_FIRST.toNanos() && !isWhole()) {

@@ -109,8 +109,10 @@ public final class DiskMonitor implements AutoCloseable {
             filesInWords(now));
       }
       gauge.measured(now);
-      if (headBytes >= 0) { // otherwise the directory must stay untouched
+      if (headBytes >= 0) { // otherwise nothing may be added to the directory
         ballast.adjust(now);
+      } else {
+        ballast.releaseIfFull(now); // opening a log may need room
       }
       unreadable = false;
     } catch (IOException | RuntimeException e) {

@@ -10,6 +10,8 @@ import io.rafttsdb.node.cluster.messages.NodeState;
 import io.rafttsdb.node.cluster.messages.ShardSummary;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -171,5 +173,13 @@ final class DiskMonitorTest {
   private Set<String> lead(
       Map<String, NodeState> answers, Map<String, RaftGroupAdmin.Contact> contacts) {
     return monitor.decideAsLeader(List.of(new LedShard(true, VOTERS, contacts)), "n1", answers);
+  }
+
+  @Test
+  void aStartOnAFullDiskDeletesTheBallast() throws IOException {
+    Path ballast = Files.createFile(directory.resolve(Ballast.NAME));
+    freeBytes = 0;
+    monitor.measure(-1);
+    assertThat(ballast).doesNotExist();
   }
 }
