@@ -1,8 +1,10 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.log.CommitMark;
+import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.ListenerTimer;
 import io.rafttsdb.raft.ratis.ReadBarrier;
+import io.rafttsdb.raft.ratis.StrandedCandidate;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.DiskRoom;
 import java.io.IOException;
@@ -117,6 +119,7 @@ final class ReplicaMaintenance implements AutoCloseable {
         return false;
       }
       ListenerTimer.release(raft.division());
+      StrandedCandidate.release(raft.division());
       settings.check(ready);
       probe();
       keepMark();
@@ -200,7 +203,7 @@ final class ReplicaMaintenance implements AutoCloseable {
       return;
     }
     RaftLog log = division.getRaftLog();
-    long index = Math.min(log.getLastCommittedIndex(), log.getFlushIndex());
+    long index = Math.min(log.getLastCommittedIndex(), ForcedIndex.of(division));
     TermIndex entry = log.getTermIndex(index);
     if (entry != null) {
       try {

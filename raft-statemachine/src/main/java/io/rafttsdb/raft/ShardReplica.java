@@ -8,6 +8,7 @@ import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.RetentionDuty;
 import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadBarrier;
 import io.rafttsdb.raft.ratis.ReadRounds;
@@ -646,8 +647,7 @@ public final class ShardReplica implements AutoCloseable {
     try {
       if (isClean && !fatal.hasFailed()) {
         maintenance.writeLastMark(
-            prepared.machine.getLastAppliedTermIndex(),
-            raft.division().getRaftLog().getFlushIndex());
+            prepared.machine.getLastAppliedTermIndex(), ForcedIndex.of(raft.division()));
       }
     } finally {
       prepared.hashes.close();

@@ -1,5 +1,7 @@
 package io.rafttsdb.raft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.Stamp;
@@ -8,12 +10,16 @@ import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.raft.log.CommittedEntries;
+import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.ForgottenMembers;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
@@ -48,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * remains are local failures (an I/O error, a broken invariant, an unknown format). These go to the
  * {@link FatalHandler} and are then thrown, so that Ratis applies nothing more.
  */
-final class TsdbStateMachine extends BaseStateMachine {
+final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Source {
 
   /** Answer of every applied entry; each node keeps it in Ratis's retry cache for a second. */
   private static final CompletableFuture<Message> APPLIED =
@@ -62,6 +68,8 @@ final class TsdbStateMachine extends BaseStateMachine {
   private final SnapshotRequests snapshotRequests;
   private final ReplicaFaultListener fatal;
   private final Runnable leaderChanged;
+  private final ForcedIndex forced = new ForcedIndex();
+  private volatile @Nullable Path logDirectory;
   private final int number;
   private final Shard shard;
   private volatile boolean stopping;
@@ -130,6 +138,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage)
       throws IOException {
     super.initialize(server, groupId, storage);
+    logDirectory = storage.getStorageDir().getCurrentDir().toPath();
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
@@ -155,6 +164,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     setLastAppliedTermIndex(entryOf(state.position()));
     stamps.stateChanges();
     shard.install(state);
+    forced.snapshotInstalled();
     stamps.stateChanges();
     waits.advanced();
     getLifeCycle().transition(LifeCycle.State.RUNNING);
@@ -316,12 +326,36 @@ final class TsdbStateMachine extends BaseStateMachine {
   /** The log writes nothing more until the future completes. */
   @Override
   public CompletableFuture<Void> truncate(long index) {
-    return ForgottenMembers.restore(getServer().join(), getGroupId(), index);
+    return forced.truncating(
+        index, ForgottenMembers.restore(getServer().join(), getGroupId(), index));
+  }
+
+  @Override
+  public CompletableFuture<Void> flush(long index) {
+    forced.flushing();
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public ForcedIndex forcedIndex() {
+    return forced;
   }
 
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
+    try {
+      HardState.ensureMembers(
+          requireNonNull(logDirectory),
+          LogEntryProto.newBuilder()
+              .setTerm(term)
+              .setIndex(index)
+              .setConfigurationEntry(configuration)
+              .build());
+    } catch (IOException e) {
+      notifyLogFailed(e, null);
+      throw new UncheckedIOException(e);
+    }
     taker.setMembers(
         configuration.getPeersList().stream()
             .map(peer ->

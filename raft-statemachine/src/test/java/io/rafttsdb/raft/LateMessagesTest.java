@@ -38,6 +38,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A follower whose leader is this test, which repeats and delays its messages. */
 @Slow
@@ -106,15 +108,19 @@ class LateMessagesTest {
     assertMembersAreOfEntry(2);
   }
 
-  @Test
-  void aRepeatedAppendIsAcknowledgedOnlyOnceItIsForced() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRepeatedAppendIsAcknowledgedOnlyOnceItIsForced(boolean replacesATail) throws Exception {
+    if (replacesATail) {
+      append(TERM - 1, members(1, TERM - 1), members(2, TERM - 1));
+    }
     CompletableFuture<Boolean> diskWorks = new CompletableFuture<>();
     CodeInjectionForTesting.put(LOG_WORKER, (_, _, _) -> diskWorks.join());
     Future<AppendEntriesReplyProto> repeated;
     try {
       restartFollower();
       var _ = send(stub::appendEntries, request(TERM, members(1, TERM)));
-      await().until(() -> follower.getRaftLog().getNextIndex() > last.getIndex() + 1);
+      await().until(() -> follower.getRaftLog().getNextIndex() == last.getIndex() + 2);
       repeated = send(stub::appendEntries, request(TERM, members(1, TERM)));
       assertThatThrownBy(() -> repeated.get(1, TimeUnit.SECONDS))
           .isInstanceOf(TimeoutException.class);

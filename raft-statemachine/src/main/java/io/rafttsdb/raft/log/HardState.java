@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Properties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +76,20 @@ public final class HardState {
       Files.deleteIfExists(file);
     } else {
       DurableFiles.replace(file, directory.resolve(FILE_NAME + ".new"), entry.toByteArray());
+    }
+  }
+
+  /**
+   * Ratis only logs its failure to write the members, and later purges their entry from the log.
+   */
+  public static void ensureMembers(Path directory, LogEntryProto entry) throws IOException {
+    RaftConfigurationProto wanted = entry.getConfigurationEntry();
+    if (wanted.getPeersCount() > 0
+        && members(directory)
+            .filter(filed ->
+                filed.getIndex() > entry.getIndex() || filed.getConfigurationEntry().equals(wanted))
+            .isEmpty()) {
+      writeMembers(directory, entry);
     }
   }
 

@@ -90,7 +90,7 @@ public final class LogCheck {
     }
     check.checkVotes(!segments.isEmpty());
     check.filedMembers = HardState.members(directory).orElse(null);
-    check.checkSegments(check.withoutLeftovers(segments));
+    check.checkSegments(check.withoutLeftovers(check.withoutFalseStart(segments)));
     check.checkMembersFile();
     return check;
   }
@@ -221,6 +221,30 @@ public final class LogCheck {
       delete(leftover, "left over from an interrupted purge");
     }
     return segments.subList(first, segments.size());
+  }
+
+  /**
+   * Ratis ignores a failed truncation, begins a segment in the midst of the old entries, and fails
+   * on its first write.
+   */
+  private List<SegmentFile> withoutFalseStart(List<SegmentFile> segments) throws IOException {
+    if (segments.size() < 2) {
+      return segments;
+    }
+    List<SegmentFile> earlier = segments.subList(0, segments.size() - 1);
+    SegmentFile last = segments.getLast();
+    boolean overlaps =
+        earlier.getLast().isOpen() || earlier.getLast().endIndex() >= last.startIndex();
+    if (!overlaps || !last.isOpen() || last.startIndex() <= mark.index()) {
+      return segments;
+    }
+    try (LogSegmentReader reader = new LogSegmentReader(last, entryBytesMax)) {
+      if (reader.next() != null || reader.flaw() != null) {
+        return segments;
+      }
+    }
+    delete(last, "it is empty, and was begun after a truncation had failed");
+    return earlier;
   }
 
   private void checkSegments(List<SegmentFile> segments) throws IOException, DamagedLog {

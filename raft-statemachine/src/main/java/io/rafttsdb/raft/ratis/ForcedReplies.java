@@ -79,7 +79,7 @@ record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
     return !reply.getServerReply().getSuccess()
         || reply.getIsHearbeat()
         || senderOf(reply)
-            .filter(each -> each.getRaftLog().getFlushIndex() >= reply.getMatchIndex())
+            .filter(each -> ForcedIndex.of(each) >= reply.getMatchIndex())
             .isPresent();
   }
 

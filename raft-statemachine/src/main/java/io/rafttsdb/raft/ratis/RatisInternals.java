@@ -32,11 +32,15 @@ final class RatisInternals {
   private static final Class<?> SERVER_STATE = type("ServerState");
   private static final Class<?> ROLE_INFO = type("RoleInfo");
   private static final Class<?> FOLLOWER_STATE = type("FollowerState");
+  private static final Class<?> LEADER_ELECTION = type("LeaderElection");
 
   private static final Field STATE = field(DIVISION, SERVER_STATE, "state");
   private static final Field ROLE = field(DIVISION, ROLE_INFO, "role");
   private static final Field TIMER = field(ROLE_INFO, AtomicReference.class, "followerState");
   private static final Field TIMER_END = field(FOLLOWER_STATE, CompletableFuture.class, "stopped");
+  private static final Field ELECTION = field(ROLE_INFO, AtomicReference.class, "leaderElection");
+  private static final Field ELECTION_END =
+      field(LEADER_ELECTION, CompletableFuture.class, "stopped");
   private static final Field LAST_MESSAGE = field(FOLLOWER_STATE, Timestamp.class, "lastRpcTime");
   private static final Field LEADER_LOST =
       field(SERVER_STATE, AtomicReference.class, "lastNoLeaderTime");
@@ -70,6 +74,11 @@ final class RatisInternals {
   /** What Ratis waits for when it stops an election timer; empty while none runs. */
   static Optional<CompletableFuture<?>> timerEnd(RaftServer.Division division) {
     return electionTimer(division).map(timer -> (CompletableFuture<?>) read(TIMER_END, timer));
+  }
+
+  static boolean isElecting(RaftServer.Division division) {
+    Object election = ((AtomicReference<?>) read(ELECTION, read(ROLE, division))).get();
+    return election != null && !((CompletableFuture<?>) read(ELECTION_END, election)).isDone();
   }
 
   /** Empty for a leader, a candidate, and a replica that waits to become a member. */

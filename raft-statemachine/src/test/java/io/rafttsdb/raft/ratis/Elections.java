@@ -19,4 +19,8 @@ public final class Elections {
   public static Optional<CompletableFuture<?>> timerEnd(RaftServer.Division division) {
     return RatisInternals.timerEnd(division);
   }
+
+  public static void stepDown(RaftServer.Division division) throws IOException {
+    RatisInternals.follow(division, division.getInfo().getCurrentTerm(), "a test");
+  }
 }
