@@ -1,6 +1,7 @@
 package io.rafttsdb.jepsen.workload;
 
 import io.rafttsdb.jepsen.history.Action.ChangeSetting;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.TaggedSeries;
 import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import java.io.IOException;
@@ -75,6 +76,7 @@ final class SettingsClient implements Worker {
   private final List<Setting> inUse = new CopyOnWriteArrayList<>();
   private final Set<Setting> atSecond = new HashSet<>();
   private int steps;
+  private boolean isEncodingDue;
 
   SettingsClient(Client client) {
     this.client = client;
@@ -127,17 +129,20 @@ final class SettingsClient implements Worker {
   @Override
   public void step() throws InterruptedException {
     // Even a short run must change the encoding while blocks are being built.
-    Setting setting = ++steps % 3 == 0 ? ENCODING : client.anyOf(inUse);
-    boolean isSecond = atSecond.add(setting);
-    if (!isSecond) {
-      atSecond.remove(setting);
-    }
+    Setting setting = ++steps % 3 == 0 || isEncodingDue ? ENCODING : client.anyOf(inUse);
+    boolean isSecond = !atSecond.contains(setting);
     String value = isSecond ? setting.second() : setting.first();
     String path = PATH + "?" + setting.name() + "=" + NodeClient.encoded(value);
     NodeClient node = client.anyNode();
-    client.write(
-        node,
-        new ChangeSetting(setting.name(), value.replace('\n', ' ')),
-        () -> node.change(path, DEADLINE));
+    WriteCall.Written written =
+        client.write(
+            node,
+            new ChangeSetting(setting.name(), value.replace('\n', ' ')),
+            () -> node.change(path, DEADLINE));
+    boolean isStored = written.outcome() == Outcome.OK;
+    isEncodingDue = setting.equals(ENCODING) && !isStored;
+    if (isStored && !atSecond.add(setting)) {
+      atSecond.remove(setting);
+    }
   }
 }
