@@ -7,6 +7,8 @@ import io.rafttsdb.node.usage.QueryReport.Asked;
 import io.rafttsdb.node.usage.QueryReport.Cost;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,8 +30,11 @@ public final class QueryCosts implements MetricSource {
   /** Besides the present one. */
   private static final int HOURS = 3;
 
-  /** Above this, the cheaper half of an hour's queries is forgotten. */
-  private static final int PER_HOUR_MAX = 400;
+  /** Above this, the cheaper half of a label's queries in an hour is forgotten. */
+  private static final int PER_LABEL_MAX = 400;
+
+  /** Above this in all, the same happens to the label with the most. */
+  private static final int PER_HOUR_MAX = 5 * PER_LABEL_MAX;
 
   private final InstantSource clock;
 
@@ -42,7 +47,7 @@ public final class QueryCosts implements MetricSource {
   private volatile Consumer<Cost> observer = _ -> {};
 
   // Guarded by this.
-  private final NavigableMap<Long, Map<Asked, Cost>> byHour = new TreeMap<>();
+  private final NavigableMap<Long, Hour> byHour = new TreeMap<>();
   private long count;
   private double seconds;
   private long evicted;
@@ -129,13 +134,34 @@ public final class QueryCosts implements MetricSource {
     observer.accept(cost);
     count++;
     seconds += cost.seconds();
-    Map<Asked, Cost> costs = byHour.computeIfAbsent(expire(), _ -> new HashMap<>());
-    costs.merge(cost.asked(), cost, Cost::plus);
-    if (costs.size() > PER_HOUR_MAX) {
-      List<Cost> kept = QueryReport.costliest(costs.values(), PER_HOUR_MAX / 2);
-      evicted += costs.size() - kept.size();
-      costs.clear();
-      kept.forEach(each -> costs.put(each.asked(), each));
+    evicted += byHour.computeIfAbsent(expire(), _ -> new Hour()).add(cost);
+  }
+
+  /** By the callers' labels, so that one tenant's queries do not push out another's. */
+  private static final class Hour {
+    final Map<String, Map<Asked, Cost>> byLabel = new HashMap<>();
+    private int size;
+
+    /** Returns how many queries were forgotten. */
+    int add(Cost cost) {
+      Map<Asked, Cost> own =
+          byLabel.computeIfAbsent(cost.asked().caller().label(), _ -> new HashMap<>());
+      size += own.containsKey(cost.asked()) ? 0 : 1;
+      own.merge(cost.asked(), cost, Cost::plus);
+      if (own.size() <= PER_LABEL_MAX && size <= PER_HOUR_MAX) {
+        return 0;
+      }
+      Map<Asked, Cost> most = Collections.max(byLabel.values(), Comparator.comparingInt(Map::size));
+      List<Cost> kept =
+          QueryReport.costliest(most.values(), most.size() / 2).stream()
+              .limit(most.size() - 1L)
+              .toList();
+      int forgotten = most.size() - kept.size();
+      most.clear();
+      kept.forEach(each -> most.put(each.asked(), each));
+      byLabel.values().removeIf(Map::isEmpty);
+      size -= forgotten;
+      return forgotten;
     }
   }
 
@@ -148,7 +174,10 @@ public final class QueryCosts implements MetricSource {
 
   private synchronized List<Cost> costs() {
     long _ = expire();
-    return byHour.values().stream().flatMap(costs -> costs.values().stream()).toList();
+    return byHour.values().stream()
+        .flatMap(hour -> hour.byLabel.values().stream())
+        .flatMap(costs -> costs.values().stream())
+        .toList();
   }
 
   /** Of one user and one label, unless these are empty. Each id begins with the prefix. */

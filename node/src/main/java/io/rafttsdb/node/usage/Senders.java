@@ -14,10 +14,13 @@ import io.rafttsdb.promql.ast.Quoting;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -43,13 +46,14 @@ public final class Senders implements HttpServer.Listener, MetricSource {
   private final Map<RefusalReason, LogGate> gates = new ConcurrentHashMap<>();
 
   // Guarded by this.
-  private final LinkedHashMap<Key, Counts> senders = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, SequencedMap<Key, Counts>> byLabel = new LinkedHashMap<>();
   private final Map<RefusalReason, Long> refused = new EnumMap<>(RefusalReason.class);
   private long samples;
   private long dropped;
   private long writes;
   private long nanos;
   private long evicted;
+  private int size;
 
   private record Key(Caller caller, String path) {}
 
@@ -123,12 +127,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
 
   private synchronized void count(Write write, long nowMs) {
     WriteReceipt receipt = write.receipt();
-    Counts sender =
-        senders.computeIfAbsent(new Key(write.caller(), write.path()), _ -> new Counts(nowMs));
-    if (senders.size() > SENDERS_MAX) {
-      senders.pollFirstEntry();
-      evicted++;
-    }
+    Counts sender = countsOf(new Key(write.caller(), write.path()), nowMs);
     long accepted = Math.max(0, write.samples() - receipt.dropped());
     sender.rate.add(accepted, nowMs);
     sender.newSeries += receipt.newSeries();
@@ -154,12 +153,49 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     }
   }
 
+  private Counts countsOf(Key key, long nowMs) {
+    Map<Key, Counts> senders =
+        byLabel.computeIfAbsent(key.caller.label(), _ -> new LinkedHashMap<>(16, 0.75f, true));
+    Counts counts = senders.get(key);
+    if (counts == null) {
+      counts = new Counts(nowMs);
+      senders.put(key, counts);
+      if (++size > SENDERS_MAX) {
+        evict(nowMs);
+      }
+    }
+    return counts;
+  }
+
+  /**
+   * Forgets one that is no longer listed, or else the longest silent of the label with the most.
+   */
+  private void evict(long nowMs) {
+    SequencedMap<Key, Counts> senders =
+        Collections.max(
+            byLabel.values(),
+            Comparator.comparingInt(each ->
+                nowMs - each.firstEntry().getValue().rate.lastMs() >= LISTED_MS
+                    ? Integer.MAX_VALUE
+                    : each.size()));
+    Key forgotten = senders.pollFirstEntry().getKey();
+    if (senders.isEmpty()) {
+      byLabel.remove(forgotten.caller.label());
+    }
+    size--;
+    evicted++;
+  }
+
   /** Of the users with a label, unless that is empty, and of the callers that contain a text. */
   public SenderReport report(String label, String text) {
     long nowMs = clock.millis();
     List<Map.Entry<Key, Counts>> all;
     synchronized (this) {
-      all = senders.entrySet().stream().map(Map.Entry::copyOf).toList();
+      all =
+          byLabel.values().stream()
+              .flatMap(senders -> senders.entrySet().stream())
+              .map(Map.Entry::copyOf)
+              .toList();
     }
     return SenderReport.of(
         all.stream()
@@ -233,7 +269,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
 
   @Override
   public synchronized void collect(MetricSink sink) {
-    sink.gauge("raft_tsdb_senders", "Senders that this node remembers.", (long) senders.size());
+    sink.gauge("raft_tsdb_senders", "Senders that this node remembers.", (long) size);
     sink.counter(
         "raft_tsdb_senders_evicted_total", "Senders forgotten to make room for others.", evicted);
     sink.counter(

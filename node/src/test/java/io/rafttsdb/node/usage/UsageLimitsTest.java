@@ -76,4 +76,37 @@ final class UsageLimitsTest {
   private static QueryReport.Asked asked(String query) {
     return new QueryReport.Asked(query, new Caller("", "", "", ""), "", "", "");
   }
+
+  @Test
+  void aTenantsFloodPushesNoOtherOffTheLists() {
+    Senders senders = new Senders(_ -> {}, new Instruments(), CLOCK);
+    QueryCosts queries = new QueryCosts(CLOCK);
+    int few = 15;
+    for (int i = 0; i < MANY; i++) {
+      writeAndQuery(
+          new Caller("", i < few ? "tenant=x" : "tenant=y", "", "agent " + i), senders, queries);
+    }
+    assertThat(senders.report("tenant=x", "").senders()).hasSize(few);
+    assertThat(queries.report("", "tenant=x", "").costliest()).hasSize(few);
+  }
+
+  @Test
+  void manyTenantsLeaveFewEntries() {
+    Senders senders = new Senders(_ -> {}, new Instruments(), CLOCK);
+    QueryCosts queries = new QueryCosts(CLOCK);
+    for (int i = 0; i < 21_000; i++) {
+      writeAndQuery(new Caller("", "tenant=" + i % 500, "", "agent " + i), senders, queries);
+    }
+    SenderReport report = senders.report("", "");
+    assertThat(report.senders().size() + report.omitted()).isBetween(1_000L, 20_000L);
+    assertThat(metrics(queries))
+        .flatMap(MetricFamily::points)
+        .singleElement()
+        .matches(evicted -> evicted.value() >= 19_000);
+  }
+
+  private static void writeAndQuery(Caller caller, Senders senders, QueryCosts queries) {
+    senders.wrote(new HttpServer.Listener.Write(caller, "/write", 204, 1, 1, new WriteReceipt()));
+    queries.begin(new QueryReport.Asked("up", caller, "", "", "")).end(false);
+  }
 }
