@@ -53,6 +53,8 @@ class HttpServerTest {
   private final AtomicBoolean isElsewhereBetter = new AtomicBoolean();
   private @Nullable HttpServer started;
 
+  private volatile String tenantLabel = "";
+
   private static HttpLimits limits(int connections, int bodyBytesInFlight, Duration idle) {
     return new HttpLimits(connections, 4, bodyBytesInFlight, 1000, 1024, 2048, idle);
   }
@@ -67,6 +69,7 @@ class HttpServerTest {
             .postData("/data", Access.ANYONE, HttpServerTest::echo)
             .get("/api/v1/label/{name}/values", Access.ANYONE, HttpServerTest::segment)
             .get("/wait", Access.ANYONE, this::waitForPermit)
+            .get("/read", Access.READ_OWN, this::waitForPermit)
             .get("/gone", Access.ANYONE, this::waitUntilGone)
             .get("/busy", Access.ANYONE, request -> HttpReply.text(503, "not now"))
             .get("/fail", Access.ANYONE, HttpServerTest::fail)
@@ -87,7 +90,7 @@ class HttpServerTest {
                 isElsewhereBetter::get,
                 ActivityTracker.disabled(),
                 OtherSites.NONE,
-                new TenantCheck(() -> "")));
+                new TenantCheck(() -> tenantLabel)));
     return client();
   }
 
@@ -765,5 +768,33 @@ class HttpServerTest {
       assertThat(client.reply().text()).isEqualTo("127.0.0.1 is gone\n");
       assertThat(client.isClosed()).isTrue();
     }
+  }
+
+  @Test
+  void aTenantHasOnlyItsShareOfTheRequests() throws IOException {
+    tenantLabel = "tenant";
+    try (RawClient first = start(SMALL);
+        RawClient second = client();
+        RawClient refused = client();
+        RawClient other = client()) {
+      first.send(readAs("y"));
+      second.send(readAs("y"));
+      await().until(() -> server().requestsInFlight() == 2);
+      RawClient.Reply refusal = refused.send(readAs("y")).reply();
+      assertThat(refusal.status()).isEqualTo(503);
+      assertThat(refusal.text()).contains("tenant y");
+      other.send(readAs("x"));
+      await().until(() -> server().requestsInFlight() == 3);
+      permits.release(4);
+      for (RawClient client : List.of(first, second, other)) {
+        assertThat(client.reply().status()).isEqualTo(200);
+      }
+      await().until(() -> server().requestsInFlight() == 0);
+      assertThat(first.send(readAs("y")).reply().status()).isEqualTo(200);
+    }
+  }
+
+  private static String readAs(String tenant) {
+    return "GET /read HTTP/1.1\r\nHost: a\r\nX-Scope-OrgID: " + tenant + "\r\n\r\n";
   }
 }
