@@ -148,6 +148,7 @@ final class SettingsCommandTest {
             "max_series_overrides         ",
             "max_tenants                  1000",
             "max_tenant_label_bytes       8192",
+            "max_exemplars_per_tenant     10000",
             "evaluation_interval          1m",
             "rule_query_offset            10s",
             "rules_catch_up               1h",

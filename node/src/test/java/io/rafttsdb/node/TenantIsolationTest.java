@@ -15,6 +15,7 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.testing.Slow;
 import io.rafttsdb.wire.ProtoWriter;
 import io.rafttsdb.wire.Snappy;
+import java.math.BigDecimal;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -231,6 +232,7 @@ final class TenantIsolationTest {
     Client y = new Client(gateway, "y");
     store(y, "theirs");
     writeByOtherProtocols(y);
+    floodWithExemplars(y);
     assertThat(
             y.post(
                 TEXT,
@@ -254,6 +256,28 @@ final class TenantIsolationTest {
     assertThat(answersToX()).containsExactlyEntriesOf(before);
     assertThat(new Client(admin, "").get("/api/v1/cluster/tenants"))
         .contains("\"name\":\"x\",\"series\":17,", "\"name\":\"y\"");
+  }
+
+  /** More than all tenants together can keep. */
+  private static void floodWithExemplars(Client y) throws Exception {
+    for (int series = 0; series < 24; series++) {
+      StringBuilder text = new StringBuilder();
+      for (int ms = 0; ms < TenantSettings.ALL_EXEMPLARS_MAX / 20; ms++) {
+        text.append(
+            "theirs_total{n=\"%d\"} 1 %s # {trace=\"theirs\"} 1 %2$s\n"
+                .formatted(series, BigDecimal.valueOf((NOW_S - 30) * 1000 + ms, 3)));
+      }
+      assertThat(
+              y.ask(
+                  "POST", TEXT, (text + "# EOF\n").getBytes(UTF_8), "application/openmetrics-text"))
+          .startsWith("204");
+    }
+    assertThat(
+            Pattern.compile("\"trace\"")
+                .matcher(y.get("/api/v1/query_exemplars" + PARAMETERS))
+                .results()
+                .count())
+        .isEqualTo(TenantSettings.NONE.exemplarsMax());
   }
 
   private static void writeByOtherProtocols(Client y) throws Exception {

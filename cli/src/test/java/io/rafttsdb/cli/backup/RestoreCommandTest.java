@@ -501,6 +501,7 @@ final class RestoreCommandTest {
         "max_series_per_tenant=50",
         "max_series_overrides=y=70, z=none",
         "max_tenants=9",
+        "max_exemplars_per_tenant=77",
         "max_tenant_label_bytes=999");
     for (String tenant : List.of("x", "y")) {
       shared.post(

@@ -190,7 +190,13 @@ public final class SettingsTable {
               Topic.TENANTS,
               ClusterVersions.TENANTS,
               SettingsText::number,
-              s -> Integer.toString(s.ingest().tenants().labelBytesMax())));
+              s -> Integer.toString(s.ingest().tenants().labelBytesMax())),
+          new Setting<>(
+              TenantSettings.EXEMPLARS_MAX,
+              Topic.TENANTS,
+              ClusterVersions.TENANTS,
+              SettingsText::number,
+              s -> Integer.toString(s.ingest().tenants().exemplarsMax())));
 
   /** Key-values of shard 0. */
   static final List<Setting<RuleSettings>> OF_RULES =

@@ -59,6 +59,8 @@ final class RandomSettings {
                     "",
                     TenantSettings.OVERRIDES,
                     "",
+                    TenantSettings.EXEMPLARS_MAX,
+                    "",
                     TenantSettings.TENANTS_MAX,
                     "")));
   }
@@ -110,7 +112,8 @@ final class RandomSettings {
         random.nextInt(3, 12),
         Map.of("p" + random.nextInt(4), random.nextLong(4)),
         random.nextInt(2, 8),
-        random.nextInt(1000, 2000));
+        random.nextInt(1000, 2000),
+        random.nextInt(1, 40));
   }
 
   /** Drawn apart, so that the seeds keep the histories in which they find rare faults. */

@@ -18,21 +18,31 @@ import org.jspecify.annotations.Nullable;
  * @param overrides that limit for some tenants, by name
  * @param tenantsMax limit on the tenants with series in a shard's Head
  * @param labelBytesMax limit on the names and values of a tenant's series
+ * @param exemplarsMax how many exemplars a tenant keeps
  */
 public record TenantSettings(
-    String label, long seriesMax, Map<String, Long> overrides, int tenantsMax, int labelBytesMax) {
+    String label,
+    long seriesMax,
+    Map<String, Long> overrides,
+    int tenantsMax,
+    int labelBytesMax,
+    int exemplarsMax) {
 
   public static final String LABEL = "tenant_label";
   public static final String SERIES_MAX = "max_series_per_tenant";
   public static final String OVERRIDES = "max_series_overrides";
   public static final String TENANTS_MAX = "max_tenants";
   public static final String LABEL_BYTES_MAX = "max_tenant_label_bytes";
+  public static final String EXEMPLARS_MAX = "max_exemplars_per_tenant";
 
   /** Names the tenant in a node's own metrics, which stay the operator's. */
   public static final String METRIC_LABEL = "tenant_name";
 
   /** The highest value of {@link #tenantsMax}. */
   public static final int COUNT_MAX = 5_000;
+
+  /** The exemplars of all shards and tenants, like Prometheus's storage.exemplars.max_exemplars. */
+  public static final int ALL_EXEMPLARS_MAX = 100_000;
 
   public static final String NAME_FORM = "1 to 128 letters, digits, '-', '_' and '.'";
 
@@ -50,7 +60,8 @@ public record TenantSettings(
               + METRIC_LABEL
               + "|true|false|on|off|none)$)[a-zA-Z_][a-zA-Z0-9_]{0,62}");
 
-  public static final TenantSettings NONE = new TenantSettings("", 0, Map.of(), 1_000, 8 << 10);
+  public static final TenantSettings NONE =
+      new TenantSettings("", 0, Map.of(), 1_000, 8 << 10, 10_000);
 
   public TenantSettings {
     overrides = Map.copyOf(overrides);
@@ -71,6 +82,11 @@ public record TenantSettings(
         LABEL_BYTES_MAX,
         LABEL_BYTES_MIN + " or more",
         labelBytesMax);
+    check(
+        exemplarsMax >= 1 && exemplarsMax <= ALL_EXEMPLARS_MAX,
+        EXEMPLARS_MAX,
+        "1 to " + ALL_EXEMPLARS_MAX,
+        exemplarsMax);
   }
 
   private static void check(boolean isRight, String setting, String expected, Object got) {
@@ -92,6 +108,18 @@ public record TenantSettings(
 
   public boolean isOn() {
     return !label.isEmpty();
+  }
+
+  /**
+   * The tenant that can read a series, or empty. Only the operator can store a value that is no
+   * name.
+   */
+  public String tenantOf(Labels series) {
+    if (!isOn()) {
+      return "";
+    }
+    String value = series.get(label);
+    return isName(value) ? value : "";
   }
 
   /** 0 if the tenant has no limit. */
@@ -121,7 +149,9 @@ public record TenantSettings(
         TENANTS_MAX,
         Integer.toString(tenantsMax),
         LABEL_BYTES_MAX,
-        Integer.toString(labelBytesMax));
+        Integer.toString(labelBytesMax),
+        EXEMPLARS_MAX,
+        Integer.toString(exemplarsMax));
   }
 
   /** Leaves out default values, so that old and new members store the same bytes. */
@@ -141,7 +171,8 @@ public record TenantSettings(
         Long.parseLong(texts.apply(SERIES_MAX)),
         parseOverrides(texts.apply(OVERRIDES)),
         Integer.parseInt(texts.apply(TENANTS_MAX)),
-        Integer.parseInt(texts.apply(LABEL_BYTES_MAX)));
+        Integer.parseInt(texts.apply(LABEL_BYTES_MAX)),
+        Integer.parseInt(texts.apply(EXEMPLARS_MAX)));
   }
 
   private static Map<String, Long> parseOverrides(String text) {

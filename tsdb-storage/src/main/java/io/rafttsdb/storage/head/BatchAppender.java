@@ -345,7 +345,8 @@ final class BatchAppender {
       }
       boolean isByRef = batch.ref(each.row()) != SampleBatch.NO_REF;
       Labels labels = isByRef ? series.labels() : batch.definition(each.row());
-      switch (contents.exemplars.add(labels, each.exemplar(), contents.exemplarSharers())) {
+      switch (contents.exemplars.add(
+          labels, each.exemplar(), contents.exemplarSharers(), settings.ingest().tenants())) {
         case STORED -> added++;
         case REPEATED -> known++;
         case OUT_OF_ORDER -> outOfOrder++;

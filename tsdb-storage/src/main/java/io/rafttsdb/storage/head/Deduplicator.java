@@ -6,6 +6,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HaVerdict;
 import io.rafttsdb.storage.api.HaVerdict.Takeover;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -125,7 +126,7 @@ final class Deduplicator {
     } else {
       return false;
     }
-    int id = senders.enter(sender.haSender());
+    int id = enter(series, sender.haSender());
     if (id == HaSenders.NOBODY && !isLegacy) {
       series.setOwnership(null); // no free id: store its samples as if they had no sender
       return true;
@@ -176,7 +177,7 @@ final class Deduplicator {
   void own(MemSeries series, HaSender sender, long timestampMs, boolean isRegular) {
     Ownership present = series.ownership();
     if (present == null) {
-      int id = senders.enter(sender);
+      int id = enter(series, sender);
       if (id == HaSenders.NOBODY) {
         return; // no free id: store it as if it had no sender
       }
@@ -188,7 +189,7 @@ final class Deduplicator {
       series.setOwnership(
           present.storedOutOfOrder(
               id -> senders.isSame(id, sender),
-              senders.enter(sender),
+              enter(series, sender),
               () -> oldestMs(series),
               timestampMs));
     } else if (isLegacy) {
@@ -196,5 +197,10 @@ final class Deduplicator {
     } else {
       series.setOwnership(present.stored(newestMs, timestampMs, isRegular));
     }
+  }
+
+  private int enter(MemSeries series, HaSender sender) {
+    TenantSettings tenants = settings.tenants();
+    return senders.enter(tenants.isOn() ? tenants.tenantOf(series.labels()) : "", sender);
   }
 }

@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.head;
 
+import static java.util.Objects.requireNonNull;
+
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -9,7 +12,6 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A FIFO of the newest exemplars of all series: once it is full, each new one evicts the oldest,
- * whatever its series. Exemplars outlive their series in the Head, and deletes and retention do not
- * affect them. So they are keyed by labels, not by ref, and a cut can ignore them.
+ * whatever its series. A tenant that has reached its own limit evicts its own oldest instead.
+ * Exemplars outlive their series in the Head, and deletes and retention do not affect them. So they
+ * are keyed by labels, not by ref, and a cut can ignore them.
  *
  * <p>The rules are Prometheus's, checked in apply, except that exemplars with equal time and value
  * are ordered by their label bytes: Prometheus compares hashes, which depend on its build.
@@ -35,11 +38,8 @@ final class ExemplarBuffer {
   /** In an image, replaces the series number for a series that has not appeared yet. */
   private static final int NEW_SERIES = 0;
 
-  /**
-   * For all shards that share it; the counterpart of Prometheus's
-   * storage.exemplars.exemplars-limit.
-   */
-  static final int EXEMPLARS_MAX = 100_000;
+  /** For all shards that share it. */
+  static final int EXEMPLARS_MAX = TenantSettings.ALL_EXEMPLARS_MAX;
 
   static final long BYTES_MAX = 64 << 20;
 
@@ -48,6 +48,11 @@ final class ExemplarBuffer {
 
   /** Accounted memory of a series with exemplars, without its labels. */
   private static final int SERIES_BYTES = 144;
+
+  /**
+   * Evicted exemplars are let go when they take one part in this many of the retained ones' memory.
+   */
+  private static final int SLACK_SHARE = 8;
 
   enum Verdict {
     STORED,
@@ -64,20 +69,68 @@ final class ExemplarBuffer {
     Exemplar newest;
     int count;
 
+    /** Null without tenants. */
+    @Nullable TenantQueue tenant;
+
     SeriesEntry(Labels labels, Exemplar newest) {
       this.labels = labels;
       this.newest = newest;
     }
   }
 
+  /** The retained exemplars of a tenant, oldest first. Those of no tenant have one too. */
+  private static final class TenantQueue {
+    final String name;
+    @Nullable Entry oldest;
+    @Nullable Entry newest;
+    int count;
+    long bytes;
+
+    TenantQueue(String name) {
+      this.name = name;
+    }
+  }
+
+  /** All retained exemplars of a series share one labels object. */
+  private static final class Entry {
+    final Labels series;
+    final Exemplar exemplar;
+
+    /** The number of evictions before its own. Slices from until then still have it. */
+    volatile long evictedAfter = Long.MAX_VALUE;
+
+    @Nullable Entry nextOfTenant;
+
+    Entry(Labels series, Exemplar exemplar) {
+      this.series = series;
+      this.exemplar = exemplar;
+    }
+
+    boolean isRetained() {
+      return evictedAfter == Long.MAX_VALUE;
+    }
+  }
+
   private final int countMax;
   private final long bytesMax;
   private final Map<Labels, SeriesEntry> series = new HashMap<>();
-  private @Nullable SeriesExemplar[][] blocks = new SeriesExemplar[0][];
+
+  /** Follows from the entries and the label, so no image has it. */
+  private final Map<String, TenantQueue> queues = new HashMap<>();
+
+  private String queuedLabel = "";
+
+  /**
+   * In order of storing, with evicted ones among them. Slices share it, so it is only appended to.
+   */
+  private Entry[] entries = new Entry[0];
+
   private int start;
   private int end;
+  private int count;
   private long bytes;
-  private @Nullable ExemplarSlice slice = ExemplarSlice.EMPTY;
+  private long evictions;
+  private long evictedBytes;
 
   ExemplarBuffer() {
     this(EXEMPLARS_MAX, BYTES_MAX);
@@ -90,13 +143,16 @@ final class ExemplarBuffer {
 
   /** Within the whole limit, which is all that an image has to keep to. */
   Verdict add(Labels labels, Exemplar exemplar) {
-    return add(labels, exemplar, 1);
+    return add(labels, exemplar, 1, TenantSettings.NONE);
   }
 
   /** Storing an exemplar evicts all that exceeds the share of one among so many shards. */
-  Verdict add(Labels labels, Exemplar exemplar, int shards) {
+  Verdict add(Labels labels, Exemplar exemplar, int shards, TenantSettings tenants) {
     if (exemplar.isTooLong()) {
       return Verdict.TOO_LONG;
+    }
+    if (!tenants.label().equals(queuedLabel)) {
+      queueAll(tenants);
     }
     SeriesEntry kept = series.get(labels);
     if (kept != null) {
@@ -111,42 +167,101 @@ final class ExemplarBuffer {
       bytes += seriesBytes(labels);
     }
     kept.count++;
-    put(new SeriesExemplar(kept.labels, exemplar));
-    bytes += exemplarBytes(exemplar);
-    while (end - start > 1 && (end - start > countMax / shards || bytes > bytesMax / shards)) {
-      dropOldest();
+    Entry entry = new Entry(kept.labels, exemplar);
+    if (end == entries.length) {
+      compact();
     }
-    slice = null;
+    entries[end++] = entry;
+    count++;
+    bytes += exemplarBytes(exemplar);
+    if (tenants.isOn()) {
+      TenantQueue own = enqueue(entry, kept, tenants);
+      long ownBytesMax = bytesMax / countMax * tenants.exemplarsMax();
+      while (own.count > 1
+          && (own.count > tenants.exemplarsMax() / shards || own.bytes > ownBytesMax / shards)) {
+        evict(requireNonNull(own.oldest));
+      }
+    }
+    while (count > 1 && (count > countMax / shards || bytes > bytesMax / shards)) {
+      Entry oldest = entries[start++];
+      if (oldest.isRetained()) {
+        evict(oldest);
+      }
+    }
+    if (evictedBytes > bytes / SLACK_SHARE) {
+      compact();
+    }
     return Verdict.STORED;
   }
 
-  private void put(SeriesExemplar exemplar) {
-    if (end == blocks.length * ExemplarSlice.BLOCK) {
-      blocks = Arrays.copyOf(blocks, blocks.length + 1);
-      blocks[blocks.length - 1] = new SeriesExemplar[ExemplarSlice.BLOCK];
+  /** After the label was set, or an image was read. */
+  private void queueAll(TenantSettings tenants) {
+    queuedLabel = tenants.label();
+    queues.clear();
+    series.values().forEach(each -> each.tenant = null);
+    for (int i = start; i < end; i++) {
+      Entry entry = entries[i];
+      entry.nextOfTenant = null;
+      if (tenants.isOn() && entry.isRetained()) {
+        TenantQueue _ = enqueue(entry, requireNonNull(series.get(entry.series)), tenants);
+      }
     }
-    blocks[end / ExemplarSlice.BLOCK][end % ExemplarSlice.BLOCK] = exemplar;
-    end++;
   }
 
-  /** Leaves the slot filled, because readers of older states may still read it. */
-  private void dropOldest() {
-    SeriesExemplar oldest = blocks[0][start];
-    if (oldest == null) {
-      throw new IllegalStateException("no exemplar at position " + start + " of up to " + end);
+  private TenantQueue enqueue(Entry entry, SeriesEntry of, TenantSettings tenants) {
+    TenantQueue queue = of.tenant;
+    if (queue == null) {
+      queue = queues.computeIfAbsent(tenants.tenantOf(of.labels), TenantQueue::new);
+      queue.bytes += seriesBytes(of.labels);
+      of.tenant = queue;
     }
-    bytes -= exemplarBytes(oldest.exemplar());
-    SeriesEntry kept = series.get(oldest.series());
-    if (kept != null && --kept.count == 0) {
-      series.remove(kept.labels);
-      bytes -= seriesBytes(kept.labels);
+    if (queue.newest == null) {
+      queue.oldest = entry;
+    } else {
+      queue.newest.nextOfTenant = entry;
     }
-    start++;
-    if (start == ExemplarSlice.BLOCK) {
-      blocks = Arrays.copyOfRange(blocks, 1, blocks.length);
-      start = 0;
-      end -= ExemplarSlice.BLOCK;
+    queue.newest = entry;
+    queue.count++;
+    queue.bytes += exemplarBytes(entry.exemplar);
+    return queue;
+  }
+
+  /** It must be the oldest of its tenant. Its slot stays filled, for readers of older states. */
+  private void evict(Entry entry) {
+    entry.evictedAfter = evictions++;
+    long freed = exemplarBytes(entry.exemplar);
+    SeriesEntry of = requireNonNull(series.get(entry.series));
+    if (--of.count == 0) {
+      series.remove(of.labels);
+      freed += seriesBytes(of.labels);
     }
+    count--;
+    bytes -= freed;
+    evictedBytes += freed;
+    TenantQueue queue = of.tenant;
+    if (queue != null) {
+      queue.oldest = entry.nextOfTenant;
+      entry.nextOfTenant = null; // or an old slice would hold on to all later entries
+      queue.bytes -= freed;
+      if (--queue.count == 0) {
+        queues.remove(queue.name);
+      }
+    }
+  }
+
+  /** Copies the retained entries to a new array with room for more. */
+  private void compact() {
+    Entry[] retained = new Entry[count + count / 2 + 1];
+    int filled = 0;
+    for (int i = start; i < end; i++) {
+      if (entries[i].isRetained()) {
+        retained[filled++] = entries[i];
+      }
+    }
+    entries = retained;
+    start = 0;
+    end = filled;
+    evictedBytes = 0;
   }
 
   private static int seriesBytes(Labels labels) {
@@ -158,20 +273,15 @@ final class ExemplarBuffer {
   }
 
   ExemplarSlice slice() {
-    ExemplarSlice present = slice;
-    if (present == null) {
-      present = new ExemplarSlice(blocks, start, end, bytes);
-      slice = present;
-    }
-    return present;
+    return new ExemplarSlice(this);
   }
 
   /** Reads what {@link ExemplarSlice#write} wrote into this buffer, which must be empty. */
   void read(FileScanner input) throws IOException {
     List<Labels> known = new ArrayList<>();
     long timestampMs = 0;
-    int count = input.length(EXEMPLARS_MAX, "exemplars");
-    for (int i = 0; i < count; i++) {
+    int listed = input.length(EXEMPLARS_MAX, "exemplars");
+    for (int i = 0; i < listed; i++) {
       long number = input.uvarint();
       if (number < NEW_SERIES || number > known.size()) {
         throw input.corrupt(
@@ -189,20 +299,16 @@ final class ExemplarBuffer {
         throw input.corrupt("exemplars that can be stored", exemplar + ": " + verdict);
       }
     }
-    if (slice().count() != count) {
+    if (count != listed) {
       throw input.corrupt("exemplars of at most " + BYTES_MAX + " bytes", "more than that");
     }
   }
 
   /**
-   * The exemplars of one state, in insertion order. {@link ExemplarBuffer} shares the arrays but
-   * writes only past the slice's end, so a published slice never changes and can be read on any
-   * thread. Positions count from the start of the first array; only the last may still be filled.
+   * The exemplars of one state, in insertion order. It never changes, and can be read on any
+   * thread.
    */
-  @SuppressWarnings("ArrayRecordComponent") // shared, never compared
-  record ExemplarSlice(@Nullable SeriesExemplar[][] blocks, int start, int end, long bytes) {
-
-    static final int BLOCK = 1 << 10;
+  static final class ExemplarSlice {
 
     /** A selected series with its list and map entry. */
     private static final int SELECTED_SERIES_BYTES = 160;
@@ -210,19 +316,32 @@ final class ExemplarBuffer {
     /** A reference to a selected exemplar, in a list that grows and in its copy. */
     private static final int SELECTED_BYTES = 16;
 
-    static final ExemplarSlice EMPTY = new ExemplarSlice(new SeriesExemplar[0][], 0, 0, 0);
+    private final Entry[] entries;
+    private final int start;
+    private final int end;
+    private final int count;
+    private final long bytes;
+    private final long evictions;
 
-    int count() {
-      return end - start;
+    private ExemplarSlice(ExemplarBuffer buffer) {
+      entries = buffer.entries;
+      start = buffer.start;
+      end = buffer.end;
+      count = buffer.count;
+      bytes = buffer.bytes;
+      evictions = buffer.evictions;
     }
 
-    SeriesExemplar get(int i) {
-      int place = start + i;
-      SeriesExemplar each = blocks[place / BLOCK][place % BLOCK];
-      if (i < 0 || place >= end || each == null) {
-        throw new IndexOutOfBoundsException("exemplar " + i + " of " + count());
-      }
-      return each;
+    int count() {
+      return count;
+    }
+
+    long bytes() {
+      return bytes;
+    }
+
+    private boolean has(Entry entry) {
+      return entry.evictedAfter >= evictions;
     }
 
     /** Writes the format of docs/format/head-image.md. */
@@ -230,9 +349,12 @@ final class ExemplarBuffer {
       Map<Labels, Integer> numbers = new HashMap<>();
       long timestampMs = 0;
       output.putUvarint(count());
-      for (int i = 0; i < count(); i++) {
-        Labels series = get(i).series();
-        Exemplar exemplar = get(i).exemplar();
+      for (int i = start; i < end; i++) {
+        if (!has(entries[i])) {
+          continue;
+        }
+        Labels series = entries[i].series;
+        Exemplar exemplar = entries[i].exemplar;
         Integer number = numbers.putIfAbsent(series, numbers.size() + 1);
         output.putUvarint(number == null ? NEW_SERIES : number);
         if (number == null) {
@@ -246,8 +368,10 @@ final class ExemplarBuffer {
     }
 
     void forEach(Consumer<SeriesExemplar> action) {
-      for (int i = 0; i < count(); i++) {
-        action.accept(get(i));
+      for (int i = start; i < end; i++) {
+        if (has(entries[i])) {
+          action.accept(new SeriesExemplar(entries[i].series, entries[i].exemplar));
+        }
       }
     }
 
@@ -283,6 +407,5 @@ final class ExemplarBuffer {
     }
   }
 
-  /** All retained exemplars of a series share one labels object. */
   record SeriesExemplar(Labels series, Exemplar exemplar) {}
 }

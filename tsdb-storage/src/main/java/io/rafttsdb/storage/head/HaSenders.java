@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.HaVerdict.Takeover;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.head.Ownership.Doubt;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The HA senders that own series, by two-byte id. A cut of the Head frees the ids that no series
- * uses any more.
+ * uses any more. A sender has an id for each tenant, so that a tenant's share of them depends on no
+ * other.
  *
  * <p>Owned by the apply thread; {@link #isSame} is thread-safe.
  */
@@ -35,60 +37,82 @@ final class HaSenders {
 
   static final int ID_MAX = 0xffff;
 
+  static final int TENANT_IDS_MAX = ID_MAX / 10;
+
+  /** The tenant is that of the series for which the id was assigned, or empty. */
+  record Owner(String tenant, HaSender sender) implements Comparable<Owner> {
+    /** For hash tables, as in {@link HaSender}. */
+    @Override
+    public int compareTo(Owner other) {
+      int order = sender.compareTo(other.sender);
+      return order != 0 ? order : tenant.compareTo(other.tenant);
+    }
+  }
+
   /** Placeholder for a free id. */
-  static final HaSender FREE = new HaSender("", "");
+  private static final Owner FREE = new Owner("", new HaSender("", ""));
 
   /** In the order of their numbers in an image. */
   private static final List<Doubt> DOUBTS =
       List.of(Doubt.NONE, Doubt.TOO_SHORT, Doubt.TOO_LONG, Doubt.GUESSED);
 
-  private Map<HaSender, Integer> ids = new HashMap<>();
+  private Map<Owner, Integer> ids = new HashMap<>();
+  private final Map<String, Integer> idsOfTenant = new HashMap<>();
   private final ConcurrentMap<TakeoverKind, LongAdder> takeovers = new ConcurrentHashMap<>();
 
-  private record TakeoverKind(HaSender sender, Takeover reason) {}
+  private record TakeoverKind(Owner owner, Takeover reason) {}
 
   /**
    * By id, with spare room at the end. A free slot is filled in place: whoever learns its id does
    * so from the volatile ownership of a series, which is written later.
    */
-  private volatile HaSender[] byId = {FREE};
+  private volatile Owner[] byId = {FREE};
 
   private final BitSet used = new BitSet();
 
   /** What {@link #all} returns; null after a change. */
-  private @Nullable List<HaSender> listed;
+  private @Nullable List<Owner> listed;
 
-  /** Returns a sender's id, assigning one if needed; {@link #NOBODY} if none is free. */
-  int enter(HaSender sender) {
-    Integer known = ids.get(sender);
+  /**
+   * Returns a sender's id, assigning one if needed; {@link #NOBODY} if none is free for the tenant.
+   */
+  int enter(String tenant, HaSender sender) {
+    Owner owner = new Owner(tenant, sender);
+    Integer known = ids.get(owner);
     if (known != null) {
       return known;
     }
     int id = used.nextClearBit(1);
-    if (id > ID_MAX) {
+    if (id > ID_MAX
+        || (!tenant.isEmpty() && idsOfTenant.getOrDefault(tenant, 0) >= TENANT_IDS_MAX)) {
       return NOBODY;
     }
-    HaSender[] present = byId;
+    Owner[] present = byId;
     if (id == present.length) {
       present = Arrays.copyOf(present, 2 * id);
       Arrays.fill(present, id, present.length, FREE);
     }
-    present[id] = sender;
+    present[id] = owner;
     byId = present;
-    used.set(id);
-    ids.put(sender, id);
+    use(id, owner);
     listed = null;
     return id;
   }
 
+  private void use(int id, Owner owner) {
+    used.set(id);
+    ids.put(owner, id);
+    idsOfTenant.merge(owner.tenant, 1, Integer::sum);
+  }
+
   /** Whether an id denotes the same sender as the sender. Thread-safe. */
   boolean isSame(int id, HaSender sender) {
-    HaSender[] present = byId;
-    return id != NOBODY && id < present.length && present[id].isSame(sender);
+    Owner[] present = byId;
+    return id != NOBODY && id < present.length && present[id].sender.isSame(sender);
   }
 
   /** Indexed by id, up to the last one in use; id 0 and unused ids are {@link #FREE}. */
-  List<HaSender> all() {
+  List<Owner> all() {
     if (listed == null) {
       listed = List.of(Arrays.copyOf(byId, Math.max(1, used.length())));
     }
@@ -96,22 +120,22 @@ final class HaSenders {
   }
 
   /** Replaces all senders, indexed by id. */
-  private void restore(List<HaSender> senders) {
-    byId = senders.toArray(HaSender[]::new);
+  private void restore(List<Owner> senders) {
+    byId = senders.toArray(Owner[]::new);
     listed = null;
     ids = new HashMap<>();
     used.clear();
+    idsOfTenant.clear();
     for (int id = 1; id < senders.size(); id++) {
       if (!senders.get(id).equals(FREE)) {
-        ids.put(senders.get(id), id);
-        used.set(id);
+        use(id, senders.get(id));
       }
     }
   }
 
-  /** Counts owned series and takeovers per sender. Thread-safe; scans all series. */
+  /** Counts owned series and takeovers per sender and tenant. Thread-safe; scans all series. */
   List<HaSenderStats> stats(SeriesTable table, long nextRef) {
-    HaSender[] present = byId;
+    Owner[] present = byId;
     if (present.length == 1) {
       return List.of();
     }
@@ -127,16 +151,16 @@ final class HaSenders {
         });
     List<HaSenderStats> stats = new ArrayList<>();
     for (int id = 1; id < present.length; id++) {
-      HaSender sender = present[id];
-      if (!sender.equals(FREE)) {
+      Owner owner = present[id];
+      if (!owner.equals(FREE)) {
         Map<Takeover, Long> counts = new EnumMap<>(Takeover.class);
         for (Takeover reason : Takeover.values()) {
-          LongAdder count = takeovers.get(new TakeoverKind(sender, reason));
+          LongAdder count = takeovers.get(new TakeoverKind(owner, reason));
           if (count != null) {
             counts.put(reason, count.sum());
           }
         }
-        stats.add(new HaSenderStats(sender, owned[id], counts));
+        stats.add(new HaSenderStats(owner.sender, owned[id], counts));
       }
     }
     return stats;
@@ -168,7 +192,7 @@ final class HaSenders {
   }
 
   private void keep(BitSet owners) {
-    List<HaSender> present = new ArrayList<>(all());
+    List<Owner> present = new ArrayList<>(all());
     for (int id = 1; id < present.size(); id++) {
       if (!owners.get(id)) {
         present.set(id, FREE);
@@ -178,18 +202,21 @@ final class HaSenders {
       present.removeLast();
     }
     restore(present);
-    takeovers.keySet().removeIf(kind -> !ids.containsKey(kind.sender));
+    takeovers.keySet().removeIf(kind -> !ids.containsKey(kind.owner));
   }
 
   /** Writes the senders and what they own, in the format of docs/format/head-image.md. */
   static void write(HeadSnapshot snapshot, DiskOutput output) throws IOException {
-    List<HaSender> senders = snapshot.state().senders();
+    List<Owner> senders = snapshot.state().senders();
     output.putUvarint(senders.size() - 1L);
-    for (HaSender each : senders.subList(1, senders.size())) {
-      for (String text : List.of(each.cluster(), each.name())) {
+    for (Owner each : senders.subList(1, senders.size())) {
+      for (String text : List.of(each.sender.cluster(), each.sender.name())) {
         byte[] bytes = text.getBytes(UTF_8);
         ImageFormat.checkWritable("an HA sender's name", bytes.length, HaSender.TEXT_BYTES_MAX);
         output.putSized(bytes);
+      }
+      if (TenantSettings.in(snapshot.state().settings()).isOn()) {
+        output.putSized(each.tenant.getBytes(UTF_8));
       }
     }
     long refBefore = 0;
@@ -218,12 +245,13 @@ final class HaSenders {
     }
   }
 
-  void read(FileScanner input, SeriesTable table) throws IOException {
+  void read(FileScanner input, SeriesTable table, boolean hasTenants) throws IOException {
     int count = input.length(ID_MAX, "HA senders");
-    List<HaSender> senders = new ArrayList<>();
+    List<Owner> senders = new ArrayList<>();
     senders.add(FREE);
     for (int i = 0; i < count; i++) {
-      senders.add(new HaSender(text(input), text(input)));
+      HaSender sender = new HaSender(text(input), text(input));
+      senders.add(new Owner(hasTenants ? text(input) : "", sender));
     }
     restore(senders);
     long ref = 0;

@@ -8,7 +8,6 @@ import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.HeadSeriesView.OutOfOrderSamples;
 import io.rafttsdb.storage.manifest.Manifest;
-import io.rafttsdb.storage.model.HaSender;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -56,7 +55,7 @@ record HeadState(
     HeadDeletes deletes,
     ExemplarSlice exemplars,
     MetadataTable metadata,
-    List<HaSender> senders,
+    List<HaSenders.Owner> senders,
     KeyValueTable keyValues,
     Phase phase) {
 

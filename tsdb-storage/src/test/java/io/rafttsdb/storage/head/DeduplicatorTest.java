@@ -7,6 +7,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.HaSender;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -227,10 +229,48 @@ final class DeduplicatorTest {
     begin(ClusterVersions.HA_ANY_INTERVAL);
     write("a", "m", T0, 1);
     for (int id = 2; id <= HaSenders.ID_MAX; id++) {
-      assertThat(heads.getFirst().contents.senders.enter(new HaSender("c", "r" + id)))
+      assertThat(heads.getFirst().contents.senders.enter("", new HaSender("c", "r" + id)))
           .isEqualTo(id);
     }
     assertThat(write("b", "m", T0 + HOUR, 1)).isEqualTo(1);
     assertThat(write("b", "m", T0 + HOUR + SCRAPE, 1)).isEqualTo(1);
+  }
+
+  @Test
+  void aTenantCannotUseUpTheIdsOfOthers() throws IOException {
+    raiseClusterVersion(ClusterVersions.TENANTS);
+    apply(head ->
+        head.configure(
+            new Settings(2 * HOUR, 12 * HOUR)
+                .with(IngestSettings.DEFAULT.with(Map.of(TenantSettings.LABEL, "tenant")))));
+    SampleBatch.Builder flood = new SampleBatch.Builder();
+    for (int i = 0; i < HaSenders.ID_MAX; i++) {
+      flood
+          .series(Labels.of("__name__", "m" + i, "tenant", "y"))
+          .sender(new Sender(new HaSender("c", "r" + i), false))
+          .sample(T0, 1);
+    }
+    assertThat(apply(head -> (Applied) head.append(flood.build())).stored())
+        .isEqualTo(HaSenders.ID_MAX);
+    addRestoredCopy();
+
+    assertThat(storedOfPair("x", T0)).isEqualTo(1);
+    assertThat(storedOfPair("y", T0)).as("beyond its share, nothing is dropped").isEqualTo(2);
+
+    assertThat(storedOfPair("x", T0 + 5 * HOUR)).isEqualTo(1);
+    assertThat(this.<CutResult>apply(head -> head.cut(T0 + 2 * HOUR, new Ulid(1, 1))))
+        .isInstanceOf(CutResult.Done.class);
+    assertThat(storedOfPair("y", T0 + 5 * HOUR)).as("the cut has freed its ids").isEqualTo(1);
+  }
+
+  private int storedOfPair(String tenant, long timestampMs) {
+    SampleBatch.Builder pair = new SampleBatch.Builder();
+    for (int i = 0; i < 2; i++) {
+      pair.series(Labels.of("__name__", "m", "tenant", tenant))
+          .sender(new Sender(new HaSender("c", "pair" + i), false))
+          .sample(timestampMs + i, 1);
+    }
+    SampleBatch batch = pair.build();
+    return apply(head -> (Applied) head.append(batch)).stored();
   }
 }

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.ExemplarBuffer.SeriesExemplar;
 import io.rafttsdb.storage.head.ExemplarBuffer.Verdict;
@@ -14,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ExemplarBufferTest {
 
@@ -82,15 +85,15 @@ class ExemplarBufferTest {
     assertThat(small.slice().count()).isEqualTo(1);
   }
 
-  /** Slices taken at any moment stay what they were, over many borders of arrays. */
+  /** Slices taken at any moment stay what they were, over many copies of the array. */
   @SeededTest(10)
   void keepsTheNewestExemplars(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    int max = random.nextInt(1, 3 * ExemplarSlice.BLOCK);
+    int max = random.nextInt(1, 3_000);
     ExemplarBuffer bounded = new ExemplarBuffer(max, Long.MAX_VALUE);
     List<SeriesExemplar> stored = new ArrayList<>();
     Map<ExemplarSlice, List<SeriesExemplar>> slices = new HashMap<>();
-    for (int i = 0; i < 4 * ExemplarSlice.BLOCK; i++) {
+    for (int i = 0; i < 4_000; i++) {
       Labels series = Labels.of("__name__", "m" + random.nextInt(10));
       Exemplar exemplar = exemplar(i, 1, "n", "" + i);
       assertThat(bounded.add(series, exemplar)).isEqualTo(Verdict.STORED);
@@ -102,5 +105,63 @@ class ExemplarBufferTest {
     }
     assertThat(slices).isNotEmpty();
     slices.forEach((slice, expected) -> assertThat(all(slice)).isEqualTo(expected));
+  }
+
+  private static TenantSettings tenants(int exemplarsMax) {
+    return new TenantSettings("tenant", 0, Map.of(), 10, 8192, exemplarsMax);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 8_000})
+  void aTenantsFloodEvictsOnlyItsOwn(int labelBytes) {
+    Labels quiet = Labels.of("tenant", "x");
+    TenantSettings tenants = tenants(10_000);
+    int shards = 10;
+    assertThat(buffer.add(quiet, exemplar(1, 1), shards, tenants)).isEqualTo(Verdict.STORED);
+    for (int i = 0; i < 2 * ExemplarBuffer.EXEMPLARS_MAX / shards; i++) {
+      Verdict _ =
+          buffer.add(
+              Labels.of("n", "n".repeat(labelBytes) + i, "tenant", "y"),
+              exemplar(1, 1),
+              shards,
+              tenants);
+    }
+    assertThat(all(buffer.slice()))
+        .startsWith(new SeriesExemplar(quiet, exemplar(1, 1)))
+        .hasSizeBetween(50, 1_001);
+    assertThat(buffer.slice().bytes()).isLessThan(ExemplarBuffer.BYTES_MAX / shards / 9);
+  }
+
+  /** The label is set late, the limit changes, and the buffer is rebuilt as from an image. */
+  @SeededTest(10)
+  void keepsTheNewestOfEachTenantAndOfAll(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    int max = random.nextInt(1, 200);
+    ExemplarBuffer bounded = new ExemplarBuffer(max, ExemplarBuffer.BYTES_MAX);
+    TenantSettings tenants = TenantSettings.NONE;
+    List<SeriesExemplar> kept = new ArrayList<>();
+    Map<ExemplarSlice, List<SeriesExemplar>> slices = new HashMap<>();
+    for (int i = 1; i < 3_000; i++) {
+      if (i % 300 == 0) {
+        tenants = tenants(random.nextInt(1, 60));
+      }
+      if (random.nextInt(200) == 0) {
+        bounded = new ExemplarBuffer(max, ExemplarBuffer.BYTES_MAX);
+        for (SeriesExemplar each : kept) {
+          assertThat(bounded.add(each.series(), each.exemplar())).isEqualTo(Verdict.STORED);
+        }
+      }
+      String tenant = "t".repeat(random.nextInt(random.nextInt(1, 7)));
+      Labels series = UP.toBuilder().set("n", "" + random.nextInt(5)).set("tenant", tenant).build();
+      assertThat(bounded.add(series, exemplar(i, 1), 1, tenants)).isEqualTo(Verdict.STORED);
+      kept.add(new SeriesExemplar(series, exemplar(i, 1)));
+      List<SeriesExemplar> own =
+          kept.stream().filter(each -> each.series().get("tenant").equals(tenant)).toList();
+      kept.removeAll(own.subList(0, Math.max(0, own.size() - tenants.exemplarsMax())));
+      kept.subList(0, Math.max(0, kept.size() - max)).clear();
+      slices.put(bounded.slice(), List.copyOf(kept));
+    }
+    slices.forEach(
+        (slice, expected) -> assertThat(all(slice)).isEqualTo(expected).hasSize(slice.count()));
   }
 }
