@@ -209,6 +209,10 @@ public final class ReplicaMetrics {
         "Deletes that no compaction has carried out yet.",
         () -> shard.manifest().deletes().size());
     gauge(
+        "head_tombstones",
+        "Deleted time ranges of the series in the Head.",
+        () -> shard.headTombstones().count());
+    gauge(
         "pending_deletes_bytes",
         "Size of the deletes that no compaction has carried out yet.",
         () -> DeleteLimits.pendingBytes(shard.manifest()));

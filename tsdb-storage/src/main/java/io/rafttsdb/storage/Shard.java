@@ -24,6 +24,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.head.Head;
+import io.rafttsdb.storage.head.HeadTombstones;
 import io.rafttsdb.storage.head.Sealing;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -890,6 +891,11 @@ public final class Shard implements ShardReader, Closeable {
   @Override
   public List<HaSenderStats> haSenderStats() {
     return state.head().haSenderStats();
+  }
+
+  /** Thread-safe. */
+  public HeadTombstones headTombstones() {
+    return new HeadTombstones(state.head());
   }
 
   @Override

@@ -20,7 +20,7 @@ public final class DurableFiles {
   private DurableFiles() {}
 
   /** Forces a file or a directory. */
-  public static void force(Path path) throws IOException {
+  static void force(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       channel.force(true);
     }

@@ -33,16 +33,11 @@ record PacedTransport(
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-    RaftGroupId group = RaftGroupId.valueOf(request.getServerRequest().getRaftGroupId().getId());
-    if (!request.getPreVote()) {
-      ForcedVotes.force(server.getDivision(group));
-      return grpc.requestVote(request);
-    }
-    if (!isShortOfCpu.getAsBoolean()) {
+    if (!request.getPreVote() || !isShortOfCpu.getAsBoolean()) {
       return grpc.requestVote(request);
     }
     long startNanos = System.nanoTime();
-
+    RaftGroupId group = RaftGroupId.valueOf(request.getServerRequest().getRaftGroupId().getId());
     if (!pace.mayAsk(group, startNanos)) {
       awaitEndOfRound(server.getDivision(group).getInfo());
       throw new IOException("not asked, since this node is short of CPU");

@@ -101,7 +101,6 @@ public final class RatisServer {
                     startup) // again, since the group may have stopped during the wait for a turn
                 .intercept(new OneAtATime())
                 .intercept(new ForcedReplies(group -> division(started.get(), group)))
-                .intercept(new ForcedVotes(group -> division(started.get(), group)))
                 .intercept(grace)
                 .intercept(reads)
                 .intercept(incarnation)

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.model.Matcher;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Limits the size of the deletes in a manifest, which every node holds in memory and writes into
@@ -31,7 +32,7 @@ public final class DeleteLimits {
   static final long COPIED_BYTES_MAX = 48 << 20;
 
   /** A tenant may take one part in this many of each limit on the pending deletes. */
-  private static final int TENANT_SHARE = 10;
+  public static final int TENANT_SHARE = 10;
 
   private DeleteLimits() {}
 
@@ -95,17 +96,28 @@ public final class DeleteLimits {
     if (tenantLabel.isEmpty() || !isStored(change, before)) {
       return Optional.empty();
     }
-    List<BlockDelete> pending = ((Accepted) change).manifest().deletes();
-    String tenant = tenantOf(pending.getLast(), tenantLabel);
-    List<BlockDelete> own =
-        pending.stream()
-            .filter(each -> !each.isByFilter() && tenantOf(each, tenantLabel).equals(tenant))
-            .toList();
+    Manifest changed = ((Accepted) change).manifest();
+    List<Matcher> matchers = changed.deletes().getLast().matchers();
+    String tenant = tenantOf(matchers, tenantLabel);
+    if (tenant.isEmpty()) {
+      return Optional.empty();
+    }
+    Predicate<BlockDelete> isOwn =
+        each -> !each.isByFilter() && tenantOf(each.matchers(), tenantLabel).equals(tenant);
+    if (regexBytesOf(matchers) > 0
+        && regexBytes(changed.storedDeletes().stream().filter(isOwn).toList())
+            > 2 * regexBytesMax / TENANT_SHARE) {
+      return Refusal.because(
+          "the regular expressions of the deletes of tenant "
+              + tenant
+              + ", which blocks keep until their next compaction, would exceed its share; select with = and != only");
+    }
+    List<BlockDelete> own = changed.deletes().stream().filter(isOwn).toList();
     boolean fits =
         own.size() <= Manifest.DELETES_MAX / TENANT_SHARE
             && bytesOf(own) <= PENDING_BYTES_MAX / TENANT_SHARE
             && regexBytes(own) <= regexBytesMax / TENANT_SHARE;
-    return fits || tenant.isEmpty()
+    return fits
         ? Optional.empty()
         : Refusal.because(
             "the "
@@ -116,8 +128,8 @@ public final class DeleteLimits {
   }
 
   /** The enforced label comes last, after any that the user has written. */
-  private static String tenantOf(BlockDelete delete, String label) {
-    return delete.matchers().reversed().stream()
+  public static String tenantOf(List<Matcher> matchers, String label) {
+    return matchers.reversed().stream()
         .filter(each -> each.type() == Matcher.Type.EQUAL && each.name().equals(label))
         .map(Matcher::value)
         .findFirst()

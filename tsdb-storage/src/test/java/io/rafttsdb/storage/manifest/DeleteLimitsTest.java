@@ -172,4 +172,20 @@ class DeleteLimitsTest {
     return DeleteLimits.ofTenant(manifest, manifest.delete(matchers, 0, 0), "tenant", REGEX_MAX)
         .isPresent();
   }
+
+  @Test
+  void aTenantHasATenthOfTheExpressionsThatBlocksRemember() {
+    enterBlocks(6);
+    Matcher y = new Matcher(Matcher.Type.EQUAL, "tenant", "y");
+    Matcher regex = Matcher.stored(Matcher.Type.REGEX, "a", "a{500}.*");
+    assertThat(isBeyondShare(List.of(regex, y))).isFalse();
+    for (int block = 1; block < 6; block++) {
+      accept(admit(List.of(regex, y), block));
+      clean();
+    }
+    assertThat(isBeyondShare(List.of(regex, y))).isTrue();
+    assertThat(isBeyondShare(List.of(y))).isFalse();
+    assertThat(isBeyondShare(List.of(regex, new Matcher(Matcher.Type.EQUAL, "tenant", "x"))))
+        .isFalse();
+  }
 }

@@ -1,0 +1,75 @@
+package io.rafttsdb.storage.head;
+
+import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.Matcher;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The in-order tombstones of one state, for the leader's limit on them. The first of each series is
+ * bounded by the Head; further ones, the <i>extra</i> tombstones, are not. Thread-safe.
+ */
+public final class HeadTombstones {
+  public static final int BYTES_EACH = 3 * Long.BYTES;
+
+  private final Head head;
+  private final HeadState state;
+
+  /**
+   * What a delete would do.
+   *
+   * @param added the most tombstones that it adds
+   * @param addsExtra whether one of their series has another already
+   */
+  public record Growth(long added, boolean addsExtra) {}
+
+  public HeadTombstones(Head head) {
+    this.head = head;
+    this.state = head.published();
+  }
+
+  public long count() {
+    return state.deletes().rows().count;
+  }
+
+  public long extra() {
+    HeadDeletes.Rows rows = state.deletes().rows();
+    return IntStream.range(1, rows.count)
+        .filter(row -> rows.refs[row] == rows.refs[row - 1])
+        .count();
+  }
+
+  public long extraOf(Matcher series) {
+    if (extra() == 0) {
+      return 0;
+    }
+    Refs refs = select(List.of(series));
+    HeadDeletes.Rows rows = state.deletes().rows();
+    long extra = 0;
+    for (int i = 0; i < refs.count(); i++) {
+      extra += Math.max(0, rows.first(refs.get(i) + 1) - rows.first(refs.get(i)) - 1);
+    }
+    return extra;
+  }
+
+  public Growth growthBy(List<Matcher> matchers, long minMs, long maxMs) {
+    Refs refs = maxMs < state.floorMs() ? Refs.NONE : select(matchers);
+    long added = 0;
+    boolean addsExtra = false;
+    for (int i = 0; i < refs.count(); i++) {
+      Intervals present = state.deletes().of(refs.get(i));
+      if (present.ranges().stream()
+          .noneMatch(each -> each.minMs() <= maxMs && each.maxMs() >= minMs)) {
+        added++;
+        addsExtra |= !present.isEmpty();
+      }
+    }
+    return new Growth(added, addsExtra);
+  }
+
+  private Refs select(List<Matcher> matchers) {
+    return head.select(matchers, state.nextRef(), BudgetScope.unlimited());
+  }
+}
