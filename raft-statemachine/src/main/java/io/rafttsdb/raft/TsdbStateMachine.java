@@ -10,7 +10,8 @@ import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.raft.log.CommittedEntries;
-import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.FiledMembers;
+import io.rafttsdb.raft.ratis.DurableVotes;
 import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.ForgottenMembers;
 import io.rafttsdb.storage.LogPosition;
@@ -18,8 +19,6 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
@@ -69,7 +68,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
   private final ReplicaFaultListener fatal;
   private final Runnable leaderChanged;
   private final ForcedIndex forced = new ForcedIndex();
-  private volatile @Nullable Path logDirectory;
+  private volatile @Nullable FiledMembers members;
   private final int number;
   private final Shard shard;
   private volatile boolean stopping;
@@ -138,9 +137,10 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
   public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage)
       throws IOException {
     super.initialize(server, groupId, storage);
-    logDirectory = storage.getStorageDir().getCurrentDir().toPath();
+    members = new FiledMembers(storage.getStorageDir().getCurrentDir().toPath());
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
+    DurableVotes.install(server.getDivision(groupId), storage);
   }
 
   /** A received snapshot is about to replace the state; the current one keeps serving queries. */
@@ -295,9 +295,11 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
       return SnapshotTaker.KEEP_LOG; // the replayed state may be ahead of Ratis
     }
     TermIndex last = getLastAppliedTermIndex();
-    return stopping
-        ? taker.takeLast(last.getTerm(), last.getIndex())
-        : taker.take(last.getTerm(), last.getIndex());
+    long purgeIndex =
+        stopping
+            ? taker.takeLast(last.getTerm(), last.getIndex())
+            : taker.take(last.getTerm(), last.getIndex());
+    return requireNonNull(members).ensure() ? purgeIndex : SnapshotTaker.KEEP_LOG;
   }
 
   @Override
@@ -325,7 +327,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
 
   /** The log writes nothing more until the future completes. */
   @Override
-  public CompletableFuture<Void> truncate(long index) {
+  public CompletableFuture<@Nullable Void> truncate(long index) {
     return forced.truncating(
         index, ForgottenMembers.restore(getServer().join(), getGroupId(), index));
   }
@@ -344,18 +346,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
-    try {
-      HardState.ensureMembers(
-          requireNonNull(logDirectory),
-          LogEntryProto.newBuilder()
-              .setTerm(term)
-              .setIndex(index)
-              .setConfigurationEntry(configuration)
-              .build());
-    } catch (IOException e) {
-      notifyLogFailed(e, null);
-      throw new UncheckedIOException(e);
-    }
+    requireNonNull(members).changed(term, index, configuration);
     taker.setMembers(
         configuration.getPeersList().stream()
             .map(peer ->

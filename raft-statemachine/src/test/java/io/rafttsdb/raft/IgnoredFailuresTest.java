@@ -34,6 +34,7 @@ class IgnoredFailuresTest {
       await()
           .atMost(TestCluster.PATIENCE)
           .until(() -> division.getInfo().getCurrentTerm() > term + 1);
+      assertThat(HardState.term(cluster.log(0))).hasValue(term);
       Files.delete(obstacle);
       cluster.write(TestCluster.batch("a", 0, 1));
       assertThat(cluster.failures).isEmpty();

@@ -1,7 +1,6 @@
 package io.rafttsdb.raft.log;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -10,7 +9,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Properties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 
@@ -79,20 +77,6 @@ public final class HardState {
     }
   }
 
-  /**
-   * Ratis only logs its failure to write the members, and later purges their entry from the log.
-   */
-  public static void ensureMembers(Path directory, LogEntryProto entry) throws IOException {
-    RaftConfigurationProto wanted = entry.getConfigurationEntry();
-    if (wanted.getPeersCount() > 0
-        && members(directory)
-            .filter(filed ->
-                filed.getIndex() > entry.getIndex() || filed.getConfigurationEntry().equals(wanted))
-            .isEmpty()) {
-      writeMembers(directory, entry);
-    }
-  }
-
   /** Creates a group's directory and starts it at a term in which this node has not voted. */
   public static void begin(Path directory, long term) throws IOException {
     Files.createDirectories(directory);
@@ -110,10 +94,14 @@ public final class HardState {
     write(directory, term, FORGOTTEN_VOTE);
   }
 
-  private static void write(Path directory, long term, String vote) throws IOException {
+  /** Durably, or not at all. An empty vote is none. */
+  public static void write(Path directory, long term, String vote) throws IOException {
+    Properties values = new Properties();
+    values.setProperty("term", Long.toString(term));
+    values.setProperty("votedFor", vote);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    values.store(bytes, null);
     DurableFiles.replace(
-        directory.resolve(FILE_NAME),
-        directory.resolve(FILE_NAME + ".new"),
-        ("term=" + term + "\nvotedFor=" + vote + "\n").getBytes(ISO_8859_1));
+        directory.resolve(FILE_NAME), directory.resolve(FILE_NAME + ".tmp"), bytes.toByteArray());
   }
 }

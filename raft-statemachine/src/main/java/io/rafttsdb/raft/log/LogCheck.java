@@ -228,23 +228,24 @@ public final class LogCheck {
    * on its first write.
    */
   private List<SegmentFile> withoutFalseStart(List<SegmentFile> segments) throws IOException {
-    if (segments.size() < 2) {
-      return segments;
-    }
-    List<SegmentFile> earlier = segments.subList(0, segments.size() - 1);
-    SegmentFile last = segments.getLast();
-    boolean overlaps =
-        earlier.getLast().isOpen() || earlier.getLast().endIndex() >= last.startIndex();
-    if (!overlaps || !last.isOpen() || last.startIndex() <= mark.index()) {
-      return segments;
-    }
-    try (LogSegmentReader reader = new LogSegmentReader(last, entryBytesMax)) {
-      if (reader.next() != null || reader.flaw() != null) {
-        return segments;
+    for (SegmentFile begun : segments) {
+      long start = begun.startIndex();
+      if (begun.isOpen() && start > mark.index()) {
+        List<SegmentFile> others = segments.stream().filter(each -> !each.equals(begun)).toList();
+        if (others.stream().anyMatch(each -> each.isOpen() || each.endIndex() >= start)
+            && isEmpty(begun)) {
+          delete(begun, "it is empty, and was begun after a truncation had failed");
+          return others;
+        }
       }
     }
-    delete(last, "it is empty, and was begun after a truncation had failed");
-    return earlier;
+    return segments;
+  }
+
+  private boolean isEmpty(SegmentFile segment) throws IOException {
+    try (LogSegmentReader reader = new LogSegmentReader(segment, entryBytesMax)) {
+      return reader.next() == null && reader.flaw() == null;
+    }
   }
 
   private void checkSegments(List<SegmentFile> segments) throws IOException, DamagedLog {

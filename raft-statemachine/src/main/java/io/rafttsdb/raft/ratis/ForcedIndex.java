@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How far a log is on disk. Between a truncation in memory and the one on disk, the flush index of
@@ -24,7 +25,7 @@ public final class ForcedIndex {
    * The log worker asks for its result when it has shortened the files, and then lowers its flush
    * index.
    */
-  private static final class Truncation extends CompletableFuture<Void> {
+  private static final class Truncation extends CompletableFuture<@Nullable Void> {
     final long fromIndex;
     volatile boolean isOnDisk;
 
@@ -33,10 +34,10 @@ public final class ForcedIndex {
     }
 
     @Override
-    public Void get() throws InterruptedException, ExecutionException {
-      Void result = super.get();
+    public @Nullable Void get() throws InterruptedException, ExecutionException {
+      super.get();
       isOnDisk = true;
-      return result;
+      return null;
     }
   }
 
@@ -53,14 +54,14 @@ public final class ForcedIndex {
   }
 
   /** Ratis must get the very future that this returns. It completes with the work. */
-  public synchronized CompletableFuture<Void> truncating(
+  public synchronized CompletableFuture<@Nullable Void> truncating(
       long fromIndex, CompletableFuture<Void> work) {
     Truncation truncation = new Truncation(fromIndex);
     pending.add(truncation);
     var _ =
-        work.whenComplete((result, failure) -> {
+        work.whenComplete((_, failure) -> {
           if (failure == null) {
-            truncation.complete(result);
+            truncation.complete(null);
           } else {
             truncation.completeExceptionally(failure);
           }

@@ -20,6 +20,9 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.MemoizedSupplier;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +38,9 @@ final class RatisInternals {
   private static final Class<?> LEADER_ELECTION = type("LeaderElection");
 
   private static final Field STATE = field(DIVISION, SERVER_STATE, "state");
+  private static final Field LOG = field(SERVER_STATE, MemoizedSupplier.class, "log");
+  private static final Field LOG_STORAGE =
+      field(SegmentedRaftLog.class, RaftStorage.class, "storage");
   private static final Field ROLE = field(DIVISION, ROLE_INFO, "role");
   private static final Field TIMER = field(ROLE_INFO, AtomicReference.class, "followerState");
   private static final Field TIMER_END = field(FOLLOWER_STATE, CompletableFuture.class, "stopped");
@@ -121,6 +127,14 @@ final class RatisInternals {
   static void adoptConfiguration(RaftServer.Division division, LogEntryProto entry)
       throws IOException {
     invoke(ADOPT, read(STATE, division), entry);
+  }
+
+  static void setLogStorage(RaftServer.Division division, RaftStorage storage) {
+    try {
+      LOG_STORAGE.set(((MemoizedSupplier<?>) read(LOG, read(STATE, division))).get(), storage);
+    } catch (IllegalAccessException e) {
+      throw new LinkageError("can't write " + LOG_STORAGE, e);
+    }
   }
 
   static void dropAppenders(LeaderState leader, Predicate<LogAppender> which) {

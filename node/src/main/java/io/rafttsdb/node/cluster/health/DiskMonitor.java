@@ -80,6 +80,7 @@ public final class DiskMonitor implements AutoCloseable {
   /** To be called once. The bytes of the Heads are negative while there is no cluster. */
   void start(LongSupplier headBytes, LoopFailures failures) {
     bytesOfHeads = headBytes;
+    measure(headBytes.getAsLong()); // before the logs are opened
     measuring.start(failures);
   }
 
