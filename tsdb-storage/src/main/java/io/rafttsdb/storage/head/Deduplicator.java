@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,10 @@ final class Deduplicator {
   private final IngestSettings settings;
   private final long cutUpToMs;
   private final boolean isLegacy;
+
+  // A row may have many samples, and finding a tenant takes the labels apart.
+  private long lastRef = SampleBatch.NO_REF;
+  private String lastTenant = "";
 
   Deduplicator(HaSenders senders, IngestSettings settings, long cutUpToMs, int clusterVersion) {
     this.senders = senders;
@@ -201,6 +206,10 @@ final class Deduplicator {
 
   private int enter(MemSeries series, HaSender sender) {
     TenantSettings tenants = settings.tenants();
-    return senders.enter(tenants.isOn() ? tenants.tenantOf(series.labels()) : "", sender);
+    if (tenants.isOn() && series.ref != lastRef) {
+      lastRef = series.ref;
+      lastTenant = tenants.tenantOf(series.labels());
+    }
+    return senders.enter(lastTenant, sender);
   }
 }

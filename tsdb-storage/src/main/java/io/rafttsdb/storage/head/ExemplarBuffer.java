@@ -111,6 +111,8 @@ final class ExemplarBuffer {
     }
   }
 
+  private record Share(int count, long bytes) {}
+
   private final int countMax;
   private final long bytesMax;
   private final Map<Labels, SeriesEntry> series = new HashMap<>();
@@ -119,6 +121,9 @@ final class ExemplarBuffer {
   private final Map<String, TenantQueue> queues = new HashMap<>();
 
   private String queuedLabel = "";
+
+  /** What all queues are known to keep to. */
+  private @Nullable Share enforced;
 
   /**
    * In order of storing, with evicted ones among them. Slices share it, so it is only appended to.
@@ -176,11 +181,15 @@ final class ExemplarBuffer {
     bytes += exemplarBytes(exemplar);
     if (tenants.isOn()) {
       TenantQueue own = enqueue(entry, kept, tenants);
-      long ownBytesMax = bytesMax / countMax * tenants.exemplarsMax();
-      while (own.count > 1
-          && (own.count > tenants.exemplarsMax() / shards || own.bytes > ownBytesMax / shards)) {
-        evict(requireNonNull(own.oldest));
+      Share share =
+          new Share(
+              tenants.exemplarsMax() / shards,
+              bytesMax / countMax * tenants.exemplarsMax() / shards);
+      if (!share.equals(enforced)) { // or a silent tenant would keep the room of others
+        queues.values().forEach(each -> trim(each, share));
+        enforced = share;
       }
+      trim(own, share);
     }
     while (count > 1 && (count > countMax / shards || bytes > bytesMax / shards)) {
       Entry oldest = entries[start++];
@@ -194,10 +203,17 @@ final class ExemplarBuffer {
     return Verdict.STORED;
   }
 
+  private void trim(TenantQueue queue, Share share) {
+    while (queue.count > 1 && (queue.count > share.count || queue.bytes > share.bytes)) {
+      evict(requireNonNull(queue.oldest));
+    }
+  }
+
   /** After the label was set, or an image was read. */
   private void queueAll(TenantSettings tenants) {
     queuedLabel = tenants.label();
     queues.clear();
+    enforced = null;
     series.values().forEach(each -> each.tenant = null);
     for (int i = start; i < end; i++) {
       Entry entry = entries[i];
@@ -378,12 +394,14 @@ final class ExemplarBuffer {
     /** Returns the exemplars of the series that match any selector, sorted by labels. */
     List<SeriesExemplars> select(
         List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
+      Matcher required = commonLast(selectors);
       Map<Labels, Boolean> wanted = new HashMap<>();
       Map<Labels, List<Exemplar>> found = new HashMap<>();
       forEach(each -> {
         long timestampMs = each.exemplar().timestampMs();
         if (minMs <= timestampMs
             && timestampMs <= maxMs
+            && (required == null || required.value().equals(each.series().get(required.name())))
             && wanted.computeIfAbsent(
                 each.series(), labels -> isWanted(labels, selectors, budget))) {
           budget.charge(SELECTED_BYTES);
@@ -395,6 +413,21 @@ final class ExemplarBuffer {
           .sorted(Map.Entry.comparingByKey())
           .map(series -> new SeriesExemplars(series.getKey(), series.getValue()))
           .toList();
+    }
+
+    /**
+     * An equality with which all selectors end, as they do with a tenant's label. The series of
+     * other tenants then cost the query nothing.
+     */
+    private static @Nullable Matcher commonLast(List<List<Matcher>> selectors) {
+      if (selectors.isEmpty() || selectors.stream().anyMatch(List::isEmpty)) {
+        return null;
+      }
+      Matcher last = selectors.getFirst().getLast();
+      return last.type() == Matcher.Type.EQUAL
+              && selectors.stream().allMatch(each -> each.getLast().equals(last))
+          ? last
+          : null;
     }
 
     /** Also charges for remembering the answer, and for the series if it is wanted. */

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -155,9 +156,12 @@ class ExemplarBufferTest {
       Labels series = UP.toBuilder().set("n", "" + random.nextInt(5)).set("tenant", tenant).build();
       assertThat(bounded.add(series, exemplar(i, 1), 1, tenants)).isEqualTo(Verdict.STORED);
       kept.add(new SeriesExemplar(series, exemplar(i, 1)));
-      List<SeriesExemplar> own =
-          kept.stream().filter(each -> each.series().get("tenant").equals(tenant)).toList();
-      kept.removeAll(own.subList(0, Math.max(0, own.size() - tenants.exemplarsMax())));
+      for (List<SeriesExemplar> own :
+          kept.stream()
+              .collect(Collectors.groupingBy(each -> each.series().get("tenant")))
+              .values()) {
+        kept.removeAll(own.subList(0, Math.max(0, own.size() - tenants.exemplarsMax())));
+      }
       kept.subList(0, Math.max(0, kept.size() - max)).clear();
       slices.put(bounded.slice(), List.copyOf(kept));
     }
