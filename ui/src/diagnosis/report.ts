@@ -5,6 +5,7 @@ import { clock } from "../lib/format";
 
 export interface Caller {
   user: string;
+  label: string;
   address: string;
   agent: string;
 }
@@ -54,4 +55,7 @@ export class ReportView<T extends { silentNodes: string[] }> {
 export const advice = (text: string): HTMLElement =>
   h("p", { class: "quiet" }, ...text.split("`").map((part, place) => (place % 2 ? h("code", {}, part) : part)));
 
-export const callerText = ({ user, address }: Caller): string => (user ? `user ${user} at ${address}` : address);
+export function callerText({ user, label, address }: Caller): string {
+  const who = [user && `user ${user}`, label].filter(Boolean).join(" ");
+  return who ? `${who} at ${address}` : address;
+}

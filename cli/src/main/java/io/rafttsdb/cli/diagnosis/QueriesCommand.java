@@ -106,7 +106,7 @@ public final class QueriesCommand implements Callable<Integer> {
     String from =
         Stream.of(
                 asked.grafanaUser().isEmpty() ? "" : asked.grafanaUser() + " in Grafana",
-                asked.caller().user(),
+                asked.caller().who(),
                 asked.caller().address())
             .filter(each -> !each.isEmpty())
             .collect(Collectors.joining(", "));

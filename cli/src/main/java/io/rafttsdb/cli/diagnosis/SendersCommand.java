@@ -25,7 +25,7 @@ public final class SendersCommand implements Callable<Integer> {
   @Option(
       names = "--search",
       paramLabel = "TEXT",
-      description = "Only those with this in their user, address or agent.")
+      description = "Only those with this in their user, tenant, address or agent.")
   private @Nullable String search;
 
   @Option(names = "--json", description = "Print the node's answer, for scripts.")
@@ -68,7 +68,7 @@ public final class SendersCommand implements Callable<Integer> {
       Long lagMs = each.lagMs();
       table.add(
           List.of(
-              Shown.orDash(each.caller().user()),
+              Shown.orDash(each.caller().who()),
               each.caller().address(),
               Shown.orDash(each.caller().agent()),
               each.protocol(),

@@ -73,7 +73,7 @@ public final class TenantsCommand implements Callable<Integer> {
         cluster.say("and " + Humanize.count(report.omitted()) + " more; ask for one by its name");
       }
       cluster.say(
-          "Counts the requests made as each tenant, from each node's start. `senders` has all refusals.");
+          "Counts the series in the Head, and the requests made as each tenant, from each node's start. `senders` has all refusals.");
       printMetrics(report.tenants().getFirst().largestMetrics());
     }
     Shown.silentNodes(report.silentNodes(), cluster);

@@ -1,9 +1,11 @@
 package io.rafttsdb.node.diagnosis;
 
 import io.rafttsdb.node.diagnosis.Overview.Problem;
+import io.rafttsdb.node.http.RefusalReason;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.node.usage.SenderReport;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -107,9 +109,13 @@ final class Checkup {
     List<MetricFamily.Point> used = gauges.points("series_limit_used");
     for (int i = 0; i < limits.size(); i++) {
       if (used.get(i).value() >= LIMIT_SHARE_MAX * limits.get(i).value()) {
+        String limit = limits.get(i).labels().get("limit");
+        boolean isOfTenant = limit.equals(TenantSettings.SERIES_MAX);
         warn(
-            "Over 80 % of " + limits.get(i).labels().get("limit") + " is used",
-            CUT_SERIES + " Or raise that setting.",
+            "Over 80 % of " + (isOfTenant ? "a tenant's series limit" : limit) + " is used",
+            isOfTenant
+                ? "`raft-tsdb tenants` shows whose. " + RefusalReason.TENANT_LIMIT.remedy()
+                : CUT_SERIES + " Or raise that setting.",
             "metrics");
       }
     }

@@ -45,9 +45,15 @@ public record Caller(String user, String label, String address, String agent) {
             + "...";
   }
 
+  /** The user and its label, as far as it has them. */
+  public String who() {
+    return (user + " " + label).strip();
+  }
+
   @Override
   public String toString() {
-    return (user.isEmpty() ? "" : "user " + user + " at ")
+    return (user.isEmpty() ? "" : "user ")
+        + (who().isEmpty() ? "" : who() + " at ")
         + address
         + (agent.isEmpty() ? "" : " (" + agent + ")");
   }

@@ -154,7 +154,7 @@ public final class QueryCosts implements MetricSource {
       Map<Asked, Cost> most = Collections.max(byLabel.values(), Comparator.comparingInt(Map::size));
       List<Cost> kept =
           QueryReport.costliest(most.values(), most.size() / 2).stream()
-              .limit(most.size() - 1L)
+              .limit(most.size() * 3L / 4)
               .toList();
       int forgotten = most.size() - kept.size();
       most.clear();
