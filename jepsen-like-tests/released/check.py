@@ -79,7 +79,7 @@ def plain(kind, data):
         return {k: data["settings"].get(k) for k in ("block_encoding", "retention_filter")}
     if kind == "tenant-settings":                        # not their series in the Head, which a new sample has cut off
         return {k: v for k, v in data["settings"].items() if k in ("tenant_label", "max_series_per_tenant", "max_series_overrides",
-                                                                   "max_tenants", "max_tenant_label_bytes")}
+                                                                   "max_tenants", "max_tenant_label_bytes", "max_exemplars_per_tenant")}
     if kind == "rules":
         return {g["file"] + "/" + g["name"]: [g["interval"]] + [[r["name"], r["query"], r.get("labels"), r.get("duration")] for r in g["rules"]]
                 for g in data["groups"]}
