@@ -94,25 +94,30 @@ final class DeleteAdmission {
   private boolean hasRoomInHead(
       Proposed own, List<Proposed> earlier, HeadTombstones tombstones, String label) {
     long max = heapBytes.getAsLong() / TOMBSTONE_SHARE / HeadTombstones.BYTES_EACH;
-    return isWithin(max, own, earlier.stream(), tombstones::extra)
+    return isWithin(max, own, earlier.stream(), () -> tombstones.extra(own.delete.minMs()))
         && (own.tenant.isEmpty()
             || isWithin(
                 max / DeleteLimits.TENANT_SHARE,
                 own,
                 earlier.stream().filter(each -> each.tenant.equals(own.tenant)),
-                () -> tombstones.extraOf(new Matcher(Matcher.Type.EQUAL, label, own.tenant))));
+                () ->
+                    tombstones.extraOf(
+                        new Matcher(Matcher.Type.EQUAL, label, own.tenant), own.delete.minMs())));
   }
 
   /**
-   * One delete may overshoot, so none is too large by itself. The selectors of a request have one
-   * range, and add at most one tombstone to a series.
+   * One request may overshoot, so none is too large by itself. Its selectors have one range, and
+   * add at most one tombstone to a series.
    */
   private static boolean isWithin(
       long max, Proposed own, Stream<Proposed> earlier, LongSupplier extra) {
     long coming =
         earlier
             .filter(each -> each.delete.minMs() != own.delete.minMs())
-            .mapToLong(each -> each.growth.added())
+            .mapToLong(each ->
+                each.growth.addsExtra()
+                    ? each.growth.added()
+                    : Math.min(each.growth.added(), own.growth.added()))
             .sum();
     return own.growth.added() == 0
         || coming + (own.growth.addsExtra() ? extra.getAsLong() : 0) <= max;

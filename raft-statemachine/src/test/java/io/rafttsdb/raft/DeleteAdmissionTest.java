@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -63,9 +64,21 @@ class DeleteAdmissionTest {
         };
 
     assertThat(windows("tenant", "y").filter(isApplied)).hasSize(4);
-    assertThat(windows("tenant", "x").filter(isApplied)).hasSize(4);
+    assertThat(windows("tenant", "x").limit(3).filter(isApplied)).hasSize(3);
+    assertThat(
+            IntStream.range(0, 50)
+                .mapToObj(n -> windows("n", "" + n).toList().get(3))
+                .map(each ->
+                    new LogCommand.Delete(
+                        List.of(
+                            each.matchers().getFirst(),
+                            new Matcher(Matcher.Type.EQUAL, "tenant", "x")),
+                        each.minMs(),
+                        each.maxMs())))
+        .as("the selectors of one request")
+        .allMatch(isApplied);
     assertThat(windows("__name__", "m").filter(isApplied)).hasSize(12);
-    assertThat(shard.headTombstones().extra()).isEqualTo(1_100);
+    assertThat(shard.headTombstones().extra(-1)).isEqualTo(1_100);
     assertThat(isApplied)
         .accepts(
             new LogCommand.Delete(

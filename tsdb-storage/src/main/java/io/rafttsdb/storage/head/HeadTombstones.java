@@ -4,8 +4,8 @@ import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SampleBatch;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * The in-order tombstones of one state, for the leader's limit on them. The first of each series is
@@ -34,22 +34,33 @@ public final class HeadTombstones {
     return state.deletes().rows().count;
   }
 
-  public long extra() {
-    HeadDeletes.Rows rows = state.deletes().rows();
-    return IntStream.range(1, rows.count)
-        .filter(row -> rows.refs[row] == rows.refs[row - 1])
-        .count();
+  /** Without those that begin at a time. */
+  public long extra(long exceptMinMs) {
+    return extra(0, state.deletes().rows().count, exceptMinMs);
   }
 
-  public long extraOf(Matcher series) {
-    if (extra() == 0) {
+  private long extra(int fromRow, int endRow, long exceptMinMs) {
+    HeadDeletes.Rows rows = state.deletes().rows();
+    long extra = 0;
+    long ref = SampleBatch.NO_REF;
+    for (int row = fromRow; row < endRow; row++) {
+      if (rows.minMs[row] != exceptMinMs) {
+        extra += rows.refs[row] == ref ? 1 : 0;
+        ref = rows.refs[row];
+      }
+    }
+    return extra;
+  }
+
+  public long extraOf(Matcher series, long exceptMinMs) {
+    if (extra(exceptMinMs) == 0) {
       return 0;
     }
     Refs refs = select(List.of(series));
     HeadDeletes.Rows rows = state.deletes().rows();
     long extra = 0;
     for (int i = 0; i < refs.count(); i++) {
-      extra += Math.max(0, rows.first(refs.get(i) + 1) - rows.first(refs.get(i)) - 1);
+      extra += extra(rows.first(refs.get(i)), rows.first(refs.get(i) + 1), exceptMinMs);
     }
     return extra;
   }
