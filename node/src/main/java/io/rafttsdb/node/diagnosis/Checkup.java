@@ -109,13 +109,16 @@ final class Checkup {
     List<MetricFamily.Point> used = gauges.points("series_limit_used");
     for (int i = 0; i < limits.size(); i++) {
       if (used.get(i).value() >= LIMIT_SHARE_MAX * limits.get(i).value()) {
-        String limit = limits.get(i).labels().get("limit");
+        String limit = limits.get(i).labels().getOrDefault("limit", "");
         boolean isOfTenant = limit.equals(TenantSettings.SERIES_MAX);
         warn(
             "Over 80 % of " + (isOfTenant ? "a tenant's series limit" : limit) + " is used",
-            isOfTenant
-                ? "`raft-tsdb tenants` shows whose. " + RefusalReason.TENANT_LIMIT.remedy()
-                : CUT_SERIES + " Or raise that setting.",
+            switch (limit) {
+              case TenantSettings.SERIES_MAX ->
+                  "`raft-tsdb tenants` shows whose. " + RefusalReason.TENANT_LIMIT.remedy();
+              case TenantSettings.TENANTS_MAX -> RefusalReason.TOO_MANY_TENANTS.remedy();
+              default -> CUT_SERIES + " Or raise that setting.";
+            },
             "metrics");
       }
     }
