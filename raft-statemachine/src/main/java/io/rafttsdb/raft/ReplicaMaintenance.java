@@ -37,6 +37,7 @@ final class ReplicaMaintenance implements AutoCloseable {
 
   private final RaftGroupClient raft;
   private final Shard shard;
+  private final TsdbStateMachine machine;
   private final DiskRoom room;
   private final ReadBarrier barrier;
   private final ReplicaFaultListener fatal;
@@ -58,6 +59,7 @@ final class ReplicaMaintenance implements AutoCloseable {
       PreparedShard prepared, RaftGroupClient raft, ReadBarrier barrier, ShardSettings settings) {
     this.raft = raft;
     this.shard = prepared.storage;
+    this.machine = prepared.machine;
     this.room = prepared.setup.room();
     this.barrier = barrier;
     this.fatal = prepared.fatal;
@@ -123,6 +125,7 @@ final class ReplicaMaintenance implements AutoCloseable {
       settings.check(ready);
       probe();
       keepMark();
+      machine.members().ensure();
       sweep();
       if (shard.snapshots().isDue(shard.publishedIndex())) {
         task.endRest(); // the log is purged once the snapshot is written

@@ -299,7 +299,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
         stopping
             ? taker.takeLast(last.getTerm(), last.getIndex())
             : taker.take(last.getTerm(), last.getIndex());
-    return requireNonNull(members).ensure() ? purgeIndex : SnapshotTaker.KEEP_LOG;
+    return members().allowsPurge(purgeIndex) ? purgeIndex : SnapshotTaker.KEEP_LOG;
   }
 
   @Override
@@ -327,7 +327,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
 
   /** The log writes nothing more until the future completes. */
   @Override
-  public CompletableFuture<@Nullable Void> truncate(long index) {
+  public CompletableFuture<Void> truncate(long index) {
     return forced.truncating(
         index, ForgottenMembers.restore(getServer().join(), getGroupId(), index));
   }
@@ -338,6 +338,11 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
     return CompletableFuture.completedFuture(null);
   }
 
+  /** Only once the group has started. */
+  FiledMembers members() {
+    return requireNonNull(members);
+  }
+
   @Override
   public ForcedIndex forcedIndex() {
     return forced;
@@ -346,7 +351,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
-    requireNonNull(members).changed(term, index, configuration);
+    members().changed(term, index, configuration);
     taker.setMembers(
         configuration.getPeersList().stream()
             .map(peer ->

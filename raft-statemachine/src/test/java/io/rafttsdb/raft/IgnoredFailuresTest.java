@@ -1,15 +1,20 @@
 package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.log.CommitMark;
+import io.rafttsdb.raft.log.FiledMembers;
 import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.raft.ratis.Elections;
 import io.rafttsdb.testing.Slow;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
@@ -75,5 +80,32 @@ class IgnoredFailuresTest {
           .extracting(LogCheck.Repair::file)
           .containsExactly(begun);
     }
+  }
+
+  @Test
+  void aNodeThatHasLostItsMembersDoesNotStart() throws IOException {
+    HardState.write(root, 1, "");
+    Files.createFile(root.resolve("raft-meta.conf"));
+    assertThatThrownBy(() ->
+            LogCheck.judge(
+                root, CommitMark.NONE, TermIndex.valueOf(1, 9), RatisProperties.ENTRY_BYTES_MAX))
+        .hasMessageContaining("the file of members is empty");
+  }
+
+  @Test
+  void theEntryOfMembersIsKeptUntilTheyAreStored() throws IOException {
+    Path obstacle = Files.createDirectory(root.resolve("raft-meta.new"));
+    FiledMembers members = new FiledMembers(root);
+    members.changed(
+        1,
+        5,
+        RaftConfigurationProto.newBuilder()
+            .addPeers(RaftPeer.newBuilder().setId("a").build().getRaftPeerProto())
+            .build());
+    assertThat(members.allowsPurge(4)).isTrue();
+    assertThat(members.allowsPurge(5)).isFalse();
+    Files.delete(obstacle);
+    members.ensure();
+    assertThat(members.allowsPurge(5)).isTrue();
   }
 }

@@ -17,6 +17,7 @@ public final class FiledMembers {
 
   private final Path directory;
   private @Nullable LogEntryProto unchecked; // guarded by this
+  private boolean hasWarned; // guarded by this
 
   public FiledMembers(Path directory) {
     this.directory = directory;
@@ -31,12 +32,12 @@ public final class FiledMembers {
               .setIndex(index)
               .setConfigurationEntry(members)
               .build();
-      boolean _ = ensure();
+      ensure();
     }
   }
 
-  /** Writes the file if it is outdated; false if that fails. */
-  public synchronized boolean ensure() {
+  /** Writes the file if it is outdated. Call it now and then, since it may fail. */
+  public synchronized void ensure() {
     LogEntryProto wanted = unchecked;
     try {
       if (wanted != null
@@ -46,13 +47,19 @@ public final class FiledMembers {
         HardState.writeMembers(directory, wanted);
       }
       unchecked = null;
-      return true;
+      hasWarned = false;
     } catch (IOException e) {
-      LOG.warn(
-          "storing the members in {} failed, so the log is kept until it succeeds; check the disk",
-          directory,
-          e);
-      return false;
+      if (!hasWarned) {
+        LOG.warn(
+            "storing the members in {} failed, so the log is kept until it succeeds; check the disk",
+            directory,
+            e);
+      }
+      hasWarned = true;
     }
+  }
+
+  public synchronized boolean allowsPurge(long upToIndex) {
+    return unchecked == null || upToIndex < unchecked.getIndex();
   }
 }

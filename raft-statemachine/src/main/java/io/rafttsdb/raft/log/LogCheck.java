@@ -160,16 +160,25 @@ public final class LogCheck {
    * Ratis takes the members from the log too. Only a leader's snapshot can bring members from
    * beyond the log, so a node that has always been alone has none.
    */
-  private void checkMembersFile() {
+  private void checkMembersFile() throws IOException, DamagedLog {
     LogEntryProto filed = filedMembers;
     boolean isUnreadable = filed == null && HardState.hasMembers(directory);
+    Path file = directory.resolve(HardState.MEMBERS_FILE_NAME);
+    if (isUnreadable && voters.isEmpty() && snapshotIndex >= 0 && Files.size(file) == 0) {
+      // Ratis would start with the cluster's first members, and count majorities among them.
+      throw damaged(
+          file,
+          0,
+          0,
+          "the file of members is empty, as after a full disk, and the log has no members");
+    }
     boolean isBeyondLog =
         filed != null
             && voters.size() == 1
             && filed.getConfigurationEntry().getPeersCount() == 1
             && filed.getIndex() > Math.max(lastIndex, snapshotIndex);
     if (!voters.isEmpty() && (isUnreadable || contradictsMembers || isBeyondLog)) {
-      Path file = directory.resolve(HardState.MEMBERS_FILE_NAME);
+
       repairs.add(
           new Repair(file, 0, 0, "it is damaged, and the membership can be read from the log"));
     } else if (filed != null) {

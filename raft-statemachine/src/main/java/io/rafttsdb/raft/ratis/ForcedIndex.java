@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How far a log is on disk. Between a truncation in memory and the one on disk, the flush index of
@@ -25,7 +25,7 @@ public final class ForcedIndex {
    * The log worker asks for its result when it has shortened the files, and then lowers its flush
    * index.
    */
-  private static final class Truncation extends CompletableFuture<@Nullable Void> {
+  private static final class Truncation extends CompletableFuture<Void> {
     final long fromIndex;
     volatile boolean isOnDisk;
 
@@ -34,10 +34,12 @@ public final class ForcedIndex {
     }
 
     @Override
-    public @Nullable Void get() throws InterruptedException, ExecutionException {
-      super.get();
-      isOnDisk = true;
-      return null;
+    public Void get() throws InterruptedException, ExecutionException {
+      try {
+        return super.get();
+      } finally {
+        isOnDisk = state() == Future.State.SUCCESS;
+      }
     }
   }
 
@@ -54,7 +56,7 @@ public final class ForcedIndex {
   }
 
   /** Ratis must get the very future that this returns. It completes with the work. */
-  public synchronized CompletableFuture<@Nullable Void> truncating(
+  public synchronized CompletableFuture<Void> truncating(
       long fromIndex, CompletableFuture<Void> work) {
     Truncation truncation = new Truncation(fromIndex);
     pending.add(truncation);
