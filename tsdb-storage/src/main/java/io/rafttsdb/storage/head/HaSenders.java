@@ -2,9 +2,9 @@ package io.rafttsdb.storage.head;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.HaVerdict.Takeover;
-import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.head.Ownership.Doubt;
@@ -215,7 +215,7 @@ final class HaSenders {
         ImageFormat.checkWritable("an HA sender's name", bytes.length, HaSender.TEXT_BYTES_MAX);
         output.putSized(bytes);
       }
-      if (TenantSettings.in(snapshot.state().settings()).isOn()) {
+      if (snapshot.state().clusterVersion() >= ClusterVersions.TENANTS) {
         output.putSized(each.tenant.getBytes(UTF_8));
       }
     }

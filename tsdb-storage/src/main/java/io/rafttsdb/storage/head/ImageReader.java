@@ -3,7 +3,6 @@ package io.rafttsdb.storage.head;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.Settings;
-import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.ChannelFile;
@@ -160,7 +159,7 @@ public final class ImageReader {
   private void readLaterSections(int version) throws IOException {
     if (version >= ImageFormat.VERSION_OF_HA_SENDERS) {
       readIngestSettings();
-      head.senders.read(input, head.table, TenantSettings.in(head.settings()).isOn());
+      head.senders.read(input, head.table, head.clusterVersion >= ClusterVersions.TENANTS);
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
       head.keyValues = KeyValueTable.read(input);
