@@ -120,6 +120,6 @@ final class DeleteAdmission {
                     : Math.min(each.growth.added(), own.growth.added()))
             .sum();
     return own.growth.added() == 0
-        || coming + (own.growth.addsExtra() ? extra.getAsLong() : 0) <= max;
+        || coming + (own.growth.addsExtra() || coming > 0 ? extra.getAsLong() : 0) <= max;
   }
 }

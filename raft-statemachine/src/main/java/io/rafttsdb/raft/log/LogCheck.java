@@ -178,7 +178,6 @@ public final class LogCheck {
             && filed.getConfigurationEntry().getPeersCount() == 1
             && filed.getIndex() > Math.max(lastIndex, snapshotIndex);
     if (!voters.isEmpty() && (isUnreadable || contradictsMembers || isBeyondLog)) {
-
       repairs.add(
           new Repair(file, 0, 0, "it is damaged, and the membership can be read from the log"));
     } else if (filed != null) {
