@@ -11,6 +11,7 @@ import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.check.StampWatch;
 import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.FiledMembers;
+import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.ratis.DurableVotes;
 import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.ForgottenMembers;
@@ -140,7 +141,7 @@ final class TsdbStateMachine extends BaseStateMachine implements ForcedIndex.Sou
     members = new FiledMembers(storage.getStorageDir().getCurrentDir().toPath());
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
-    DurableVotes.install(server.getDivision(groupId), storage);
+    DurableVotes.install(server.getDivision(groupId), storage, HardState::write);
   }
 
   /** A received snapshot is about to replace the state; the current one keeps serving queries. */

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.api.HaVerdict;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
+import io.rafttsdb.storage.api.HeadTombstones;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Refusal;
@@ -24,7 +25,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.WriterVersion;
 import io.rafttsdb.storage.head.Head;
-import io.rafttsdb.storage.head.HeadTombstones;
+import io.rafttsdb.storage.head.PublishedTombstones;
 import io.rafttsdb.storage.head.Sealing;
 import io.rafttsdb.storage.manifest.Beginning;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -895,7 +896,7 @@ public final class Shard implements ShardReader, Closeable {
 
   /** Thread-safe. */
   public HeadTombstones headTombstones() {
-    return new HeadTombstones(state.head());
+    return new PublishedTombstones(state.head());
   }
 
   @Override

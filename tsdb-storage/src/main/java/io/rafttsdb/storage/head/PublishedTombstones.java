@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.HeadTombstones;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -7,34 +8,23 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.util.List;
 
-/**
- * The in-order tombstones of one state, for the leader's limit on them. The first of each series is
- * bounded by the Head; further ones, the <i>extra</i> tombstones, are not. Thread-safe.
- */
-public final class HeadTombstones {
-  public static final int BYTES_EACH = 3 * Long.BYTES;
+/** Counts in the {@link HeadDeletes} that were published when it was made. */
+public final class PublishedTombstones implements HeadTombstones {
 
   private final Head head;
   private final HeadState state;
 
-  /**
-   * What a delete would do.
-   *
-   * @param added the most tombstones that it adds
-   * @param addsExtra whether one of their series has another already
-   */
-  public record Growth(long added, boolean addsExtra) {}
-
-  public HeadTombstones(Head head) {
+  public PublishedTombstones(Head head) {
     this.head = head;
     this.state = head.published();
   }
 
+  @Override
   public long count() {
     return state.deletes().rows().count;
   }
 
-  /** Without those that begin at a time. */
+  @Override
   public long extra(long exceptMinMs) {
     return extra(0, state.deletes().rows().count, exceptMinMs);
   }
@@ -52,6 +42,7 @@ public final class HeadTombstones {
     return extra;
   }
 
+  @Override
   public long extraOf(Matcher series, long exceptMinMs) {
     if (extra(exceptMinMs) == 0) {
       return 0;
@@ -65,6 +56,7 @@ public final class HeadTombstones {
     return extra;
   }
 
+  @Override
   public Growth growthBy(List<Matcher> matchers, long minMs, long maxMs) {
     Refs refs = maxMs < state.floorMs() ? Refs.NONE : select(matchers);
     long added = 0;
