@@ -13,6 +13,7 @@ import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.api.HaSenderStats;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Expiry;
@@ -78,8 +79,8 @@ final class UnsplitShard {
   }
 
   /**
-   * Takes an entry that the child has just applied; false once the child's series limits have made
-   * them differ.
+   * Takes an entry that the child has just applied; false once the child's limits have made them
+   * differ.
    */
   boolean follow(LogCommand command, Result result, Shard child) {
     if (command instanceof LogCommand.Append(List<SampleBatch> batches)) {
@@ -139,7 +140,12 @@ final class UnsplitShard {
     if (judged.refusedCount() > 0) {
       coverage.add(Coverage.Event.CHILD_REFUSED_AS_UNSPLIT);
     }
-    return true;
+    return !hasEvicted(child);
+  }
+
+  private boolean hasEvicted(Shard child) {
+    return TenantSettings.in(child.settings()).exemplarsMax() < TenantSettings.NONE.exemplarsMax()
+        && count(exemplars(child)) < count(exemplarsOfPiece());
   }
 
   /** Compares the Heads. What has gone into blocks is left to the {@link Ledger}. */
@@ -151,10 +157,7 @@ final class UnsplitShard {
     assertThat(inHead(ofChild))
         .as("Head of child %s", piece)
         .isEqualTo(inHead(Ledger.samples(shard)));
-    assertThat(exemplars(child))
-        .as("exemplars of child %s", piece)
-        .isEqualTo(
-            exemplars(shard).stream().filter(each -> piece.contains(each.labels())).toList());
+    assertThat(exemplars(child)).as("exemplars of child %s", piece).isEqualTo(exemplarsOfPiece());
     List<HaSender> senders = shard.haSenderStats().stream().map(HaSenderStats::haSender).toList();
     ofChild.keySet().stream()
         .map(Place::labels)
@@ -174,6 +177,14 @@ final class UnsplitShard {
                 || place.timestampMs() % 2 != 0
                 || !piece.contains(place.labels()));
     return kept;
+  }
+
+  private List<SeriesExemplars> exemplarsOfPiece() {
+    return exemplars(shard).stream().filter(each -> piece.contains(each.labels())).toList();
+  }
+
+  private static int count(List<SeriesExemplars> series) {
+    return series.stream().mapToInt(each -> each.exemplars().size()).sum();
   }
 
   private static List<SeriesExemplars> exemplars(Shard of) {
