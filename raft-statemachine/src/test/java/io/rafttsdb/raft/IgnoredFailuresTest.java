@@ -108,4 +108,18 @@ class IgnoredFailuresTest {
     members.ensure();
     assertThat(members.allowsPurge(5)).isTrue();
   }
+
+  @Test
+  void aStartFilesTheMembersThatTheSnapshotCovers() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 2)) {
+      cluster.startAll().awaitReady();
+      int leader = cluster.leaderIndex();
+      cluster.stop(1 - leader);
+      cluster.stop(leader);
+      var members = HardState.members(cluster.log(leader)).orElseThrow();
+      Files.write(cluster.log(leader).resolve("raft-meta.conf"), new byte[0]);
+      cluster.start(leader);
+      assertThat(HardState.members(cluster.log(leader))).contains(members);
+    }
+  }
 }

@@ -40,11 +40,8 @@ public final class FiledMembers {
   public synchronized void ensure() {
     LogEntryProto wanted = unchecked;
     try {
-      if (wanted != null
-          && HardState.members(directory)
-              .filter(filed -> filed.getIndex() >= wanted.getIndex())
-              .isEmpty()) {
-        HardState.writeMembers(directory, wanted);
+      if (wanted != null) {
+        writeIfOutdated(directory, wanted);
       }
       unchecked = null;
       hasWarned = false;
@@ -61,5 +58,13 @@ public final class FiledMembers {
 
   public synchronized boolean allowsPurge(long upToIndex) {
     return unchecked == null || upToIndex < unchecked.getIndex();
+  }
+
+  static void writeIfOutdated(Path directory, LogEntryProto wanted) throws IOException {
+    if (HardState.members(directory)
+        .filter(filed -> filed.getIndex() >= wanted.getIndex())
+        .isEmpty()) {
+      HardState.writeMembers(directory, wanted);
+    }
   }
 }

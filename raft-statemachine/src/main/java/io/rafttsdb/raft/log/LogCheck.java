@@ -60,6 +60,9 @@ public final class LogCheck {
   /** What Ratis's file of members holds; null if it is missing or unreadable. */
   private @Nullable LogEntryProto filedMembers;
 
+  /** The last configuration in the log that the snapshot covers. */
+  private @Nullable LogEntryProto coveredMembers;
+
   private boolean contradictsMembers;
   private long lastIndex = -1;
   private long lastTerm;
@@ -104,6 +107,7 @@ public final class LogCheck {
       hide(directory, foreign);
     }
     forceTail();
+    fileCoveredMembers();
     long term = Math.max(lastTerm, snapshotTerm);
     if (HardState.term(directory).orElse(term) < term) {
       LOG.warn(
@@ -137,6 +141,13 @@ public final class LogCheck {
     }
   }
 
+  /** Ratis files only the members that it applies, and applies nothing that the snapshot covers. */
+  private void fileCoveredMembers() throws IOException {
+    if (coveredMembers != null && lastIndex >= snapshotIndex && !contradictsSnapshot) {
+      FiledMembers.writeIfOutdated(directory, coveredMembers);
+    }
+  }
+
   private void noteVoters(LogEntryProto entry) {
     if (entry.hasConfigurationEntry()) {
       RaftConfigurationProto members = entry.getConfigurationEntry();
@@ -145,10 +156,13 @@ public final class LogCheck {
     }
   }
 
-  private void note(LogEntryProto entry) {
+  private void note(LogEntryProto entry) throws IOException {
     noteVoters(entry);
     lastIndex = entry.getIndex();
     lastTerm = entry.getTerm();
+    if (entry.hasConfigurationEntry() && lastIndex <= snapshotIndex) {
+      coveredMembers = LogEntryProto.parseFrom(entry.toByteArray()); // the reader reuses its bytes
+    }
     contradictsSnapshot |= lastIndex == snapshotIndex && lastTerm != snapshotTerm;
     LogEntryProto filed = filedMembers;
     if (filed != null && filed.getIndex() == lastIndex && lastIndex <= mark.index()) {
