@@ -132,7 +132,11 @@ public final class NodeProcess extends ServerProcess {
   }
 
   public HttpResponse<String> get(String path) throws IOException {
-    return send(HttpRequest.newBuilder(http.resolve(path)).timeout(ANSWER_MAX).build());
+    return get(path, ANSWER_MAX);
+  }
+
+  public HttpResponse<String> get(String path, Duration timeout) throws IOException {
+    return send(HttpRequest.newBuilder(http.resolve(path)).timeout(timeout).build());
   }
 
   public HttpResponse<String> post(String path) throws IOException {

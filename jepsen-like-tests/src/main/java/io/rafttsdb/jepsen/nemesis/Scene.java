@@ -26,6 +26,9 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
   private static final Duration LEADER_MAX = Duration.ofSeconds(60);
   private static final Duration PROGRESS_MAX = Duration.ofMinutes(3);
 
+  /** As long as Prometheus's remote write and Grafana wait. */
+  private static final Duration SLOW_ANSWER_MAX = Duration.ofSeconds(30);
+
   /** Until entries in flight are applied, and the nodes have been polled again. */
   private static final long SETTLE_MS = 1_000;
 
@@ -133,12 +136,12 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
           PROGRESS_MAX,
           () ->
               !acknowledged(node).orElse(before).equals(before)
-                  && node.get("/api/v1/query?query=up").statusCode() == 200);
+                  && node.get("/api/v1/query?query=up", SLOW_ANSWER_MAX).statusCode() == 200);
     }
   }
 
   private static Optional<String> acknowledged(NodeProcess node) throws IOException {
-    return node.get("/metrics")
+    return node.get("/metrics", SLOW_ANSWER_MAX)
         .body()
         .lines()
         .filter(line -> line.startsWith("raft_tsdb_received_samples_accepted_total"))
