@@ -159,8 +159,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has reached its connection limit"
-          description: Allow the process more open files (LimitNOFILE of systemd, ulimit -n), or reduce the number of client connections.
+          summary: "{{ $labels.instance }} refuses connections"
+          description: Allow the process more open files (LimitNOFILE of systemd, ulimit -n), or reduce the number of client connections. If its log says that it was too slow to accept them, give it more CPU.
       # An idle log, such as that of shard 0 after a split, keeps its last percentile.
       - alert: RaftTsdbDiskSlow
         expr: |-

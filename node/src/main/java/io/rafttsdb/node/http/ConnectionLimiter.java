@@ -117,6 +117,11 @@ public final class ConnectionLimiter {
     }
   }
 
+  /** Counts one that was dropped for another reason than the limit. */
+  synchronized void dropped() {
+    refused++;
+  }
+
   synchronized void refuse() {
     refused++;
     warn(nanoTime.getAsLong());

@@ -3,6 +3,7 @@ package io.rafttsdb.node.http;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -14,7 +15,6 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.OptionalSslHandler;
@@ -50,7 +50,6 @@ public final class HttpServer implements AutoCloseable {
   /** How long {@link #close()} waits for running requests. */
   public static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
-  private static final int BACKLOG = 1024;
   private static final int IO_THREADS_MAX = 4;
 
   /** Platform threads for CPU-bound handlers; when all are busy, virtual threads are used. */
@@ -162,8 +161,9 @@ public final class HttpServer implements AutoCloseable {
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
-            .channel(NioServerSocketChannel.class)
-            .option(ChannelOption.SO_BACKLOG, BACKLOG)
+            .channelFactory(
+                (ChannelFactory<ListeningChannel>)
+                    () -> new ListeningChannel(System::nanoTime, node.limiter()::dropped))
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.AUTO_READ, false)

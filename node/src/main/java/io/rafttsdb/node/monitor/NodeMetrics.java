@@ -136,7 +136,7 @@ public final class NodeMetrics {
           counts.clientsMax());
       sink.counter(
           "raft_tsdb_http_connections_refused_total",
-          "Connections rejected at the connection limit.",
+          "Connections rejected at the connection limit, or for lack of CPU.",
           counts.refused());
       sink.counter(
           "raft_tsdb_http_connections_gave_way_total",
