@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A shard whose directory a start accepts. Checking changes nothing, and a node checks all its
@@ -23,12 +24,12 @@ import java.util.UUID;
 public final class CheckedShard {
 
   final ShardSetup setup;
-  private final LogPosition snapshot;
+  private final StoppedShard storage;
   private final LogCheck log;
 
-  private CheckedShard(ShardSetup setup, LogPosition snapshot, LogCheck log) {
+  private CheckedShard(ShardSetup setup, StoppedShard storage, LogCheck log) {
     this.setup = setup;
-    this.snapshot = snapshot;
+    this.storage = storage;
     this.log = log;
   }
 
@@ -58,29 +59,46 @@ public final class CheckedShard {
     try (DirectoryLock _ = DirectoryLock.take(directory)) {
       FileAccess.check(directory, group);
       StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
-      LogPosition snapshot = storage.start().position();
       try {
-        return new CheckedShard(setup, snapshot, judge(directory, group, snapshot));
+        return new CheckedShard(
+            setup, storage, judge(setup.config(), storage, storage.start().position()));
       } catch (DamagedLog e) {
         throw e.with(storage.damage());
       }
     }
   }
 
-  /** The one judgement of a log, for a start as for {@code repair} and {@code recover}. */
-  public static LogCheck judge(Path directory, UUID group, LogPosition snapshot)
+  private static LogCheck judge(ReplicaConfig config, StoppedShard storage, LogPosition snapshot)
       throws IOException, DamagedLog {
-    return LogCheck.judge(
-        PreparedShard.logDirectory(directory, group),
-        CommitMark.read(directory).orElse(null),
-        TsdbStateMachine.entryOf(snapshot),
-        RatisProperties.ENTRY_BYTES_MAX);
+    return judge(config.directory(), config.groupId(), storage, snapshot, config.firstMembers());
+  }
+
+  /**
+   * The one judgement of a log, for a start as for {@code repair} and {@code recover}.
+   *
+   * @param first null if the replica will not run in its group again
+   */
+  public static LogCheck judge(
+      Path directory,
+      UUID group,
+      StoppedShard storage,
+      LogPosition snapshot,
+      @Nullable FirstMembers first)
+      throws IOException, DamagedLog {
+    LogCheck log =
+        LogCheck.judge(
+            PreparedShard.logDirectory(directory, group),
+            CommitMark.read(directory).orElse(null),
+            TsdbStateMachine.entryOf(snapshot),
+            RatisProperties.ENTRY_BYTES_MAX);
+    if (first != null && !first.holdAt(storage.membersAt(snapshot), log.isUnused())) {
+      log.requireMembers(); // or Ratis would count majorities among the first ones
+    }
+    return log;
   }
 
   /** The log's check; made again if the checked snapshot, though intact, could not be loaded. */
   LogCheck logAfter(LogPosition loaded) throws IOException, DamagedLog {
-    return loaded.equals(snapshot)
-        ? log
-        : judge(setup.config().directory(), setup.config().groupId(), loaded);
+    return loaded.equals(storage.start().position()) ? log : judge(setup.config(), storage, loaded);
   }
 }

@@ -58,12 +58,17 @@ public record Member(String name, String incarnation, String raftAddress, String
     return id + " " + raftAddress + " " + httpAddress;
   }
 
+  /** The id in a {@link #description}. */
+  public static String idIn(String description) {
+    return description.split(" ", 2)[0];
+  }
+
   RaftPeerId peerId() {
     return RaftPeerId.valueOf(id());
   }
 
   /** The HTTP address is stored as the client address, which Ratis itself does not use. */
-  RaftPeer peer() {
+  public RaftPeer peer() {
     return RaftPeer.newBuilder()
         .setId(peerId())
         .setAddress(raftAddress)

@@ -73,6 +73,10 @@ public record ReplicaConfig(
     }
   }
 
+  FirstMembers firstMembers() {
+    return new FirstMembers(self, firstRole == FirstRole.VOTER ? members : List.of());
+  }
+
   List<RaftPeer> firstPeers() {
     if (firstRole == FirstRole.LISTENER) {
       return List.of(

@@ -1,7 +1,6 @@
 package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.log.CommitMark;
@@ -80,16 +79,6 @@ class IgnoredFailuresTest {
           .extracting(LogCheck.Repair::file)
           .containsExactly(begun);
     }
-  }
-
-  @Test
-  void aNodeThatHasLostItsMembersDoesNotStart() throws IOException {
-    HardState.write(root, 1, "");
-    Files.createFile(root.resolve("raft-meta.conf"));
-    assertThatThrownBy(() ->
-            LogCheck.judge(
-                root, CommitMark.NONE, TermIndex.valueOf(1, 9), RatisProperties.ENTRY_BYTES_MAX))
-        .hasMessageContaining("the file of members is empty");
   }
 
   @Test

@@ -438,7 +438,8 @@ class LogDamageTest {
             cluster.clusterId,
             new TreeMap<>(Map.of(0, node)),
             self,
-            true,
+            _ -> cluster.members,
+            false,
             TestCluster.SETTINGS,
             (_, _) -> Map.of()),
         _ -> {});

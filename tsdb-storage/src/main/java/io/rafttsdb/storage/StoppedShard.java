@@ -3,12 +3,14 @@ package io.rafttsdb.storage;
 import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.snapshot.FoundSnapshot;
+import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -73,6 +75,27 @@ public final class StoppedShard {
   /** What a start would load: the newest intact snapshot, or else the empty state. */
   public Origin start() {
     return start;
+  }
+
+  /** The members in the manifest of the snapshot at a position; none for the empty state. */
+  public List<String> membersAt(LogPosition position) throws IOException {
+    for (FoundSnapshot found : snapshots) {
+      if (!found.isSetAside() && Origin.of(found).position().equals(position)) {
+        return found.manifest().members();
+      }
+    }
+    return List.of();
+  }
+
+  /** The members in the newest readable manifest, even of a damaged snapshot; none without one. */
+  public List<String> newestMembers() throws IOException {
+    for (FoundSnapshot found : snapshots) {
+      Optional<SnapshotManifest> manifest = found.readableManifest();
+      if (manifest.isPresent() && manifest.get().clusterId().equals(id)) {
+        return manifest.get().members();
+      }
+    }
+    return List.of();
   }
 
   /** What is wrong with the snapshots that are newer than the {@link #start}, a line each. */

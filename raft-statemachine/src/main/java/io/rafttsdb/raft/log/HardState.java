@@ -10,7 +10,6 @@ import java.util.OptionalLong;
 import java.util.Properties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Ratis's files beside the log, as org.apache.ratis.server.storage reads them: one with the node's
@@ -66,15 +65,12 @@ public final class HardState {
     }
   }
 
-  /** Replaces the file of members; without an entry, deletes it. */
-  public static void writeMembers(Path directory, @Nullable LogEntryProto entry)
-      throws IOException {
-    Path file = directory.resolve(MEMBERS_FILE_NAME);
-    if (entry == null) {
-      Files.deleteIfExists(file);
-    } else {
-      DurableFiles.replace(file, directory.resolve(FILE_NAME + ".new"), entry.toByteArray());
-    }
+  /** Replaces the file of members. */
+  public static void writeMembers(Path directory, LogEntryProto entry) throws IOException {
+    DurableFiles.replace(
+        directory.resolve(MEMBERS_FILE_NAME),
+        directory.resolve(FILE_NAME + ".new"),
+        entry.toByteArray());
   }
 
   /** Creates a group's directory and starts it at a term in which this node has not voted. */

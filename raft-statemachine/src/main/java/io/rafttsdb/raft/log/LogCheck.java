@@ -7,11 +7,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,16 +38,13 @@ import org.slf4j.LoggerFactory;
 public final class LogCheck {
   private static final Logger LOG = LoggerFactory.getLogger(LogCheck.class);
 
-  /** A placeholder that equals no member's id. */
-  private static final String UNKNOWN_VOTER = "";
-
   private final Path directory;
   private final CommitMark mark;
   private final long snapshotTerm;
   private final long snapshotIndex;
   private final int entryBytesMax;
   private final List<Repair> repairs = new ArrayList<>();
-  private final Set<String> voters = new HashSet<>();
+  private final MembersCheck members;
 
   /** End of the last damaged segment that the snapshot fully covers; -1 if there is none. */
   private long coveredDamage = -1;
@@ -57,22 +52,17 @@ public final class LogCheck {
   /** Whether the log has an entry of another term at the snapshot's index. */
   private boolean contradictsSnapshot;
 
-  /** What Ratis's file of members holds; null if it is missing or unreadable. */
-  private @Nullable LogEntryProto filedMembers;
-
-  /** The last configuration in the log that the snapshot covers. */
-  private @Nullable LogEntryProto coveredMembers;
-
-  private boolean contradictsMembers;
   private long lastIndex = -1;
   private long lastTerm;
 
-  private LogCheck(Path directory, CommitMark mark, TermIndex snapshot, int entryBytesMax) {
+  private LogCheck(Path directory, CommitMark mark, TermIndex snapshot, int entryBytesMax)
+      throws IOException {
     this.directory = directory;
     this.mark = mark;
     this.snapshotTerm = snapshot.getTerm();
     this.snapshotIndex = snapshot.getIndex();
     this.entryBytesMax = entryBytesMax;
+    this.members = new MembersCheck(directory, mark.index(), snapshotIndex);
   }
 
   /**
@@ -92,10 +82,25 @@ public final class LogCheck {
       throw check.damaged(directory, 0, 0, "there is a log or a snapshot, but no commit mark");
     }
     check.checkVotes(!segments.isEmpty());
-    check.filedMembers = HardState.members(directory).orElse(null);
     check.checkSegments(check.withoutLeftovers(check.withoutFalseStart(segments)));
     check.checkMembersFile();
     return check;
+  }
+
+  /** Whether there is neither an entry nor a file of members, as before the group has run here. */
+  public boolean isUnused() {
+    return lastIndex < 0 && !members.hasFile();
+  }
+
+  /** Refuses unless the file of members, or the log that is kept, has members. */
+  public void requireMembers() throws DamagedLog {
+    if (!members.hasMembers()) {
+      throw damaged(
+          members.file(),
+          0,
+          snapshotIndex,
+          "the file of members is missing or damaged, and the log no longer has them");
+    }
   }
 
   /** Repairs what puts no acknowledged entry at stake. Call it once. */
@@ -107,7 +112,7 @@ public final class LogCheck {
       hide(directory, foreign);
     }
     forceTail();
-    fileCoveredMembers();
+    members.fileCovered();
     long term = Math.max(lastTerm, snapshotTerm);
     if (HardState.term(directory).orElse(term) < term) {
       LOG.warn(
@@ -116,7 +121,7 @@ public final class LogCheck {
           term);
       HardState.raise(directory, term);
     }
-    return new Checked(List.copyOf(repairs), Set.copyOf(voters), HardState.isIn(directory));
+    return new Checked(List.copyOf(repairs), members.voters(), HardState.isIn(directory));
   }
 
   /**
@@ -141,64 +146,18 @@ public final class LogCheck {
     }
   }
 
-  /** Ratis files only the members that it applies, and applies nothing that the snapshot covers. */
-  private void fileCoveredMembers() throws IOException {
-    if (coveredMembers != null && lastIndex >= snapshotIndex && !contradictsSnapshot) {
-      FiledMembers.writeIfOutdated(directory, coveredMembers);
-    }
-  }
-
-  private void noteVoters(LogEntryProto entry) {
-    if (entry.hasConfigurationEntry()) {
-      RaftConfigurationProto members = entry.getConfigurationEntry();
-      members.getPeersList().forEach(peer -> voters.add(peer.getId().toStringUtf8()));
-      members.getOldPeersList().forEach(peer -> voters.add(peer.getId().toStringUtf8()));
-    }
-  }
-
   private void note(LogEntryProto entry) throws IOException {
-    noteVoters(entry);
+    members.note(entry);
     lastIndex = entry.getIndex();
     lastTerm = entry.getTerm();
-    if (entry.hasConfigurationEntry() && lastIndex <= snapshotIndex) {
-      coveredMembers = LogEntryProto.parseFrom(entry.toByteArray()); // the reader reuses its bytes
-    }
     contradictsSnapshot |= lastIndex == snapshotIndex && lastTerm != snapshotTerm;
-    LogEntryProto filed = filedMembers;
-    if (filed != null && filed.getIndex() == lastIndex && lastIndex <= mark.index()) {
-      contradictsMembers = !filed.getConfigurationEntry().equals(entry.getConfigurationEntry());
-    }
   }
 
-  /**
-   * Ratis takes the members from the log too. Only a leader's snapshot can bring members from
-   * beyond the log, so a node that has always been alone has none.
-   */
-  private void checkMembersFile() throws IOException, DamagedLog {
-    LogEntryProto filed = filedMembers;
-    boolean isUnreadable = filed == null && HardState.hasMembers(directory);
-    Path file = directory.resolve(HardState.MEMBERS_FILE_NAME);
-    if (isUnreadable && voters.isEmpty() && snapshotIndex >= 0 && Files.size(file) == 0) {
-      // Ratis would start with the cluster's first members, and count majorities among them.
-      throw damaged(
-          file,
-          0,
-          0,
-          "the file of members is empty, as after a full disk, and the log has no members");
-    }
-    boolean isBeyondLog =
-        filed != null
-            && voters.size() == 1
-            && filed.getConfigurationEntry().getPeersCount() == 1
-            && filed.getIndex() > Math.max(lastIndex, snapshotIndex);
-    if (!voters.isEmpty() && (isUnreadable || contradictsMembers || isBeyondLog)) {
+  private void checkMembersFile() {
+    members.noteEnd(lastIndex);
+    if (members.isFileDamaged()) {
       repairs.add(
-          new Repair(file, 0, 0, "it is damaged, and the membership can be read from the log"));
-    } else if (filed != null) {
-      noteVoters(filed);
-    }
-    if (isUnreadable) {
-      voters.add(UNKNOWN_VOTER);
+          new Repair(members.file(), 0, 0, "it is damaged, and the members are known without it"));
     }
   }
 
@@ -295,6 +254,7 @@ public final class LogCheck {
     }
     if (next <= snapshotIndex || contradictsSnapshot) {
       deleteAll(segments);
+      members.noteReplaced();
       next = snapshotIndex + 1;
       coveredDamage = -1;
     }
@@ -341,6 +301,7 @@ public final class LogCheck {
               segment.path(), reader.soundBytes(), bad, flaw + ", in a segment that was complete");
         }
         coveredDamage = segment.endIndex();
+        members.noteGap();
         return segment.endIndex();
       }
       if (segment.isOpen() && flaw != null) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.raft.offline;
 
 import io.rafttsdb.raft.CheckedShard;
+import io.rafttsdb.raft.FirstMembers;
 import io.rafttsdb.raft.OpenFiles;
 import io.rafttsdb.raft.PreparedShard;
 import io.rafttsdb.raft.RatisProperties;
@@ -41,7 +42,13 @@ record OfflineReplica(
     @Nullable CommitMark mark,
     Optional<Refusal> refusal) {
 
+  /** A replica whose data will move to a new group. */
   static OfflineReplica of(Path directory, UUID group) throws IOException {
+    return of(directory, group, null);
+  }
+
+  static OfflineReplica of(Path directory, UUID group, @Nullable FirstMembers first)
+      throws IOException {
     StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
     Path logDirectory = PreparedShard.logDirectory(directory, group);
     return new OfflineReplica(
@@ -51,7 +58,7 @@ record OfflineReplica(
         storage.origins(),
         ReadableLog.read(logDirectory, RatisProperties.ENTRY_BYTES_MAX),
         mark(directory),
-        refusal(directory, group, storage));
+        refusal(directory, group, storage, first));
   }
 
   private static @Nullable CommitMark mark(Path directory) throws IOException {
@@ -62,10 +69,11 @@ record OfflineReplica(
     }
   }
 
-  private static Optional<Refusal> refusal(Path directory, UUID group, StoppedShard storage)
+  private static Optional<Refusal> refusal(
+      Path directory, UUID group, StoppedShard storage, @Nullable FirstMembers first)
       throws IOException {
     try {
-      var _ = CheckedShard.judge(directory, group, storage.start().position());
+      var _ = CheckedShard.judge(directory, group, storage, storage.start().position(), first);
       return Optional.empty();
     } catch (DamagedLog e) {
       return Refusal.because(e.damage());
@@ -157,6 +165,10 @@ record OfflineReplica(
       term = Math.max(term, snapshot.position().term());
     }
     return Math.max(term, mark == null ? 0 : mark.term());
+  }
+
+  boolean hasFiledMembers() throws IOException {
+    return HardState.members(logDirectory()).isPresent();
   }
 
   /** The newest configuration entry. The log has checksums, so it wins over the file of members. */

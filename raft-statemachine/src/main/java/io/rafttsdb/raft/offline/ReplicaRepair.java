@@ -3,6 +3,7 @@ package io.rafttsdb.raft.offline;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.raft.CheckedShard;
+import io.rafttsdb.raft.FirstMembers;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.OpenFiles;
 import io.rafttsdb.raft.RatisProperties;
@@ -18,6 +19,7 @@ import io.rafttsdb.raft.log.LogContents;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardReader;
+import io.rafttsdb.storage.StoppedShard;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Settings;
 import java.io.Closeable;
@@ -33,6 +35,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.jspecify.annotations.Nullable;
@@ -57,14 +60,16 @@ public final class ReplicaRepair implements Closeable {
    *
    * @param directories of its shards, by number
    * @param self null if it was removed from its cluster
-   * @param foundedAlone whether it created the cluster as its only member
+   * @param firstVoters of a shard; none if its replica began as a listener
+   * @param knowsOthers whether it has noted other voters outside of its shards
    * @param configured the settings of a new cluster, in case none are left
    */
   public record StoppedNode(
       UUID clusterId,
       SortedMap<Integer, Path> directories,
       @Nullable Member self,
-      boolean foundedAlone,
+      IntFunction<List<Member>> firstVoters,
+      boolean knowsOthers,
       Settings configured,
       Layout layout) {
     public StoppedNode {
@@ -136,20 +141,22 @@ public final class ReplicaRepair implements Closeable {
     DurableFiles.delete(work);
     resources.add(() -> DurableFiles.delete(work));
     progress.accept("reading the log and the snapshots in " + directory);
-    OfflineReplica replica = OfflineReplica.of(directory, group);
     Member self = node.self;
-    // A fork or a copy that has not run yet names no members.
-    boolean seemsAlone = shard == 0 ? node.foundedAlone : rebuilt.containsKey(0);
-    if (self != null && replica.members().map(each -> isOnly(self, each)).orElse(seemsAlone)) {
+    FirstMembers first =
+        self == null ? null : new FirstMembers(self, node.firstVoters.apply(shard));
+    OfflineReplica replica = OfflineReplica.of(directory, group, first);
+    boolean knowsOthers = shard == 0 ? node.knowsOthers : !rebuilt.containsKey(0);
+    if (first != null && isAlone(first, replica, knowsOthers)) {
       SalvagedShard salvaged =
           resources.add(SalvagedShard.replay(replica, work, Long.MAX_VALUE, progress));
       salvaged.storage.searchAlso(List.copyOf(node.directories.values()));
       salvaged.keepBlocks();
       rebuilt.put(shard, salvaged);
-      return new ShardRepair(shard, salvaged, aside -> rebuild(salvaged, self, aside));
+      return new ShardRepair(
+          shard, first, salvaged, aside -> rebuild(salvaged, first.self(), aside));
     }
     if (replica.refusal().isEmpty()) {
-      return new ShardRepair(shard, null, _ -> {});
+      return new ShardRepair(shard, first, null, _ -> {});
     }
     LogContents kept = truncatable(replica);
     SalvagedShard salvaged =
@@ -157,11 +164,28 @@ public final class ReplicaRepair implements Closeable {
     salvaged.noteLostEntries();
     return new ShardRepair(
         shard,
+        first,
         salvaged,
         aside -> {
           kept.truncate(replica.logDirectory(), aside);
           new CommitMark(kept.lastTerm(), kept.lastIndex()).write(directory);
         });
+  }
+
+  /**
+   * A fork or a copy that has not run yet has no file of members. But neither has a replica that
+   * lost it, perhaps with the entries that added others, so nothing that is left may speak of any.
+   */
+  private static boolean isAlone(FirstMembers first, OfflineReplica replica, boolean knowsOthers)
+      throws IOException {
+    Member self = first.self();
+    if (!replica.members().stream().allMatch(each -> isOnly(self, each))) {
+      return false;
+    }
+    List<String> named = replica.storage().newestMembers().stream().map(Member::idIn).toList();
+    boolean wasAlone =
+        named.isEmpty() ? first.voters().size() == 1 : named.equals(List.of(self.id()));
+    return replica.hasFiledMembers() || (wasAlone && !knowsOthers);
   }
 
   private static boolean isOnly(Member self, LogEntryProto entry) {
@@ -171,14 +195,18 @@ public final class ReplicaRepair implements Closeable {
         && members.getPeers(0).getId().toStringUtf8().equals(self.id());
   }
 
-  /** Truncating helps only where term and vote are known, and the best state is a start's. */
+  /**
+   * Truncating helps only where term, vote and members are known, and the best state is a start's.
+   */
   private static LogContents truncatable(OfflineReplica replica)
       throws IOException, LossNotAccepted {
     LogPosition start = replica.storage().start().position();
     LogContents kept =
         LogContents.read(
             replica.logDirectory(), start.term(), start.index(), RatisProperties.ENTRY_BYTES_MAX);
+    boolean knowsMembers = replica.hasFiledMembers() || start.index() == Shard.NOTHING_PUBLISHED;
     if (HardState.term(replica.logDirectory()).isEmpty()
+        || !knowsMembers
         || !replica.origins().getFirst().equals(replica.storage().start())
         || kept.lastIndex() == Shard.NOTHING_PUBLISHED) {
       throw new LossNotAccepted(
@@ -194,13 +222,20 @@ public final class ReplicaRepair implements Closeable {
   private static void rebuild(SalvagedShard salvaged, Member self, Path aside) throws IOException {
     OfflineReplica replica = salvaged.replica;
     CommitMark written = salvaged.writeSnapshot(replica.group(), self);
-    Optional<LogEntryProto> members =
+    LogEntryProto members =
         replica
             .members()
-            .map(entry ->
-                entry.toBuilder().setIndex(Math.min(entry.getIndex(), written.index())).build());
+            .map(entry -> entry.toBuilder().setIndex(Math.min(entry.getIndex(), written.index())))
+            .orElseGet(() ->
+                LogEntryProto.newBuilder()
+                    .setTerm(written.term())
+                    .setIndex(written.index())
+                    .setConfigurationEntry(
+                        RaftConfigurationProto.newBuilder()
+                            .addPeers(self.peer().getRaftPeerProto())))
+            .build();
     HardState.begin(replica.logDirectory(), written.term());
-    HardState.writeMembers(replica.logDirectory(), members.orElse(null));
+    HardState.writeMembers(replica.logDirectory(), members);
     salvaged.storage.replaceOld(aside);
     LogContents.setAside(replica.logDirectory(), aside);
     written.write(replica.directory());
@@ -225,11 +260,14 @@ public final class ReplicaRepair implements Closeable {
   /** What was found in one shard, and its cure. */
   public static final class ShardRepair {
     private final int shard;
+    private final @Nullable FirstMembers first;
     private final @Nullable SalvagedShard salvaged;
     private final Change change;
 
-    private ShardRepair(int shard, @Nullable SalvagedShard salvaged, Change change) {
+    private ShardRepair(
+        int shard, @Nullable FirstMembers first, @Nullable SalvagedShard salvaged, Change change) {
       this.shard = shard;
+      this.first = first;
       this.salvaged = salvaged;
       this.change = change;
     }
@@ -260,9 +298,8 @@ public final class ReplicaRepair implements Closeable {
       DurableFiles.forceParent(Files.createDirectory(aside));
       change.make(aside);
       UUID group = salvaged.replica.group();
-      LogPosition start =
-          Shard.inspect(directory, group, OpenFiles::isLimitExceeded).start().position();
-      var _ = CheckedShard.judge(directory, group, start);
+      StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
+      var _ = CheckedShard.judge(directory, group, storage, storage.start().position(), first);
       return aside;
     }
   }

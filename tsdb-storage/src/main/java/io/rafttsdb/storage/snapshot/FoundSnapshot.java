@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
@@ -73,12 +74,21 @@ public record FoundSnapshot(Path directory) {
 
   /** Whether its manifest is readable and names another cluster. */
   public boolean isOfAnotherCluster(UUID clusterId) throws IOException {
+    return readableManifest().filter(each -> !each.clusterId().equals(clusterId)).isPresent();
+  }
+
+  public SnapshotManifest manifest() throws IOException {
+    return SnapshotManifest.read(directory);
+  }
+
+  /** Empty if it is missing or damaged. */
+  public Optional<SnapshotManifest> readableManifest() throws IOException {
     try {
-      return !SnapshotManifest.read(directory).clusterId().equals(clusterId);
+      return Optional.of(manifest());
     } catch (FormatTooNew | FormatTooOld e) {
       throw e; // intact, for another release
     } catch (IOException damaged) {
-      return false;
+      return Optional.empty();
     }
   }
 }

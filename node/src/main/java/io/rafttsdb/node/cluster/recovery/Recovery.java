@@ -6,6 +6,8 @@ import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.identity.StartsFile;
+import io.rafttsdb.node.cluster.replica.ReplicaDirectories;
+import io.rafttsdb.node.cluster.replica.ReplicaSetups;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.node.shard.Placement;
@@ -252,9 +254,9 @@ public final class Recovery {
     Identity identity = DataDirectory.identityOf(directory).orElse(null);
     OldMember member = OldMember.of(directory, identity, config);
     Identity.Joined joined = identity instanceof Identity.Joined found ? found : null;
-    if (joined != null) {
-      var _ = StartsFile.read(directory); // refuses as a start does
-    }
+    // Both refuse damaged files, as a start does.
+    boolean knowsOthers = joined != null && !StartsFile.read(directory).others().isEmpty();
+    ReplicaDirectories replicas = new ReplicaDirectories(directory);
     SortedMap<Integer, Path> shards = shardsOf(directory);
     shards.values().removeIf(CheckedShard::isBlank); // a start takes these for missing
     for (int shard = 0; shard < (member.hasScaledOut(directory) ? 1 : member.shards()); shard++) {
@@ -264,9 +266,8 @@ public final class Recovery {
         member.clusterId(),
         shards,
         joined == null ? null : joined.self().inRaft(),
-        joined != null
-            && joined.origin() == Identity.Origin.FOUNDED
-            && joined.members().size() == 1,
+        shard -> joined == null ? List.of() : ReplicaSetups.firstVoters(joined, replicas, shard),
+        knowsOthers,
         config.firstSettings(member.blockRangeMs()),
         (home, damage) ->
             checkLayout(tableIn(home, member.shards()), shards.keySet(), member.shards(), damage));

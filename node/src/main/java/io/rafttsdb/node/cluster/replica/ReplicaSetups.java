@@ -55,20 +55,24 @@ public record ReplicaSetups(
 
   /** A wrong "no" is harmless: a new member has nothing to forget, so it may start empty. */
   private boolean joinsScaledCluster() throws InterruptedException {
-    return !isFounder()
+    return !isFounder(joined)
         && initialShards() > 1
         && new PeerClient(transport)
-            .reports(joined.clusterId(), firstMembers()).values().stream()
+            .reports(joined.clusterId(), firstMembers(joined)).values().stream()
                 .anyMatch(report -> report.revision() != KeyValue.ABSENT);
   }
 
   ShardSetup of(ReplicaDirectories directories, int shard) {
-    List<Member> voters =
-        directories
-            .origin(shard)
-            .map(ReplicaOrigin::voters)
-            .orElseGet(() -> isFounder() ? firstMembers() : List.of());
-    return of(shard, directories.of(shard), voters);
+    return of(shard, directories.of(shard), firstVoters(joined, directories, shard));
+  }
+
+  /** None if the replica begins as a listener. */
+  public static List<Member> firstVoters(
+      Identity.Joined joined, ReplicaDirectories directories, int shard) {
+    return directories
+        .origin(shard)
+        .map(ReplicaOrigin::voters)
+        .orElseGet(() -> isFounder(joined) ? firstMembers(joined) : List.of());
   }
 
   /** Without first voters, the replica is a listener until its log says otherwise. */
@@ -99,11 +103,11 @@ public record ReplicaSetups(
     return joined.shape().shards();
   }
 
-  private boolean isFounder() {
+  private static boolean isFounder(Identity.Joined joined) {
     return joined.origin() == Identity.Origin.FOUNDED;
   }
 
-  private List<Member> firstMembers() {
+  private static List<Member> firstMembers(Identity.Joined joined) {
     return joined.members().stream().map(Identity.ClusterMember::inRaft).toList();
   }
 }
