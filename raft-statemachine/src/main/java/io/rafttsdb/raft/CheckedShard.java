@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -91,8 +92,14 @@ public final class CheckedShard {
             CommitMark.read(directory).orElse(null),
             TsdbStateMachine.entryOf(snapshot),
             RatisProperties.ENTRY_BYTES_MAX);
-    if (first != null && !first.holdAt(storage.membersAt(snapshot), log.isUnused())) {
-      log.requireMembers(); // or Ratis would count majorities among the first ones
+    if (first != null) {
+      List<String> ids = storage.membersAt(snapshot).stream().map(Member::idIn).toList();
+      if (!first.holdAt(Set.copyOf(ids), log.isUnused())) {
+        log.requireMembers(); // or Ratis would count majorities among the first ones
+      }
+      if (!ids.stream().allMatch(first.self().id()::equals)) {
+        log.requireOthersThan(first.self().id());
+      }
     }
     return log;
   }

@@ -18,11 +18,10 @@ public record FirstMembers(Member self, List<Member> voters) {
    * Whether they still hold at a snapshot. Its manifest does not tell voters from listeners, and
    * may omit listeners, so equal ids suffice only for a new fork or copy, and for a single node.
    *
-   * @param described the {@link Member#description}s of the manifest; none for the empty state
+   * @param ids of the members in the manifest; none for the empty state
    * @param isNew whether nothing shows that the replica has run
    */
-  boolean holdAt(List<String> described, boolean isNew) {
-    Set<String> ids = described.stream().map(Member::idIn).collect(Collectors.toSet());
+  boolean holdAt(Set<String> ids, boolean isNew) {
     if (ids.isEmpty()) {
       return true;
     }

@@ -127,6 +127,19 @@ class LostMembersTest {
     assertStartsWhole();
   }
 
+  @Test
+  void aFileFromBeforeTheClusterGrewIsNotBelieved() throws Exception {
+    byte[] alone = Files.readAllBytes(file(0));
+    grow();
+    purgeAndStop();
+    Files.write(file(0), alone);
+    assertRefused(0);
+    assertNotRepaired();
+
+    Files.delete(cluster.log(0).resolve("raft-meta")); // so that another refusal comes first
+    assertThatThrownBy(() -> examine().close()).isInstanceOf(LossNotAccepted.class);
+  }
+
   private void assertStartsWhole() throws Exception {
     cluster.start(0);
     cluster.write(TestCluster.batch("a", ++written, 1));

@@ -23,7 +23,8 @@ public abstract sealed class DirectoryRefused extends Exception {
   static final String REBUILD =
       "If the other members form a majority, they have this data: stop this node,"
           + " move its directory aside, and replace it (raft-tsdb replace-node). If this"
-          + " is the only node, raft-tsdb repair shows what is left.";
+          + " is the only node, raft-tsdb repair shows what is left."
+          + " If the majority is lost, use raft-tsdb recover.";
 
   /** Another process, or another replica of this one, works on the directory. */
   public static final class DirectoryInUse extends DirectoryRefused {
@@ -52,9 +53,30 @@ public abstract sealed class DirectoryRefused extends Exception {
   public static final class DamagedLog extends DirectoryRefused {
     private final String damage;
 
+    private final boolean isOfMembers;
+
     private DamagedLog(String damage) {
+      this(damage, false);
+    }
+
+    private DamagedLog(String damage, boolean isOfMembers) {
       super(damage + ". " + REBUILD);
       this.damage = damage;
+      this.isOfMembers = isOfMembers;
+    }
+
+    static DamagedLog ofMembers(Path file) {
+      return new DamagedLog(
+          "the file of members, "
+              + file
+              + ", is missing, damaged or outdated, and the log no longer has them."
+              + " Do not delete the log, or copy the file from another node",
+          true);
+    }
+
+    /** Whether the log itself is sound, and only the members are lost. */
+    public boolean isOfMembers() {
+      return isOfMembers;
     }
 
     DamagedLog(Path file, long offset, long index, CommitMark mark, String reason) {
@@ -85,7 +107,7 @@ public abstract sealed class DirectoryRefused extends Exception {
     public DamagedLog with(List<String> snapshots) {
       return snapshots.isEmpty()
           ? this
-          : new DamagedLog(damage + ". Also damaged: " + String.join("; ", snapshots));
+          : new DamagedLog(damage + ". Also damaged: " + String.join("; ", snapshots), isOfMembers);
     }
   }
 

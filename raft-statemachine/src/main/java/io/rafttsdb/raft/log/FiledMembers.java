@@ -48,7 +48,8 @@ public final class FiledMembers {
     } catch (IOException e) {
       if (!hasWarned) {
         LOG.warn(
-            "storing the members in {} failed, so the log is kept until it succeeds; check the disk",
+            "storing the members in {} failed, so the log is kept until it succeeds; check the disk,"
+                + " and free space before you stop this node",
             directory,
             e);
       }

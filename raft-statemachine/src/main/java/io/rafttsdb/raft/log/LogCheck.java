@@ -95,11 +95,16 @@ public final class LogCheck {
   /** Refuses unless the file of members, or the log that is kept, has members. */
   public void requireMembers() throws DamagedLog {
     if (!members.hasMembers()) {
-      throw damaged(
-          members.file(),
-          0,
-          snapshotIndex,
-          "the file of members is missing or damaged, and the log no longer has them");
+      throw DamagedLog.ofMembers(members.file());
+    }
+  }
+
+  /**
+   * For a snapshot that names others: refuses if only an older file says that the node is alone.
+   */
+  public void requireOthersThan(String memberId) throws DamagedLog {
+    if (members.isAloneByOldFile(memberId)) {
+      throw DamagedLog.ofMembers(members.file());
     }
   }
 
@@ -157,7 +162,7 @@ public final class LogCheck {
     members.noteEnd(lastIndex);
     if (members.isFileDamaged()) {
       repairs.add(
-          new Repair(members.file(), 0, 0, "it is damaged, and the members are known without it"));
+          new Repair(members.file(), 0, 0, "it is damaged, and this node can start without it"));
     }
   }
 

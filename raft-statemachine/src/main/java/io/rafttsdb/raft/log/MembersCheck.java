@@ -108,6 +108,15 @@ final class MembersCheck {
     return isInLog || (filed != null && !isFileDamaged);
   }
 
+  /** A release may have purged the log although it had failed to write the file. */
+  boolean isAloneByOldFile(String memberId) {
+    return !isInLog
+        && filed != null
+        && filed.getIndex() <= snapshotIndex
+        && filed.getConfigurationEntry().getListenersCount() == 0
+        && votersOf(filed).equals(List.of(memberId));
+  }
+
   /** Ids of all current and former voters. */
   Set<String> voters() {
     Set<String> voters = new HashSet<>(loggedVoters);

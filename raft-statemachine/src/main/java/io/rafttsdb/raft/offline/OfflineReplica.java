@@ -13,7 +13,6 @@ import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.StoppedShard;
 import io.rafttsdb.storage.StoppedShard.Origin;
-import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +39,7 @@ record OfflineReplica(
     List<Origin> snapshots,
     ReadableLog log,
     @Nullable CommitMark mark,
-    Optional<Refusal> refusal) {
+    Optional<DamagedLog> refusal) {
 
   /** A replica whose data will move to a new group. */
   static OfflineReplica of(Path directory, UUID group) throws IOException {
@@ -69,14 +68,14 @@ record OfflineReplica(
     }
   }
 
-  private static Optional<Refusal> refusal(
+  private static Optional<DamagedLog> refusal(
       Path directory, UUID group, StoppedShard storage, @Nullable FirstMembers first)
       throws IOException {
     try {
       var _ = CheckedShard.judge(directory, group, storage, storage.start().position(), first);
       return Optional.empty();
     } catch (DamagedLog e) {
-      return Refusal.because(e.damage());
+      return Optional.of(e);
     }
   }
 
@@ -89,7 +88,7 @@ record OfflineReplica(
     List<String> lines = new ArrayList<>();
     if (refusal.isPresent()) {
       lines.addAll(storage.damage());
-      lines.add(refusal.get().reason());
+      lines.add(refusal.get().damage());
     }
     return lines;
   }
@@ -168,7 +167,8 @@ record OfflineReplica(
   }
 
   boolean hasFiledMembers() throws IOException {
-    return HardState.members(logDirectory()).isPresent();
+    return HardState.members(logDirectory()).isPresent()
+        && refusal.filter(DamagedLog::isOfMembers).isEmpty();
   }
 
   /** The newest configuration entry. The log has checksums, so it wins over the file of members. */

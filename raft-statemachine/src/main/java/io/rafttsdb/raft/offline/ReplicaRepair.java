@@ -183,8 +183,12 @@ public final class ReplicaRepair implements Closeable {
       return false;
     }
     List<String> named = replica.storage().newestMembers().stream().map(Member::idIn).toList();
-    boolean wasAlone =
-        named.isEmpty() ? first.voters().size() == 1 : named.equals(List.of(self.id()));
+    if (!named.stream().allMatch(self.id()::equals)) {
+      long snapshotIndex = replica.snapshots().getFirst().position().index();
+      return replica.hasFiledMembers()
+          && replica.members().orElseThrow().getIndex() > snapshotIndex;
+    }
+    boolean wasAlone = !named.isEmpty() || first.voters().size() == 1;
     return replica.hasFiledMembers() || (wasAlone && !knowsOthers);
   }
 
@@ -210,7 +214,7 @@ public final class ReplicaRepair implements Closeable {
         || !replica.origins().getFirst().equals(replica.storage().start())
         || kept.lastIndex() == Shard.NOTHING_PUBLISHED) {
       throw new LossNotAccepted(
-          "This node is not the only member of its cluster, and truncating its log would not help."
+          "This node may not be the only member of its cluster, and it lacks more than the end of its log."
               + " While the others form a majority, use raft-tsdb replace-node. Otherwise"
               + " raft-tsdb recover makes a new cluster of what is intact. Damaged",
           replica.damage());
