@@ -549,6 +549,9 @@ public final class ShardWriter {
       if (e.getCause() instanceof Exceeded exceeded) {
         throw exceeded;
       }
+      if (e.getCause() instanceof InterruptedException interrupted) {
+        throw interrupted;
+      }
       throw new IllegalStateException("writing to a shard failed unexpectedly", e.getCause());
     } finally {
       tasks.forEach(task -> task.cancel(true));
