@@ -142,7 +142,7 @@ public final class Node implements AutoCloseable {
   private final ClockGauge clockGauge;
   private final LoopFailures loopFailures = new LoopFailures();
   private final CpuGauge cpu = new CpuGauge();
-  private final HeapTrimmer trimmer = new HeapTrimmer();
+  private final HeapTrimmer trimmer = new HeapTrimmer(() -> table.current().isSplitting());
   private final ConnectionLimiter connections =
       new ConnectionLimiter(HttpLimits.DEFAULT.connections(), OpenFiles::left);
   private final HeadGauge head;

@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Gives memory back to the system. G1 shrinks the heap only in a concurrent collection, and under
@@ -35,16 +36,21 @@ public final class HeapTrimmer implements AutoCloseable {
 
   private final Rounds thread = new Rounds("heap-trimmer", this::round);
   private final Heap heap;
+  private final BooleanSupplier isSplitting;
 
   // Owned by the thread.
   private long settledBytes;
   private Duration settledFor = Duration.ZERO;
 
-  public HeapTrimmer() {
-    this(new OwnHeap());
+  /**
+   * Writes wait for a split, so it gets no collection that would take its CPU time and its room.
+   */
+  public HeapTrimmer(BooleanSupplier isSplitting) {
+    this(new OwnHeap(), isSplitting);
   }
 
-  HeapTrimmer(Heap heap) {
+  HeapTrimmer(Heap heap, BooleanSupplier isSplitting) {
+    this.isSplitting = isSplitting;
     this.heap = heap;
   }
 
@@ -54,6 +60,9 @@ public final class HeapTrimmer implements AutoCloseable {
   }
 
   Duration round() {
+    if (isSplitting.getAsBoolean()) {
+      return PAUSE;
+    }
     long before = heap.committedBytes();
     settledFor = settledFor.plus(PAUSE);
     if (!isLarger(before, settledBytes) && settledFor.compareTo(SETTLED_PAUSE) < 0) {

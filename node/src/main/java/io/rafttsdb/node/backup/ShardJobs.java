@@ -85,7 +85,7 @@ public final class ShardJobs {
         boolean mayPass =
             e instanceof BackupFailure failure
                 && failure.kind() == Kind.NOT_NOW
-                && (isSplitting(shards) || isSplitting(table.current()));
+                && (shards.isSplitting() || table.current().isSplitting());
         if (!haveChanged(shards)
             && !((mayPass || haveMoved(shards)) && waitedNanos < SPLIT_WAIT_MAX.toNanos())) {
           throw e;
@@ -100,11 +100,6 @@ public final class ShardJobs {
   private boolean haveMoved(ShardMap before) {
     ShardMap now = table.current();
     return now.hasStoredPlacement() && !now.placement().rows().equals(before.placement().rows());
-  }
-
-  private static boolean isSplitting(ShardMap shards) {
-    return (shards.hasStoredPlacement() && shards.placement().split() != null)
-        || shards.localReplicas().stream().anyMatch(shard -> shard.storage().seal().isPresent());
   }
 
   /** Whether other shards own the series now, as far as this node has applied shard 0's log. */

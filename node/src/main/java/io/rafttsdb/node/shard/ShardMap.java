@@ -104,6 +104,12 @@ public final class ShardMap {
     return stored != null;
   }
 
+  /** Whether the table has a split, or a replica on this node is still sealed for one. */
+  public boolean isSplitting() {
+    return (hasStoredPlacement() && placement().split() != null)
+        || localReplicas().stream().anyMatch(shard -> shard.storage().seal().isPresent());
+  }
+
   /**
    * This node's replicas, in shard order. Shard 0 and the parent of a split are among them even if
    * they own no series.

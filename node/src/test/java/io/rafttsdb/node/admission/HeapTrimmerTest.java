@@ -25,7 +25,8 @@ class HeapTrimmerTest {
   }
 
   private final HalvingHeap heap = new HalvingHeap();
-  private final HeapTrimmer trimmer = new HeapTrimmer(heap);
+  private boolean isSplitting;
+  private final HeapTrimmer trimmer = new HeapTrimmer(heap, () -> isSplitting);
 
   private int collectionsIn(long rounds) {
     heap.collections = 0;
@@ -47,5 +48,13 @@ class HeapTrimmerTest {
   void aLargeHeapIsCollectedRarely() {
     heap.took = Duration.ofMinutes(1);
     assertThat(trimmer.round()).isEqualTo(Duration.ofMinutes(20));
+  }
+
+  @Test
+  void waitsForTheEndOfASplit() {
+    isSplitting = true;
+    assertThat(collectionsIn(3)).isZero();
+    isSplitting = false;
+    assertThat(collectionsIn(1)).isEqualTo(1);
   }
 }
