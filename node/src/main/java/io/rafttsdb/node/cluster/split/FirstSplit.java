@@ -20,12 +20,18 @@ public final class FirstSplit {
 
   private final ShardTable table;
   private final ConfiguredScale configured;
+  private final Duration waitMax;
 
   // Guarded by this.
   private @Nullable Deadline wait;
   private boolean isOver;
 
   public FirstSplit(ShardTable table, ConfiguredScale configured) {
+    this(table, configured, WAIT_MAX);
+  }
+
+  FirstSplit(ShardTable table, ConfiguredScale configured, Duration waitMax) {
+    this.waitMax = waitMax;
     this.table = table;
     this.configured = configured;
   }
@@ -44,7 +50,7 @@ public final class FirstSplit {
   private synchronized boolean isAwaited(ShardMap shards) {
     if (!isOver && !shards.isEmpty()) {
       if (wait == null) {
-        wait = Deadline.after(WAIT_MAX);
+        wait = Deadline.after(waitMax);
       }
       isOver =
           wait.isOver()

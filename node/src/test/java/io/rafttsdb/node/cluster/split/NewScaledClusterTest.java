@@ -6,9 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.config.ShardCounts;
+import io.rafttsdb.node.shard.Placement;
+import io.rafttsdb.node.shard.PlacementFormat;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +47,27 @@ final class NewScaledClusterTest {
       Files.move(nodes.dataOf(3), directory.resolve("lost-disk"));
       nodes.startWith(3, tooMany);
       assertThat(nodes.get(3, "/-/healthy").statusCode()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void aFirstSplitThatHangsOrIsGivenUpEndsTheWait(@TempDir Path directory) throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      nodes.startAll();
+      ShardTable table = new ShardTable();
+      table.running(nodes.shards(nodes.leader()).localReplicas());
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> table.isReady() && table.clusterVersion() == ClusterVersions.KNOWN);
+      // The node knows nothing of this scale, so the split never begins.
+      ConfiguredScale scale = new ConfiguredScale(2, 3, () -> Optional.of(new ShardCounts(2, 3)));
+      FirstSplit patient = new FirstSplit(table, scale, Duration.ofDays(1));
+      assertThat(patient.notReadyReason()).contains("creating its shards");
+      assertThat(new FirstSplit(table, scale, Duration.ZERO).notReadyReason()).isEmpty();
+
+      Placement withoutGoal = table.current().placement();
+      var _ = table.current().home().proposals().commit(PlacementFormat.update(withoutGoal)).get();
+      await().atMost(NodesInProcess.LIMIT).until(() -> patient.notReadyReason().isEmpty());
     }
   }
 
