@@ -13,6 +13,7 @@ import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
 import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.testing.Slow;
@@ -25,6 +26,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,6 +104,41 @@ final class SplitForecastTest {
       assertThat(children(nodes).mapToLong(each -> each.share(BlockFacts::sizeBytes)).sum())
           .isBetween(forecast.number("blockBytes") * 3 / 2, forecast.number("blockBytesAfter"));
     }
+  }
+
+  @Test
+  void labelIndexesGrowAsPredictedAndFitAHeapWithALowHeadLimit(@TempDir Path directory)
+      throws Exception {
+    try (NodesInProcess nodes =
+        new NodesInProcess(directory, 1, "storage.head-bytes-max = 16MiB")) {
+      nodes.startAll();
+      StringBuilder lines = new StringBuilder();
+      for (int i = 0; i < 24_000; i++) {
+        lines.append(
+            "m%1$d{a=\"%2$d\",b=\"%2$d\",c=\"%2$d\",d=\"%2$d\",e=\"%2$d\",f=\"%2$d\"} 1\n"
+                .formatted(i % 8, i / 8));
+      }
+      byte[] body = lines.toString().getBytes(UTF_8);
+      await()
+          .atMost(LIMIT)
+          .until(() -> nodes.post(0, "/api/v1/import/prometheus", body).statusCode() == 204);
+      await().atMost(LIMIT).until(() -> ask(nodes, "dry_run=true").statusCode() == 200);
+
+      HttpResponse<String> many =
+          nodes.post(0, ScaleOutEndpoint.PATH + "?shards=12&dry_run=true", new byte[0]);
+      assertThat(many.statusCode()).isEqualTo(200);
+
+      long predicted = uncountedBytes(nodes, 0, 3);
+      var _ = run(nodes, ExitCode.OK, "--yes");
+      assertThat(IntStream.of(1, 2, 3).mapToLong(child -> uncountedBytes(nodes, child, 1)).sum())
+          .isPositive()
+          .isBetween(predicted * 9 / 10, predicted * 11 / 10);
+    }
+  }
+
+  private static long uncountedBytes(NodesInProcess nodes, int shard, int children) {
+    ShardReader storage = nodes.shards(0).replica(shard).orElseThrow().storage();
+    return storage.labelCounts().spread().uncountedBytes(storage.stats().seriesCount(), children);
   }
 
   private static Stream<Manifest> children(NodesInProcess nodes) {

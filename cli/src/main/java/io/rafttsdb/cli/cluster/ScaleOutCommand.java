@@ -66,7 +66,8 @@ public final class ScaleOutCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description = "Split even if a node's Head would then be too full for new series.")
+      description =
+          "Split even if a node's Head would then be too full for new series, or the node might run out of memory.")
   private boolean isForced;
 
   @Option(
@@ -180,6 +181,9 @@ public final class ScaleOutCommand implements Callable<Integer> {
     for (OnNode node : nodes) {
       if (node.closesHead()) {
         cluster.say("The Head of " + node.node() + " will be too full for new series.");
+      }
+      if (node.exhaustsHeap()) {
+        cluster.say(node.node() + " might run out of memory during the split.");
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.shard;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.rafttsdb.node.text.JsonRecords;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,6 +11,7 @@ import java.util.Optional;
  * @param revision of the newest placement table that the node has acted on
  * @param spareDiskBytes free space beyond the node's reserve
  * @param zone from the node's configuration; empty for none
+ * @param heapBytes the most that its Java heap may take; 0 from release 0.2.0
  */
 public record NodeReport(
     @JsonProperty("member") String memberId,
@@ -17,7 +19,8 @@ public record NodeReport(
     long spareDiskBytes,
     long headLimitBytes,
     List<ReplicaReport> replicas,
-    String zone) {
+    String zone,
+    @JsonRecords.MayBeAbsent long heapBytes) {
 
   public static final String PATH = "/api/v1/cluster/report";
 
@@ -32,7 +35,7 @@ public record NodeReport(
       long spareDiskBytes,
       long headLimitBytes,
       List<ReplicaReport> replicas) {
-    this(memberId, revision, spareDiskBytes, headLimitBytes, replicas, "");
+    this(memberId, revision, spareDiskBytes, headLimitBytes, replicas, "", 0);
   }
 
   public Optional<ReplicaReport> replica(int shard) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.storage.api.LabelSpread;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +103,7 @@ public record ReplicaReport(
    * @param ownBlockBytes like {@code blockBytes}, with only this shard's share of inherited blocks
    * @param repeatedBytes the part of the blocks that each child of a split may store again; 0 from
    *     release 0.2.0
+   * @param labelSpread of the Head; none from release 0.2.0
    */
   public record Size(
       long series,
@@ -111,9 +113,14 @@ public record ReplicaReport(
       long inheritedBlocks,
       long missingBlocks,
       long ownBlockBytes,
-      @JsonRecords.MayBeAbsent long repeatedBytes) {
+      @JsonRecords.MayBeAbsent long repeatedBytes,
+      @JsonRecords.MayBeAbsent LabelSpread labelSpread) {
 
     public static final Size NONE = new Size(0, 0, 0, 0, 0, 0);
+
+    public Size {
+      labelSpread = requireNonNullElse(labelSpread, LabelSpread.NONE);
+    }
 
     /** Of a replica that shares no block. */
     public Size(
@@ -131,7 +138,8 @@ public record ReplicaReport(
           inheritedBlocks,
           missingBlocks,
           blockBytes,
-          0);
+          0,
+          LabelSpread.NONE);
     }
   }
 }

@@ -29,7 +29,7 @@ final class HolderChoiceTest {
   }
 
   private static NodeReport report(Member node, ReplicaReport... replicas) {
-    return new NodeReport(node.id(), 1, 0, 0, List.of(replicas), "");
+    return new NodeReport(node.id(), 1, 0, 0, List.of(replicas));
   }
 
   private static ReplicaReport replica(int shard, Member votedBy) {

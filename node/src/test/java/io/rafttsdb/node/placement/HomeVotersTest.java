@@ -74,7 +74,7 @@ final class HomeVotersTest {
       (Character.isUpperCase(nodes.charAt(i)) ? voters : listeners).add(member(id(i)));
       String zone = "" + Character.toLowerCase(nodes.charAt(i));
       zones.put(id(i), zone);
-      reports.put(id(i), new NodeReport(id(i), 1, 0, 0, List.of(home), zone));
+      reports.put(id(i), new NodeReport(id(i), 1, 0, 0, List.of(home), zone, 0));
     }
     reports.remove(id(dead));
     listeners.addAll(List.of(replacements));

@@ -186,7 +186,8 @@ public final class SimulatedCluster {
         spareDisk.getOrDefault(node, ROOM),
         headLimit.getOrDefault(node, ROOM),
         replicas,
-        zones.getOrDefault(node, ""));
+        zones.getOrDefault(node, ""),
+        0);
   }
 
   /** Runs until nothing changes, and checks that every group then matches its row. */

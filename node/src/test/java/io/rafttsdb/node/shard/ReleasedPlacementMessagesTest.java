@@ -11,6 +11,7 @@ import io.rafttsdb.node.shard.ReplicaReport.Group;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
 import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.LabelSpread;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.model.Labels;
@@ -33,7 +34,7 @@ final class ReleasedPlacementMessagesTest {
 
   @Test
   void aReportWithReplicasInEveryState() throws IOException {
-    Size size = new Size(11, 12, 13, 14, 15, 16, 17, 0);
+    Size size = new Size(11, 12, 13, 14, 15, 16, 17, 0, LabelSpread.NONE);
     List<ReplicaReport> replicas =
         List.of(
             new ReplicaReport(
@@ -47,7 +48,7 @@ final class ReleasedPlacementMessagesTest {
             new ReplicaReport(6, State.LOST, "", "it is gone", Group.NONE, Size.NONE));
     ReleasedMessages.assertRecord(
         "placement/report.json",
-        new NodeReport("node1-a1", REVISION, 1L << 40, 1L << 32, replicas, "rack1"));
+        new NodeReport("node1-a1", REVISION, 1L << 40, 1L << 32, replicas, "rack1", 0));
   }
 
   @Test

@@ -40,5 +40,8 @@ public record HeadStats(
     void forEachValue(String name, ObjLongConsumer<String> visitor);
 
     long seriesOf(String name, String value);
+
+    /** Visits no label. */
+    LabelSpread spread();
   }
 }

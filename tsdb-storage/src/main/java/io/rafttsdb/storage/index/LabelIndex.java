@@ -4,6 +4,7 @@ import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
 import static java.lang.invoke.MethodHandles.lookup;
 
 import io.rafttsdb.storage.api.HeadStats.LabelCounts;
+import io.rafttsdb.storage.api.LabelSpread;
 import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -18,10 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +52,11 @@ public final class LabelIndex {
   /** The same lists keyed by label bytes. Writer only. */
   private final LabelTable lists = new LabelTable();
 
+  /** The number of labels by {@link LabelSpread#classOf}. */
+  private final AtomicLongArray spread = new AtomicLongArray(LabelSpread.CLASSES);
+
+  private final AtomicLong distinctBytes = new AtomicLong();
+
   /**
    * The values of label names with many, kept in order from one lookup to the next, at 12 bytes per
    * value. A reader installs the holder before it reads the values, and the writer removes it after
@@ -66,7 +75,27 @@ public final class LabelIndex {
   public void add(long ref, byte[][] shared) {
     list(ALL, ALL, NO_BYTES).append(ref);
     for (int i = 0; i < shared.length; i++) {
-      list(i, shared[i], 0, shared[i].length).append(ref);
+      PostingsList list = list(i, shared[i], 0, shared[i].length);
+      list.append(ref);
+      recount(list, list.count - 1, list.count);
+    }
+  }
+
+  private void recount(PostingsList list, int seriesBefore, int seriesAfter) {
+    int from = seriesBefore == 0 ? -1 : LabelSpread.classOf(seriesBefore);
+    int to = seriesAfter == 0 ? -1 : LabelSpread.classOf(seriesAfter);
+    if (from == to) {
+      return;
+    }
+    if (from < 0) {
+      distinctBytes.addAndGet(list.labelBytes.length);
+    } else {
+      spread.decrementAndGet(from);
+    }
+    if (to < 0) {
+      distinctBytes.addAndGet(-list.labelBytes.length);
+    } else {
+      spread.incrementAndGet(to);
     }
   }
 
@@ -190,6 +219,13 @@ public final class LabelIndex {
       public long seriesOf(String name, String value) {
         return refsOf(values(name).get(value), endRef).count();
       }
+
+      @Override
+      public LabelSpread spread() {
+        return new LabelSpread(
+            IntStream.range(0, spread.length()).mapToObj(spread::get).toList(),
+            distinctBytes.get());
+      }
     };
   }
 
@@ -298,6 +334,9 @@ public final class LabelIndex {
     private int filter(Map.Entry<String, PostingsList> value, LongPredicate isWanted) {
       PostingsList list = value.getValue();
       PostingsList rest = list.filtered(isWanted);
+      if (!ALL.equals(name)) {
+        recount(list, list.count, rest == null ? 0 : rest.count);
+      }
       if (rest == null) {
         values.remove(value.getKey());
         lists.replace(list, null);

@@ -100,7 +100,8 @@ public final class ReplicaReports implements MetricSource {
             disk.bytes(),
             head.ownLimitBytes(),
             replicas,
-            zone));
+            zone,
+            Runtime.getRuntime().maxMemory()));
   }
 
   private static @Nullable Log log(Entry entry, ShardMap shards) {
@@ -182,7 +183,8 @@ public final class ReplicaReports implements MetricSource {
         manifest.inheritedBlocks().size(),
         blocks.stream().filter(block -> !replica.hasBlock(block.ulid())).count(),
         manifest.share(facts -> facts.sizeBytes()),
-        replica.files().repeatedBytes());
+        replica.files().repeatedBytes(),
+        storage.labelCounts().spread());
   }
 
   /** Files may vanish meanwhile. Snapshots only link to what is counted elsewhere. */

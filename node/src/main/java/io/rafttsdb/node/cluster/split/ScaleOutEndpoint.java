@@ -18,6 +18,7 @@ import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -124,7 +125,11 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
       return HttpReply.unavailable(obstacle.get().reason());
     }
     List<SplitForecast> forecast = SplitForecast.of(goal, survey, upgraded(shards));
-    Optional<Refusal> harm = forecast.stream().flatMap(node -> node.refusal().stream()).findFirst();
+    Optional<Refusal> harm =
+        forecast.stream()
+            .sorted(Comparator.comparing(node -> !node.exhaustsHeap()))
+            .flatMap(node -> node.refusal().stream())
+            .findFirst();
     if (harm.isPresent() && !"true".equals(request.parameter("force"))) {
       return HttpReply.text(409, harm.get().reason());
     }

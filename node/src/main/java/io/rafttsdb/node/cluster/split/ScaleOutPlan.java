@@ -23,6 +23,7 @@ public record ScaleOutPlan(
       long headBytesAfter,
       long headBytesMax,
       boolean closesHead,
+      boolean exhaustsHeap,
       long diskBytes,
       long diskBytesMax,
       long spareDiskBytes) {}

@@ -2,12 +2,14 @@ package io.rafttsdb.node.cluster.split;
 
 import static io.rafttsdb.node.admission.HeadGauge.HeadRoom.CLOSED_FRACTION;
 
+import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.node.shard.ReplicaReport.Size;
 import io.rafttsdb.node.shard.ScaleGoal;
 import io.rafttsdb.node.shard.ShardRow;
+import io.rafttsdb.storage.api.LabelSpread;
 import io.rafttsdb.storage.api.Refusal;
 import java.util.Comparator;
 import java.util.List;
@@ -19,6 +21,10 @@ import java.util.Set;
  * What all splits of a scale-out do to one node, before any shard moves away.
  *
  * @param isUpgraded whether the node is known to run a release after 0.2
+ * @param labelBytes what the indexes of labels will take beyond what counts towards the Head's
+ *     limit
+ * @param parentBytes of the largest Head that is held beside its children
+ * @param roomBytes what the heap has for all Heads
  * @param diskBytes the free space that the splits need
  * @param diskBytesMax what they may take if there is room for snapshots to keep the old blocks
  */
@@ -28,6 +34,9 @@ record SplitForecast(
     long headBytes,
     long headBytesAfter,
     long headLimitBytes,
+    long labelBytes,
+    long parentBytes,
+    long roomBytes,
     long diskBytes,
     long diskBytesMax,
     long spareDiskBytes) {
@@ -37,6 +46,9 @@ record SplitForecast(
 
   /** The most that a new Raft log preallocates. */
   private static final long LOG_BYTES = 4 << 20;
+
+  /** Indexes below this share of the Heads' room fit into the heap's margins. */
+  private static final int LABELS_SHARE = 32;
 
   /** For each node that answered, by name. {@code upgraded} has names too. */
   static List<SplitForecast> of(ScaleGoal goal, Survey survey, Set<String> upgraded) {
@@ -52,14 +64,21 @@ record SplitForecast(
     boolean isUpgraded = upgraded.contains(node);
     long headBytes = 0;
     long grownBytes = 0;
+    long labelBytes = 0;
+    long parentBytes = 0;
     long diskBytes = 0;
     long blockBytes = 0;
     // A parent that outlives its switch has no row, and does not count towards the limit either.
     for (ShardRow row : survey.table().rows()) {
       Size size = report.replica(row.shard()).map(ReplicaReport::size).orElse(Size.NONE);
       headBytes += size.headBytes();
-      if (goal.splits(row) && row.wanted().contains(report.memberId())) {
-        int children = goal.childrenOf(row);
+      boolean splits = goal.splits(row) && row.wanted().contains(report.memberId());
+      int children = splits ? goal.childrenOf(row) : 1;
+      LabelSpread spread = size.series() == 0 ? LabelSpread.NONE : spreadOf(row, survey);
+      labelBytes += spread.uncountedBytes(size.series(), children);
+      if (splits) {
+        parentBytes =
+            Math.max(parentBytes, size.headBytes() + spread.uncountedBytes(size.series(), 1));
         grownBytes +=
             isUpgraded
                 ? row.piece().split(children).getFirst().refIndexBytesMax(size.series())
@@ -75,9 +94,24 @@ record SplitForecast(
         headBytes,
         headBytes + grownBytes,
         report.headLimitBytes(),
+        labelBytes,
+        parentBytes,
+        2
+            * (report.heapBytes() == 0
+                ? report.headLimitBytes()
+                : HeapPlan.headBytesMaxOf(report.heapBytes())),
         diskBytes,
         diskBytes + blockBytes,
         report.spareDiskBytes());
+  }
+
+  /** From any replica, since those of release 0.2 report none. */
+  private static LabelSpread spreadOf(ShardRow row, Survey survey) {
+    return survey
+        .replicas(row.shard())
+        .map(each -> each.size().labelSpread())
+        .max(Comparator.comparingLong(LabelSpread::bytes))
+        .orElse(LabelSpread.NONE);
   }
 
   /** The series of a shard that a split made lie among the refs of all pieces. */
@@ -94,7 +128,29 @@ record SplitForecast(
     return (double) bytes / headLimitBytes;
   }
 
+  private long peakBytes() {
+    return parentBytes + headBytesAfter + labelBytes;
+  }
+
+  /** A full Head alone prevents no split. */
+  boolean exhaustsHeap() {
+    return parentBytes > 0 && labelBytes > roomBytes / LABELS_SHARE && peakBytes() > roomBytes;
+  }
+
   Optional<Refusal> refusal() {
+    if (exhaustsHeap()) {
+      return Refusal.because(
+          String.format(
+              Locale.ROOT,
+              "%s might run out of memory in the split: each new shard indexes its own label values,"
+                  + " so the old and the new Heads would take about %d MiB, and its heap has room for %d."
+                  + " Give it a heap (-Xmx) of over %d MiB, or choose fewer shards."
+                  + " To split anyway, add --force (force=true)",
+              node,
+              peakBytes() >> 20,
+              roomBytes >> 20,
+              Math.ceilDiv(HeapPlan.heapBytesFor(peakBytes() / 2), 1 << 20)));
+    }
     if (!closesHead()) {
       return Optional.empty();
     }
@@ -122,6 +178,7 @@ record SplitForecast(
         headBytesAfter,
         headLimitBytes,
         closesHead(),
+        exhaustsHeap(),
         diskBytes,
         diskBytesMax,
         spareDiskBytes);

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster.split;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.cluster.split.SealDuty.Action;
@@ -19,6 +20,7 @@ import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.LabelSpread;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.model.Labels;
@@ -175,6 +177,30 @@ final class SplitPlannerTest {
   }
 
   @Test
+  void aForecastRefusesLabelIndexesThatWouldNotFitTheHeap() {
+    LabelSpread pods = new LabelSpread(List.of(0L, 0L, 0L, 0L, 800_000L), 20_000_000);
+    report("a-1", new Size(1 << 20, 400 << 20, 0, 0, 0, 0, 0, 0, pods));
+    report("b-1", new Size(1 << 20, 400 << 20, 0, 0, 0, 0)); // as release 0.2 does
+    reports.put(
+        "c-1",
+        new NodeReport(
+            "c-1",
+            table.revision(),
+            SPARE_BYTES,
+            1 << 30,
+            requireNonNull(reports.get("a-1")).replicas(),
+            "",
+            16L << 30));
+
+    assertThat(SplitForecast.of(goal(4), survey(), Set.of("a", "c")))
+        .noneMatch(SplitForecast::exhaustsHeap);
+    List<SplitForecast> nodes = SplitForecast.of(goal(16), survey(), Set.of("a", "c"));
+    assertThat(nodes).map(each -> each.report().exhaustsHeap()).containsExactly(true, true, false);
+    assertThat(nodes.getFirst().refusal().orElseThrow().reason())
+        .contains("a might run out of memory", "-Xmx", "fewer shards", "--force");
+  }
+
+  @Test
   void aForecastAddsUpTheShardsOfANodeAndRefusesOnlyToCloseAnOpenHead() {
     Size large = new Size(1 << 20, 400 << 20, 50 << 20, 10 << 20, 0, 0);
     report("a-1", large);
@@ -186,7 +212,17 @@ final class SplitPlannerTest {
     assertThat(nodes.getFirst())
         .isEqualTo(
             new SplitForecast(
-                "a", true, 800 << 20, 804 << 20, 1 << 30, 872 << 20, 972 << 20, SPARE_BYTES));
+                "a",
+                true,
+                800 << 20,
+                804 << 20,
+                1 << 30,
+                0,
+                400 << 20,
+                2L << 30,
+                872 << 20,
+                972 << 20,
+                SPARE_BYTES));
     assertThat(nodes).map(SplitForecast::closesHead).containsExactly(false, true, false);
     assertThat(nodes.get(1).refusal().orElseThrow().reason())
         .contains("b from 78.1% to 87.5%", "Upgrade it", "above 1055 MiB", "--force");
