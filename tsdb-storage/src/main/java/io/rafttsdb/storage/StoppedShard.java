@@ -88,15 +88,18 @@ public final class StoppedShard {
   }
 
   /** The members in the newest readable manifest, even of a damaged snapshot; none without one. */
-  public List<String> newestMembers() throws IOException {
+  public NamedMembers newestMembers() throws IOException {
     for (FoundSnapshot found : snapshots) {
       Optional<SnapshotManifest> manifest = found.readableManifest();
       if (manifest.isPresent() && manifest.get().clusterId().equals(id)) {
-        return manifest.get().members();
+        return new NamedMembers(found.index(), manifest.get().members());
       }
     }
-    return List.of();
+    return new NamedMembers(Shard.NOTHING_PUBLISHED, List.of());
   }
+
+  /** Those of the snapshot at an index. */
+  public record NamedMembers(long index, List<String> members) {}
 
   /** What is wrong with the snapshots that are newer than the {@link #start}, a line each. */
   public List<String> damage() {

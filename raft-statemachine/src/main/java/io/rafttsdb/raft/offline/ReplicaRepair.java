@@ -182,11 +182,12 @@ public final class ReplicaRepair implements Closeable {
     if (!replica.members().stream().allMatch(each -> isOnly(self, each))) {
       return false;
     }
-    List<String> named = replica.storage().newestMembers().stream().map(Member::idIn).toList();
+    StoppedShard.NamedMembers newest = replica.storage().newestMembers();
+    List<String> named = newest.members().stream().map(Member::idIn).toList();
     if (!named.stream().allMatch(self.id()::equals)) {
-      long snapshotIndex = replica.snapshots().getFirst().position().index();
+
       return replica.hasFiledMembers()
-          && replica.members().orElseThrow().getIndex() > snapshotIndex;
+          && replica.members().orElseThrow().getIndex() > newest.index();
     }
     boolean wasAlone = !named.isEmpty() || first.voters().size() == 1;
     return replica.hasFiledMembers() || (wasAlone && !knowsOthers);
