@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster.split;
 
+import io.rafttsdb.node.text.JsonRecords;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,7 @@ public record ScaleOutPlan(
       long headBytesAfter,
       long headBytesMax,
       boolean closesHead,
-      boolean exhaustsHeap,
+      @JsonRecords.MayBeAbsent boolean exhaustsHeap,
       long diskBytes,
       long diskBytesMax,
       long spareDiskBytes) {}

@@ -144,11 +144,14 @@ record SplitForecast(
               Locale.ROOT,
               "%s might run out of memory in the split: each new shard indexes its own label values,"
                   + " so the old and the new Heads would take about %d MiB, and its heap has room for %d."
-                  + " Give it a heap (-Xmx) of over %d MiB, or choose fewer shards."
+                  + " %s a heap (-Xmx) of over %d MiB, or choose fewer shards."
                   + " To split anyway, add --force (force=true)",
               node,
               peakBytes() >> 20,
               roomBytes >> 20,
+              isUpgraded
+                  ? "Give it"
+                  : "Release 0.2 does not report its heap, so upgrade it. Then give it",
               Math.ceilDiv(HeapPlan.heapBytesFor(peakBytes() / 2), 1 << 20)));
     }
     if (!closesHead()) {
