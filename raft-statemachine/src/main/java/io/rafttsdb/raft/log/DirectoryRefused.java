@@ -22,7 +22,7 @@ public abstract sealed class DirectoryRefused extends Exception {
   /** The advice for a replica whose files can no longer be trusted. */
   static final String REBUILD =
       "If the other members form a majority, they have this data: stop this node,"
-          + " move its directory aside, and replace it (raft-tsdb replace-node). If this"
+          + " move its directory aside, start it empty with join = true, and replace it (raft-tsdb replace-node). If this"
           + " is the only node, raft-tsdb repair shows what is left."
           + " If the majority is lost, use raft-tsdb recover.";
 
@@ -70,7 +70,7 @@ public abstract sealed class DirectoryRefused extends Exception {
           "the file of members, "
               + file
               + ", is missing, damaged or outdated, and the log no longer has them."
-              + " Do not delete the log, or copy the file from another node",
+              + " Do not delete the log, and do not copy the file from another node",
           true);
     }
 

@@ -162,7 +162,8 @@ public final class LogCheck {
     members.noteEnd(lastIndex);
     if (members.isFileDamaged()) {
       repairs.add(
-          new Repair(members.file(), 0, 0, "it is damaged, and this node can start without it"));
+          new Repair(
+              members.file(), 0, -1, "it is damaged, and will be written again; no entry is lost"));
     }
   }
 
@@ -346,6 +347,7 @@ public final class LogCheck {
    * acknowledged or that a snapshot covers.
    *
    * @param keptBytes the file's new length; 0 deletes the file
+   * @param firstIndex of the entries that go; -1 for a file without entries
    * @param renamed the path that the file has afterwards
    */
   public record Repair(Path file, long keptBytes, long firstIndex, String reason, Path renamed) {
@@ -368,7 +370,7 @@ public final class LogCheck {
     public String toString() {
       String done =
           keptBytes == 0 ? "deleted " + file : "truncated " + file + " to " + keptBytes + " bytes";
-      return done + ", from index " + firstIndex + " on: " + reason;
+      return done + (firstIndex < 0 ? "" : ", from index " + firstIndex + " on") + ": " + reason;
     }
   }
 }
