@@ -71,19 +71,25 @@ public final class CheckedShard {
 
   private static LogCheck judge(ReplicaConfig config, StoppedShard storage, LogPosition snapshot)
       throws IOException, DamagedLog {
-    return judge(config.directory(), config.groupId(), storage, snapshot, config.firstMembers());
+    return judge(
+        config.directory(),
+        config.groupId(),
+        snapshot,
+        storage.membersAt(snapshot),
+        config.firstMembers());
   }
 
   /**
    * The one judgement of a log, for a start as for {@code repair} and {@code recover}.
    *
+   * @param members in the snapshot's manifest
    * @param first null if the replica will not run in its group again
    */
   public static LogCheck judge(
       Path directory,
       UUID group,
-      StoppedShard storage,
       LogPosition snapshot,
+      List<String> members,
       @Nullable FirstMembers first)
       throws IOException, DamagedLog {
     LogCheck log =
@@ -93,7 +99,7 @@ public final class CheckedShard {
             TsdbStateMachine.entryOf(snapshot),
             RatisProperties.ENTRY_BYTES_MAX);
     if (first != null) {
-      List<String> ids = storage.membersAt(snapshot).stream().map(Member::idIn).toList();
+      List<String> ids = members.stream().map(Member::idIn).toList();
       if (!first.holdAt(Set.copyOf(ids), log.isUnused())) {
         log.requireMembers(); // or Ratis would count majorities among the first ones
       }

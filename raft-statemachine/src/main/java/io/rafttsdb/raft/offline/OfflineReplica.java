@@ -72,7 +72,8 @@ record OfflineReplica(
       Path directory, UUID group, StoppedShard storage, @Nullable FirstMembers first)
       throws IOException {
     try {
-      var _ = CheckedShard.judge(directory, group, storage, storage.start().position(), first);
+      LogPosition start = storage.start().position();
+      var _ = CheckedShard.judge(directory, group, start, storage.membersAt(start), first);
       return Optional.empty();
     } catch (DamagedLog e) {
       return Optional.of(e);

@@ -304,7 +304,8 @@ public final class ReplicaRepair implements Closeable {
       change.make(aside);
       UUID group = salvaged.replica.group();
       StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isLimitExceeded);
-      var _ = CheckedShard.judge(directory, group, storage, storage.start().position(), first);
+      LogPosition start = storage.start().position();
+      var _ = CheckedShard.judge(directory, group, start, storage.membersAt(start), first);
       return aside;
     }
   }
