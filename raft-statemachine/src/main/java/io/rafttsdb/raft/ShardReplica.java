@@ -71,6 +71,9 @@ public final class ShardReplica implements AutoCloseable {
    */
   private static final Duration LAG_PAUSE = Duration.ofSeconds(5);
 
+  /** A read with less time than this says nothing about a lag. */
+  private static final Duration LAG_MIN = Duration.ofMillis(200);
+
   private static final String DIVERGED =
       "this node's state has diverged from the majority's, and is being replaced";
 
@@ -279,24 +282,25 @@ public final class ShardReplica implements AutoCloseable {
             .begin(replicas.stream().map(each -> each.raft.division()).toList());
     Set<ShardReplica> confirmed = new HashSet<>();
     for (int i = 0; i < replicas.size(); i++) {
-      if (replicas.get(i).reaches(indexes.get(i), deadline)) {
+      if (replicas.get(i).reaches(indexes.get(i), deadline, timeout)) {
         confirmed.add(replicas.get(i));
       }
     }
     return confirmed;
   }
 
-  private boolean keepsUp() {
+  boolean keepsUp() {
     return !isStalled() && System.nanoTime() - lagsUntilNanos >= 0;
   }
 
-  private boolean reaches(CompletableFuture<Long> readIndex, long deadline)
+  private boolean reaches(CompletableFuture<Long> readIndex, long deadline, Duration timeout)
       throws InterruptedException {
-
     try {
       long index = readIndex.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
       if (index >= 0 && !prepared.machine.waits.await(index, deadline)) {
-        lagsUntilNanos = System.nanoTime() + LAG_PAUSE.toNanos();
+        if (timeout.compareTo(LAG_MIN) >= 0) {
+          lagsUntilNanos = System.nanoTime() + LAG_PAUSE.toNanos();
+        }
         return false;
       }
       return index >= 0 && !closed.get() && whyNotAnswering().isEmpty();

@@ -7,6 +7,7 @@ import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +59,48 @@ class ReadRoundsTest {
           awaitConfirmed(replica);
           assertThat(TestCluster.samples(replica)).isEqualTo(written);
         }
+      }
+    }
+  }
+
+  @Test
+  void aMajorityConfirmsWhileAPeerIsSilent() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3);
+        Relay first = cluster.putRelayBefore(0);
+        Relay second = cluster.putRelayBefore(1)) {
+      cluster.startAll().awaitReady();
+      ShardReplica leader = cluster.leader();
+      awaitConfirmed(leader);
+      Relay ofFollower = cluster.leaderIndex() == 0 ? second : first;
+      ofFollower.silenceAllConnections();
+      for (int i = 0; i < 3; i++) {
+        awaitConfirmed(leader);
+      }
+      assertThat(ofFollower.silenced()).isPositive();
+    }
+  }
+
+  @Test
+  void aHurriedReadDoesNotSendOthersToTheBarrier() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3)) {
+      cluster.startAll().awaitReady();
+      ShardReplica follower = cluster.replica((cluster.leaderIndex() + 1) % 3);
+      CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
+      follower.prepared().applier.afterChange = mayApply::join;
+      try {
+        var _ = cluster.leader().proposals().freeze(follower.newUlid()).get();
+        cluster.write(TestCluster.batch("a", 1, 1));
+        for (int i = 0; i < 20; i++) {
+          assertThat(ShardReplica.confirmTogether(List.of(follower), Duration.ofMillis(30)))
+              .isEmpty();
+        }
+        assertThat(follower.keepsUp()).isTrue();
+
+        await("a patient read finds the lag")
+            .atMost(TestCluster.PATIENCE)
+            .until(() -> !confirms(follower) && !follower.keepsUp());
+      } finally {
+        mayApply.complete(true);
       }
     }
   }

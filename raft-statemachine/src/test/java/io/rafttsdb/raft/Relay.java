@@ -17,6 +17,7 @@ public final class Relay implements AutoCloseable {
   private final InetSocketAddress target;
   private final List<Connection> connections = new CopyOnWriteArrayList<>();
   private final AtomicReference<@Nullable String> trigger = new AtomicReference<>();
+  private volatile boolean isGone;
 
   public Relay(InetSocketAddress address, InetSocketAddress target) throws IOException {
     this.target = target;
@@ -33,6 +34,12 @@ public final class Relay implements AutoCloseable {
     connections.forEach(connection -> connection.isSilent = true);
   }
 
+  /** Nor do new ones, as if the machine were gone. */
+  void silenceAllConnections() {
+    isGone = true;
+    silenceOpenConnections();
+  }
+
   /** The next connection that carries this text goes silent instead. */
   void silenceConnectionThatCarries(String text) {
     trigger.set(text);
@@ -47,6 +54,9 @@ public final class Relay implements AutoCloseable {
       try {
         Connection connection = new Connection(listener.accept());
         connections.add(connection);
+        if (isGone) {
+          connection.isSilent = true;
+        }
         Thread.startVirtualThread(connection::open);
       } catch (IOException _) {
         return; // closed

@@ -185,7 +185,6 @@ public final class ReplicaRepair implements Closeable {
     StoppedShard.NamedMembers newest = replica.storage().newestMembers();
     List<String> named = newest.members().stream().map(Member::idIn).toList();
     if (!named.stream().allMatch(self.id()::equals)) {
-
       return replica.hasFiledMembers()
           && replica.members().orElseThrow().getIndex() > newest.index();
     }
