@@ -66,7 +66,8 @@ final class RunningContender implements AutoCloseable {
     }
   }
 
-  private void launch() throws IOException, InterruptedException {
+  /** Starts the processes, also after {@link #close}, and waits until they accept writes. */
+  void launch() throws IOException, InterruptedException {
     processes.clear();
     for (List<String> command : contender.commands(data(), port)) {
       processes.add(
@@ -91,6 +92,20 @@ final class RunningContender implements AutoCloseable {
     long start = System.nanoTime();
     launch();
     return (System.nanoTime() - start) / 1e9;
+  }
+
+  /** Sends a signal, such as STOP, to the foreground processes. */
+  void signal(String name) throws IOException, InterruptedException {
+    for (Process each : processes) {
+      if (new ProcessBuilder("kill", "-" + name, Long.toString(each.pid()))
+              .inheritIO()
+              .start()
+              .waitFor()
+          != 0) {
+        throw new IOException(
+            "sending SIG" + name + " to " + contender.name() + " failed; see its log");
+      }
+    }
   }
 
   boolean isAlive() {
