@@ -175,7 +175,7 @@ public final class StatusCommand implements Callable<Integer> {
     for (PlacementDetails.OfNode node : named) {
       if (node.mayStop() == null) {
         throw new IOException(
-            "the node at --url runs an older release, which can't tell. Ask an upgraded node, or stop one node at a time while status exits with 0");
+            "runs an older release, which can't tell. Ask an upgraded node, or stop one node at a time while status exits with 0");
       }
       if (!node.mayStop()) {
         cluster.out().println(name + " must keep running: " + Terminal.escaped(node.whyNeeded()));
