@@ -39,8 +39,15 @@ public final class HeapTrimmer implements AutoCloseable {
   private final BooleanSupplier isSplitting;
 
   // Owned by the thread.
-  private long settledBytes;
-  private Duration settledFor = Duration.ZERO;
+  private long trimmedBytes;
+  private boolean isShrinking;
+  private Duration sinceTrimmed = Duration.ZERO;
+
+  /**
+   * For a heap that has grown since it was trimmed. It doubles while that keeps happening: the load
+   * then needs the memory, and pays for each trimming with collections and page faults.
+   */
+  private Duration grownPause = PAUSE;
 
   /**
    * Writes wait for a split, so it gets no collection that would take its CPU time and its room.
@@ -64,15 +71,19 @@ public final class HeapTrimmer implements AutoCloseable {
       return PAUSE;
     }
     long before = heap.committedBytes();
-    settledFor = settledFor.plus(PAUSE);
-    if (!isLarger(before, settledBytes) && settledFor.compareTo(SETTLED_PAUSE) < 0) {
+    boolean hasGrown = isLarger(before, trimmedBytes);
+    sinceTrimmed = sinceTrimmed.plus(PAUSE);
+    if (sinceTrimmed.compareTo(hasGrown ? grownPause : isShrinking ? PAUSE : SETTLED_PAUSE) < 0) {
       return PAUSE;
     }
     Duration took = heap.collect();
-    settledFor = Duration.ZERO;
+    sinceTrimmed = Duration.ZERO;
+    trimmedBytes = heap.committedBytes();
     // Old garbage that one collection finds is freed after it, so the next may shrink the heap
     // further.
-    settledBytes = isLarger(before, heap.committedBytes()) ? 0 : before;
+    isShrinking = isLarger(before, trimmedBytes);
+    grownPause =
+        hasGrown ? Collections.min(List.of(grownPause.multipliedBy(2), SETTLED_PAUSE)) : PAUSE;
     return Collections.max(List.of(PAUSE, took.multipliedBy(PAUSE_FACTOR)));
   }
 

@@ -3,6 +3,8 @@ package io.rafttsdb.node.admission;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HeapTrimmerTest {
@@ -42,6 +44,23 @@ class HeapTrimmerTest {
     assertThat(collectionsIn(HeapTrimmer.SETTLED_PAUSE.dividedBy(HeapTrimmer.PAUSE))).isEqualTo(1);
     heap.bytes = 200;
     assertThat(collectionsIn(1)).isEqualTo(1);
+  }
+
+  @Test
+  void aHeapThatKeepsGrowingBackIsTrimmedLessAndLessOften() {
+    List<Integer> minutes = new ArrayList<>();
+    for (int minute = 1; minute <= 35; minute++) {
+      heap.bytes = 400;
+      if (collectionsIn(1) == 1) {
+        minutes.add(minute);
+      }
+    }
+    assertThat(minutes).containsExactly(1, 3, 7, 15, 25, 35);
+
+    assertThat(collectionsIn(2)).as("once the load has ended").isEqualTo(2);
+    assertThat(heap.bytes).isEqualTo(100);
+    heap.bytes = 400;
+    assertThat(collectionsIn(1)).as("after a later burst").isEqualTo(1);
   }
 
   @Test
