@@ -2,6 +2,9 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.wire.SeriesMessage;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +20,11 @@ final class PlainLabels {
 
   /** Three tags and three lengths, and a byte each of name and value. */
   private static final int LABEL_BYTES_MIN = 8;
+
+  private static final int SHORT_BYTES = 2 * Long.BYTES;
+
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   private PlainLabels() {}
 
@@ -75,8 +83,19 @@ final class PlainLabels {
     return bits >= 0;
   }
 
+  /**
+   * Most names and values are short: two 8-byte moves beat a call, and the excess is overwritten or
+   * ignored.
+   */
   private static int append(byte[] message, int start, int end, byte[] to, int length) {
-    System.arraycopy(message, start, to, length, end - start);
+    if (end - start <= SHORT_BYTES
+        && message.length - start >= SHORT_BYTES
+        && to.length - length >= SHORT_BYTES) {
+      LONG.set(to, length, (long) LONG.get(message, start));
+      LONG.set(to, length + Long.BYTES, (long) LONG.get(message, start + Long.BYTES));
+    } else {
+      System.arraycopy(message, start, to, length, end - start);
+    }
     return length + end - start;
   }
 }
