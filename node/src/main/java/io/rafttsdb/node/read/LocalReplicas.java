@@ -1,6 +1,7 @@
 package io.rafttsdb.node.read;
 
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
@@ -135,8 +136,11 @@ final class LocalReplicas {
       long _ = replica.awaitReadable(timeout);
       lastBarriers.put(replica.shard(), new Barrier(new WeakReference<>(replica), begunNanos));
     } catch (ReplicaFailure.Unavailable e) {
-      throw ApiError.unavailable(
-          what + " within " + timeout.toMillis() + " ms: " + e.getMessage() + hint);
+      // Other shards may have used up the read's time.
+      String when = timeout.toMillis() > 0 ? " within " + timeout.toMillis() + " ms" : " in time";
+      String where =
+          replica.shard() == Placement.HOME_SHARD ? "" : "shard " + replica.shard() + ": ";
+      throw ApiError.unavailable(what + when + ": " + where + e.getMessage() + hint);
     }
   }
 }

@@ -510,4 +510,13 @@ final class ReadsAcrossShardsTest {
     assertThatThrownBy(() -> nodes.ruleQueries(REMOTE).evaluate(LIMIT, () -> 0, _ -> true))
         .hasMessageContaining("no linearizable read was possible");
   }
+
+  @Test
+  @Order(8)
+  void aShardThatIsLeftNoTimeIsNamed() {
+    ShardReplica replica = nodes.shards(REMOTE).replica(3).orElseThrow();
+    Freshness linearizable = new Freshness(Consistency.LINEARIZABLE, null, 0);
+    assertThatThrownBy(() -> new LocalReplicas().await(replica, linearizable, Duration.ZERO))
+        .hasMessageContaining("no linearizable read was possible in time: shard 3: ");
+  }
 }
