@@ -154,6 +154,10 @@ public final class ScaleOutCommand implements Callable<Integer> {
     cluster.say("");
     if (plan.forecast() != null) {
       showForecast(plan.forecast());
+    } else {
+      cluster.say(
+          "Warning: this node runs release 0.2, and does not check that the nodes' Heads will fit."
+              + " Ask an upgraded node, with --url.");
     }
     if (plan.retention() != null && !plan.retention().warning().isEmpty()) {
       cluster.say("Warning: " + plan.retention().warning() + ".");
