@@ -6,15 +6,14 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,11 +29,15 @@ final class CatchUpBenchmark {
   private static final long POLL_MS = 200;
   private static final Pattern NEWEST_SENT =
       Pattern.compile("highest_sent_timestamp_seconds\\{remote_name=\"([^\"]+)\".* (\\S+)");
+  private static final Pattern VALUE = Pattern.compile("\"value\":\\[[^,]+,\"([^\"]+)\"");
 
   private final RunningContender prometheus;
   private final List<RunningContender> systems;
+  private final int series;
 
-  private CatchUpBenchmark(RunningContender prometheus, List<RunningContender> systems) {
+  private CatchUpBenchmark(
+      RunningContender prometheus, List<RunningContender> systems, int series) {
+    this.series = series;
     this.prometheus = prometheus;
     this.systems = systems;
   }
@@ -48,7 +51,9 @@ final class CatchUpBenchmark {
     }
     Path data = given.path("--data", "data");
     List<RunningContender> systems = new ArrayList<>();
-    HttpServer target = startTarget(given.number("--series", 20_000));
+    int series = given.number("--series", 20_000);
+    int outageSeconds = given.number("--seconds", 60);
+    HttpServer target = startTarget(series);
     try (RunningContender prometheus = RunningContender.start(sender, data.resolve("sender"))) {
       for (Contender each :
           IngestOptions.contenders(given.text("--systems").orElse("raft-tsdb-x3,baseline-x3"))) {
@@ -56,12 +61,12 @@ final class CatchUpBenchmark {
           systems.add(RunningContender.start(each, data));
         }
       }
-      CatchUpBenchmark benchmark = new CatchUpBenchmark(prometheus, systems);
+      CatchUpBenchmark benchmark = new CatchUpBenchmark(prometheus, systems, series);
       benchmark.configure(target.getAddress().getPort());
       for (int round = 1; round <= given.number("--rounds", 3); round++) {
         System.out.println("outage " + round);
-        benchmark.stopSystemsFor(given.number("--seconds", 60));
-        benchmark.awaitBacklog();
+        benchmark.stopSystemsFor(outageSeconds);
+        benchmark.awaitBacklog(outageSeconds);
       }
     } finally {
       systems.forEach(RunningContender::close);
@@ -121,27 +126,69 @@ final class CatchUpBenchmark {
     prometheus.signal("CONT");
   }
 
-  /** Prints when each system has got a sample from after the outage. */
-  private void awaitBacklog() throws IOException, InterruptedException {
-    long outageEndMs = InstantSource.system().millis();
+  /** Prints when each system has all samples of the outage, and fails if one lacks any. */
+  private void awaitBacklog(int outageSeconds) throws IOException, InterruptedException {
+    long outageEndSeconds = InstantSource.system().instant().getEpochSecond();
     long startNanos = System.nanoTime();
-    Set<String> caughtUp = new HashSet<>();
-    while (caughtUp.size() < systems.size()) {
+    List<RunningContender> behind = new ArrayList<>(systems);
+    while (!behind.isEmpty()) {
       if (System.nanoTime() - startNanos > CATCH_UP_MAX.toNanos()) {
         throw new IllegalStateException(
-            "after " + CATCH_UP_MAX + " only " + caughtUp + " have caught up; see the logs");
+            behind.getFirst().contender().name()
+                + " has not caught up after "
+                + CATCH_UP_MAX
+                + "; see the logs");
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MS);
-      Matcher sent = NEWEST_SENT.matcher(RunningContender.Scrape.of(prometheus.url()).text());
-      while (sent.find()) {
-        if (Double.parseDouble(sent.group(2)) * 1000 > outageEndMs && caughtUp.add(sent.group(1))) {
+      for (RunningContender each : List.copyOf(behind)) {
+        if (hasCaughtUp(each, outageEndSeconds)) {
+          behind.remove(each);
           System.out.printf(
               Locale.ROOT,
               "  %s: caught up after %.1f s%n",
-              sent.group(1),
+              each.contender().name(),
               (System.nanoTime() - startNanos) / 1e9);
         }
       }
     }
+    String backlog =
+        "sum(count_over_time(usage[" + outageSeconds + "s] @ " + outageEndSeconds + "))";
+    long scraped = count(prometheus, backlog);
+    for (RunningContender each : systems) {
+      long stored = count(each, backlog);
+      if (stored != scraped || stored == 0) {
+        throw new IllegalStateException(
+            each.contender().name()
+                + " has "
+                + stored
+                + " of the outage's "
+                + scraped
+                + " samples");
+      }
+    }
+    System.out.printf(Locale.ROOT, "  each has all %,d samples of the outage%n", scraped);
+  }
+
+  /**
+   * Prometheus sends a series in order, so the backlog has arrived once all have a later sample.
+   * That query is costly, and waits until the first such sample was sent.
+   */
+  private boolean hasCaughtUp(RunningContender system, long outageEndSeconds) throws IOException {
+    return NEWEST_SENT
+            .matcher(RunningContender.Scrape.of(prometheus.url()).text())
+            .results()
+            .anyMatch(sent ->
+                sent.group(1).equals(system.contender().name())
+                    && Double.parseDouble(sent.group(2)) > outageEndSeconds)
+        && count(system, "count(timestamp(usage) > " + outageEndSeconds + ")") == series;
+  }
+
+  /** The result of a query that has one number, or 0 if it has none. */
+  private static long count(RunningContender server, String query) throws IOException {
+    Matcher value =
+        VALUE.matcher(
+            HttpConnection.get(
+                server.url(), "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8)));
+    return value.find() ? (long) Double.parseDouble(value.group(1)) : 0;
   }
 }
