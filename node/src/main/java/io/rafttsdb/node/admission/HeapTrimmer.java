@@ -4,6 +4,7 @@ import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
+import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Collections;
@@ -26,9 +27,18 @@ public final class HeapTrimmer implements AutoCloseable {
    */
   private static final int PAUSE_FACTOR = 20;
 
+  /**
+   * A heap is not too large while its collections take more than this share of the time. G1 would
+   * grow it again at once.
+   */
+  private static final double BUSY_SHARE = 0.05;
+
   /** The JVM, or a test. */
   interface Heap {
     long committedBytes();
+
+    /** Of all collections so far. */
+    Duration collectingTime();
 
     /** Returns how long it took. */
     Duration collect();
@@ -39,6 +49,8 @@ public final class HeapTrimmer implements AutoCloseable {
   private final BooleanSupplier isSplitting;
 
   // Owned by the thread.
+  private Duration pause = PAUSE;
+  private Duration collectingTime = Duration.ZERO;
   private long trimmedBytes;
   private boolean isShrinking;
   private Duration sinceTrimmed = Duration.ZERO;
@@ -67,12 +79,19 @@ public final class HeapTrimmer implements AutoCloseable {
   }
 
   Duration round() {
-    if (isSplitting.getAsBoolean()) {
-      return PAUSE;
-    }
+    Duration collectingBefore = collectingTime;
+    collectingTime = heap.collectingTime();
+    boolean isBusy =
+        collectingTime.minus(collectingBefore).toMillis() > BUSY_SHARE * pause.toMillis();
+    sinceTrimmed = sinceTrimmed.plus(pause);
+    pause = isBusy || isSplitting.getAsBoolean() ? PAUSE : trimIfDue();
+    return pause;
+  }
+
+  /** Returns the pause before the next round. */
+  private Duration trimIfDue() {
     long before = heap.committedBytes();
     boolean hasGrown = isLarger(before, trimmedBytes);
-    sinceTrimmed = sinceTrimmed.plus(PAUSE);
     if (sinceTrimmed.compareTo(hasGrown ? grownPause : isShrinking ? PAUSE : SETTLED_PAUSE) < 0) {
       return PAUSE;
     }
@@ -105,6 +124,14 @@ public final class HeapTrimmer implements AutoCloseable {
     @Override
     public long committedBytes() {
       return Runtime.getRuntime().totalMemory();
+    }
+
+    @Override
+    public Duration collectingTime() {
+      return Duration.ofMillis(
+          ManagementFactory.getGarbageCollectorMXBeans().stream()
+              .mapToLong(GarbageCollectorMXBean::getCollectionTime)
+              .sum());
     }
 
     @Override

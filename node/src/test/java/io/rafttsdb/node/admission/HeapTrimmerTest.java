@@ -12,6 +12,14 @@ class HeapTrimmerTest {
     long bytes = 400;
     int collections;
     Duration took = Duration.ZERO;
+    Duration collectingPerRound = Duration.ZERO;
+    private Duration collectingTime = Duration.ZERO;
+
+    @Override
+    public Duration collectingTime() {
+      collectingTime = collectingTime.plus(collectingPerRound);
+      return collectingTime;
+    }
 
     @Override
     public long committedBytes() {
@@ -61,6 +69,14 @@ class HeapTrimmerTest {
     assertThat(heap.bytes).isEqualTo(100);
     heap.bytes = 400;
     assertThat(collectionsIn(1)).as("after a later burst").isEqualTo(1);
+  }
+
+  @Test
+  void aHeapIsLeftAloneWhileItsCollectorIsBusy() {
+    heap.collectingPerRound = Duration.ofSeconds(4);
+    assertThat(collectionsIn(30)).isZero();
+    heap.collectingPerRound = Duration.ofSeconds(2);
+    assertThat(collectionsIn(1)).isEqualTo(1);
   }
 
   @Test
