@@ -71,7 +71,7 @@ public final class ShardReplica implements AutoCloseable {
    */
   private static final Duration LAG_PAUSE = Duration.ofSeconds(5);
 
-  /** A read with less time than this says nothing about a lag. */
+  /** A read that gives apply less time than this says nothing about a lag. */
   private static final Duration LAG_MIN = Duration.ofMillis(200);
 
   private static final String DIVERGED =
@@ -282,7 +282,7 @@ public final class ShardReplica implements AutoCloseable {
             .begin(replicas.stream().map(each -> each.raft.division()).toList());
     Set<ShardReplica> confirmed = new HashSet<>();
     for (int i = 0; i < replicas.size(); i++) {
-      if (replicas.get(i).reaches(indexes.get(i), deadline, timeout)) {
+      if (replicas.get(i).reaches(indexes.get(i), deadline)) {
         confirmed.add(replicas.get(i));
       }
     }
@@ -293,12 +293,12 @@ public final class ShardReplica implements AutoCloseable {
     return !isStalled() && System.nanoTime() - lagsUntilNanos >= 0;
   }
 
-  private boolean reaches(CompletableFuture<Long> readIndex, long deadline, Duration timeout)
-      throws InterruptedException {
+  boolean reaches(CompletableFuture<Long> readIndex, long deadline) throws InterruptedException {
     try {
       long index = readIndex.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+      long leftNanos = deadline - System.nanoTime();
       if (index >= 0 && !prepared.machine.waits.await(index, deadline)) {
-        if (timeout.compareTo(LAG_MIN) >= 0) {
+        if (leftNanos >= LAG_MIN.toNanos()) {
           lagsUntilNanos = System.nanoTime() + LAG_PAUSE.toNanos();
         }
         return false;

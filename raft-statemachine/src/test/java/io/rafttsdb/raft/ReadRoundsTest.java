@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -95,6 +96,12 @@ class ReadRoundsTest {
               .isEmpty();
         }
         assertThat(follower.keepsUp()).isTrue();
+
+        long deadline = System.nanoTime() + Duration.ofMillis(500).toNanos();
+        CompletableFuture<Long> lateIndex =
+            new CompletableFuture<Long>().completeOnTimeout(Long.MAX_VALUE, 400, MILLISECONDS);
+        assertThat(follower.reaches(lateIndex, deadline)).isFalse();
+        assertThat(follower.keepsUp()).as("after a late answer of the leader").isTrue();
 
         await("a patient read finds the lag")
             .atMost(TestCluster.PATIENCE)
