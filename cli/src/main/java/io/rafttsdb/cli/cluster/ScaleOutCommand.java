@@ -156,8 +156,9 @@ public final class ScaleOutCommand implements Callable<Integer> {
       showForecast(plan.forecast());
     } else {
       cluster.say(
-          "Warning: this node runs release 0.2, and does not check that the nodes' Heads will fit."
-              + " Ask an upgraded node, with --url.");
+          "Warning: the node that was asked runs release 0.2. It checks neither that the Heads will"
+              + " fit, nor that the blocks stay below retention_size. Ask an upgraded node, with"
+              + " --url.");
     }
     if (plan.retention() != null && !plan.retention().warning().isEmpty()) {
       cluster.say("Warning: " + plan.retention().warning() + ".");
