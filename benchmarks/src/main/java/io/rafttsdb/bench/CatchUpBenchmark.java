@@ -14,6 +14,11 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,6 +32,7 @@ import java.util.stream.IntStream;
 final class CatchUpBenchmark {
   private static final Duration CATCH_UP_MAX = Duration.ofMinutes(10);
   private static final long POLL_MS = 200;
+  private static final long QUEUE_START_SECONDS = 2;
   private static final Pattern NEWEST_SENT =
       Pattern.compile("highest_sent_timestamp_seconds\\{remote_name=\"([^\"]+)\".* (\\S+)");
   private static final Pattern VALUE = Pattern.compile("\"value\":\\[[^,]+,\"([^\"]+)\"");
@@ -42,7 +48,7 @@ final class CatchUpBenchmark {
     this.systems = systems;
   }
 
-  public static void main(String[] arguments) throws IOException, InterruptedException {
+  public static void main(String[] arguments) throws Exception {
     Arguments given =
         Arguments.parse(arguments, "--series", "--seconds", "--rounds", "--systems", "--data");
     Contender sender = new Contender.Prometheus();
@@ -63,10 +69,14 @@ final class CatchUpBenchmark {
       }
       CatchUpBenchmark benchmark = new CatchUpBenchmark(prometheus, systems, series);
       benchmark.configure(target.getAddress().getPort());
+      // Prometheus sends only what it scrapes once its queues have started.
+      long startSeconds = InstantSource.system().instant().getEpochSecond() + QUEUE_START_SECONDS;
       for (int round = 1; round <= given.number("--rounds", 3); round++) {
         System.out.println("outage " + round);
         benchmark.stopSystemsFor(outageSeconds);
-        benchmark.awaitBacklog(outageSeconds);
+        long outageEndSeconds = InstantSource.system().instant().getEpochSecond();
+        benchmark.awaitBacklog(outageEndSeconds);
+        benchmark.checkSamples(startSeconds, outageEndSeconds);
       }
     } finally {
       systems.forEach(RunningContender::close);
@@ -126,47 +136,56 @@ final class CatchUpBenchmark {
     prometheus.signal("CONT");
   }
 
-  /** Prints when each system has all samples of the outage, and fails if one lacks any. */
-  private void awaitBacklog(int outageSeconds) throws IOException, InterruptedException {
-    long outageEndSeconds = InstantSource.system().instant().getEpochSecond();
+  /** Prints when each system has its backlog. Each has a thread, so none waits for another. */
+  private void awaitBacklog(long outageEndSeconds) throws InterruptedException, ExecutionException {
     long startNanos = System.nanoTime();
-    List<RunningContender> behind = new ArrayList<>(systems);
-    while (!behind.isEmpty()) {
-      if (System.nanoTime() - startNanos > CATCH_UP_MAX.toNanos()) {
-        throw new IllegalStateException(
-            behind.getFirst().contender().name()
-                + " has not caught up after "
-                + CATCH_UP_MAX
-                + "; see the logs");
-      }
-      TimeUnit.MILLISECONDS.sleep(POLL_MS);
-      for (RunningContender each : List.copyOf(behind)) {
-        if (hasCaughtUp(each, outageEndSeconds)) {
-          behind.remove(each);
-          System.out.printf(
-              Locale.ROOT,
-              "  %s: caught up after %.1f s%n",
-              each.contender().name(),
-              (System.nanoTime() - startNanos) / 1e9);
-        }
+    List<Callable<Double>> waits = new ArrayList<>();
+    for (RunningContender each : systems) {
+      waits.add(() -> secondsToCatchUp(each, outageEndSeconds, startNanos));
+    }
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<Double>> seconds = threads.invokeAll(waits);
+      for (int i = 0; i < systems.size(); i++) {
+        System.out.printf(
+            Locale.ROOT,
+            "  %s: caught up after %.1f s%n",
+            systems.get(i).contender().name(),
+            seconds.get(i).get());
       }
     }
-    String backlog =
-        "sum(count_over_time(usage[" + outageSeconds + "s] @ " + outageEndSeconds + "))";
-    long scraped = count(prometheus, backlog);
+  }
+
+  private double secondsToCatchUp(RunningContender system, long outageEndSeconds, long startNanos)
+      throws InterruptedException {
+    IOException failure = null;
+    while (System.nanoTime() - startNanos < CATCH_UP_MAX.toNanos()) {
+      TimeUnit.MILLISECONDS.sleep(POLL_MS);
+      try {
+        if (hasCaughtUp(system, outageEndSeconds)) {
+          return (System.nanoTime() - startNanos) / 1e9;
+        }
+      } catch (IOException e) {
+        failure = e; // a system that is busy with its backlog may refuse a query
+      }
+    }
+    throw new IllegalStateException(
+        system.contender().name() + " has not caught up after " + CATCH_UP_MAX + "; see the logs",
+        failure);
+  }
+
+  /** Fails unless each system has as many samples as Prometheus has scraped in this time. */
+  private void checkSamples(long startSeconds, long endSeconds) throws IOException {
+    String query =
+        "sum(count_over_time(usage[" + (endSeconds - startSeconds) + "s] @ " + endSeconds + "))";
+    long scraped = count(prometheus, query);
     for (RunningContender each : systems) {
-      long stored = count(each, backlog);
+      long stored = count(each, query);
       if (stored != scraped || stored == 0) {
         throw new IllegalStateException(
-            each.contender().name()
-                + " has "
-                + stored
-                + " of the outage's "
-                + scraped
-                + " samples");
+            each.contender().name() + " has " + stored + " of " + scraped + " samples");
       }
     }
-    System.out.printf(Locale.ROOT, "  each has all %,d samples of the outage%n", scraped);
+    System.out.printf(Locale.ROOT, "  each has all %,d samples so far%n", scraped);
   }
 
   /**
@@ -188,7 +207,7 @@ final class CatchUpBenchmark {
     Matcher value =
         VALUE.matcher(
             HttpConnection.get(
-                server.url(), "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8)));
+                server.url(), "/api/v1/query?nocache=1&query=" + URLEncoder.encode(query, UTF_8)));
     return value.find() ? (long) Double.parseDouble(value.group(1)) : 0;
   }
 }
