@@ -154,14 +154,10 @@ public final class ScaleOutCommand implements Callable<Integer> {
     cluster.say("");
     if (plan.forecast() != null) {
       showForecast(plan.forecast());
-    } else {
-      cluster.say(
-          "Warning: the node that was asked runs release 0.2. It checks neither that the Heads will"
-              + " fit, nor that the blocks stay below retention_size. Ask an upgraded node, with"
-              + " --url.");
     }
-    if (plan.retention() != null && !plan.retention().warning().isEmpty()) {
-      cluster.say("Warning: " + plan.retention().warning() + ".");
+    ScaleOutWarnings.ofRoom(plan).forEach(cluster::say);
+    if (pauseMax == null) {
+      ScaleOutWarnings.ofDefaultPause(plan).forEach(cluster::say);
     }
     cluster.say("During a pause senders get 503 and retry. Queries and alerts continue.");
     cluster.say("Shards can't be merged again.");
@@ -183,14 +179,6 @@ public final class ScaleOutCommand implements Callable<Integer> {
     }
     table.print(cluster.out());
     cluster.say("");
-    for (OnNode node : nodes) {
-      if (node.closesHead()) {
-        cluster.say("The Head of " + node.node() + " will be too full for new series.");
-      }
-      if (node.exhaustsHeap()) {
-        cluster.say(node.node() + " might run out of memory during the split.");
-      }
-    }
   }
 
   private static String head(OnNode node, long bytes) {

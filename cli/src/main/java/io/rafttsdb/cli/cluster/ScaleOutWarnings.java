@@ -1,0 +1,56 @@
+package io.rafttsdb.cli.cluster;
+
+import io.rafttsdb.cli.terminal.Humanize;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.OfSplit;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.OnNode;
+import io.rafttsdb.node.shard.ScaleGoal;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What an operator should know before confirming a scale-out. */
+final class ScaleOutWarnings {
+  private ScaleOutWarnings() {}
+
+  static List<String> ofRoom(ScaleOutPlan plan) {
+    List<OnNode> nodes = plan.forecast();
+    if (nodes == null) {
+      return List.of(
+          "Warning: the node that was asked runs release 0.2. It checks neither that the Heads will"
+              + " fit, nor that the blocks stay below retention_size. Finish the upgrade first.");
+    }
+    List<String> lines = new ArrayList<>();
+    for (OnNode node : nodes) {
+      if (node.closesHead()) {
+        lines.add("The Head of " + node.node() + " will be too full for new series.");
+      }
+      if (node.exhaustsHeap()) {
+        lines.add(node.node() + " might run out of memory during the split.");
+      }
+      if (node.diskBytes() > node.spareDiskBytes()) {
+        lines.add(
+            "Warning: "
+                + node.node()
+                + " may lack the disk space for all splits. Free some first, or the scale-out"
+                + " waits for it.");
+      }
+    }
+    if (plan.retention() != null && !plan.retention().warning().isEmpty()) {
+      lines.add("Warning: " + plan.retention().warning() + ".");
+    }
+    return lines;
+  }
+
+  /** For an operator who has not chosen {@code --pause-max}. */
+  static List<String> ofDefaultPause(ScaleOutPlan plan) {
+    long longestSeconds = plan.splits().stream().mapToLong(OfSplit::pauseSeconds).max().orElse(0);
+    return longestSeconds <= ScaleGoal.PAUSE_MAX_DEFAULT.toSeconds()
+        ? List.of()
+        : List.of(
+            "Warning: a split is undone once it has paused writes for "
+                + Humanize.duration(ScaleGoal.PAUSE_MAX_DEFAULT)
+                + ". Allow more, such as --pause-max "
+                + Math.ceilDiv(2 * longestSeconds, 60)
+                + "m.");
+  }
+}

@@ -1,0 +1,50 @@
+package io.rafttsdb.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.cluster.split.ScaleOutPlan;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.OfSplit;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.OnNode;
+import io.rafttsdb.node.cluster.split.ScaleOutPlan.Shape;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class ScaleOutWarningsTest {
+
+  private static ScaleOutPlan plan(long pauseSeconds, @Nullable List<OnNode> forecast) {
+    List<OfSplit> splits = List.of(new OfSplit(0, 6, 1_000, pauseSeconds, 100));
+    return new ScaleOutPlan(
+        false, 3, new Shape(1, "all"), new Shape(6, "all"), splits, forecast, null);
+  }
+
+  private static OnNode needing100Bytes(String name, long spareDiskBytes) {
+    return new OnNode(name, 1, 1, 10, false, false, 100, 200, spareDiskBytes);
+  }
+
+  @Test
+  void aPlanWithoutAForecastSaysWhatWasNotChecked() {
+    assertThat(ScaleOutWarnings.ofRoom(plan(1, null)))
+        .singleElement()
+        .asString()
+        .contains("Heads", "retention_size", "Finish the upgrade");
+  }
+
+  @Test
+  void onlyANodeThatLacksDiskSpaceIsNamed() {
+    List<OnNode> nodes = List.of(needing100Bytes("a", 100), needing100Bytes("b", 99));
+    assertThat(ScaleOutWarnings.ofRoom(plan(1, nodes)))
+        .singleElement()
+        .asString()
+        .contains("b may lack the disk space");
+  }
+
+  @Test
+  void aPauseAboveTheDefaultLimitGetsOneThatSuffices() {
+    assertThat(ScaleOutWarnings.ofDefaultPause(plan(300, List.of()))).isEmpty();
+    assertThat(ScaleOutWarnings.ofDefaultPause(plan(400, List.of())))
+        .singleElement()
+        .asString()
+        .contains("--pause-max 14m");
+  }
+}
