@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -41,11 +44,16 @@ final class CatchUpBenchmark {
   private final List<RunningContender> systems;
   private final int series;
 
+  /** Where Prometheus writes: the first leader of a cluster. */
+  private final Map<RunningContender, URI> receivers;
+
   private CatchUpBenchmark(
       RunningContender prometheus, List<RunningContender> systems, int series) {
     this.series = series;
     this.prometheus = prometheus;
     this.systems = systems;
+    this.receivers =
+        systems.stream().collect(Collectors.toMap(each -> each, RunningContender::url));
   }
 
   public static void main(String[] arguments) throws Exception {
@@ -73,7 +81,7 @@ final class CatchUpBenchmark {
       long startSeconds = InstantSource.system().instant().getEpochSecond() + QUEUE_START_SECONDS;
       for (int round = 1; round <= given.number("--rounds", 3); round++) {
         System.out.println("outage " + round);
-        benchmark.stopSystemsFor(outageSeconds);
+        benchmark.stopSystemsFor(outageSeconds, round);
         long outageEndSeconds = InstantSource.system().instant().getEpochSecond();
         benchmark.awaitBacklog(outageEndSeconds);
         benchmark.checkSamples(startSeconds, outageEndSeconds);
@@ -124,16 +132,40 @@ final class CatchUpBenchmark {
     prometheus.signal("HUP");
   }
 
-  private void stopSystemsFor(int seconds) throws IOException, InterruptedException {
+  private void stopSystemsFor(int seconds, int round) throws IOException, InterruptedException {
     prometheus.signal("STOP"); // so that the outage begins and ends at the same sample for all
     systems.forEach(RunningContender::close);
     prometheus.signal("CONT");
     TimeUnit.SECONDS.sleep(seconds);
     prometheus.signal("STOP");
-    for (RunningContender each : systems) {
+    // They take turns at starting first, in case that is an advantage.
+    for (RunningContender each : round % 2 == 1 ? systems : systems.reversed()) {
       each.launch();
+      restoreLeader(each);
     }
     prometheus.signal("CONT");
+  }
+
+  /** Otherwise chance would have one system forward its backlog, and the other not. */
+  private void restoreLeader(RunningContender system) throws IOException, InterruptedException {
+    URI receiver = Objects.requireNonNull(receivers.get(system));
+    if (system.url().equals(receiver)) {
+      return;
+    }
+    String node = system.nodeName(receiver);
+    int exitCode =
+        new ProcessBuilder(
+                system.contender().program().path().orElseThrow().toString(),
+                "move-leader",
+                node,
+                "--url=http://" + receiver.getAuthority())
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start()
+            .waitFor();
+    if (exitCode != 0) {
+      throw new IOException("move-leader " + node + " exited with code " + exitCode);
+    }
   }
 
   /** Prints when each system has its backlog. Each has a thread, so none waits for another. */

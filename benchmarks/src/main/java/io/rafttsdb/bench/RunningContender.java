@@ -144,6 +144,11 @@ final class RunningContender implements AutoCloseable {
         .toList();
   }
 
+  /** As the demo names the node that has this URL. */
+  String nodeName(URI node) {
+    return "node" + (node.getPort() - port + 1);
+  }
+
   /** The data directory. */
   Path data() {
     return home.resolve("data");
