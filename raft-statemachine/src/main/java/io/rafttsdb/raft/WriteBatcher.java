@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Batches write requests into log entries, in arrival order. Unless {@link GroupCommit} holds it
  * back, a request is sent at once while fewer than {@link #IMMEDIATE_MAX} are in flight. Otherwise
  * it waits until as many are queued as are in flight, or they fill an entry (1 MiB), up to {@link
- * #IN_FLIGHT_MAX} entries. A request too large for an entry is refused, and the caller splits it.
+ * #IN_FLIGHT_MAX} entries. After a {@link #CROWD} of requests, only an empty log takes fewer than
+ * {@link #IMMEDIATE_MAX}. A request too large for an entry is refused, and the caller splits it.
  *
  * <p>The caller's thread encodes a request. A dedicated thread submits the entries, and drops
  * requests past their deadline. Results are delivered on the apply thread.
@@ -44,6 +45,15 @@ final class WriteBatcher implements AutoCloseable {
    * sent.
    */
   static final int IN_FLIGHT_MAX = 16;
+
+  /**
+   * More requests than this, queued or in flight, come from many senders. While those are being
+   * decoded the log may look idle, and each would get an entry of its own.
+   */
+  static final int CROWD = 2 * IMMEDIATE_MAX;
+
+  /** For so many entries after a crowd, its senders are expected to go on. */
+  static final int CROWDED_ENTRIES = 32;
 
   /** Target length of an entry; only a single request may be longer. */
   static final int ENTRY_BYTES = 1 << 20;
@@ -75,6 +85,7 @@ final class WriteBatcher implements AutoCloseable {
   private long waitingBytes; // not yet answered, guarded by lock
   private int inFlight; // entries, guarded by lock
   private int requestsInFlight; // guarded by lock
+  private int crowdedEntriesLeft; // guarded by lock
   private boolean closed; // guarded by lock
   private final GroupCommit groupCommit; // guarded by lock
   private boolean isHolding; // whether the queue waits for more requests, guarded by lock
@@ -152,6 +163,9 @@ final class WriteBatcher implements AutoCloseable {
     queue.add(pending);
     queuedBytes += pending.joinedBytes();
     waitingBytes += pending.joinedBytes();
+    if (requestsInFlight + queue.size() > CROWD) {
+      crowdedEntriesLeft = CROWDED_ENTRIES;
+    }
     if (beginsHold || mayGo()) {
       changed.signal();
     }
@@ -224,6 +238,7 @@ final class WriteBatcher implements AutoCloseable {
       }
       inFlight += joined.isEmpty() ? 0 : 1;
       requestsInFlight += joined.size();
+      crowdedEntriesLeft = Math.max(0, crowdedEntriesLeft - 1);
       return joined;
     } finally {
       lock.unlock();
@@ -237,9 +252,11 @@ final class WriteBatcher implements AutoCloseable {
     if (queuedBytes >= ENTRY_BYTES) {
       return inFlight < IN_FLIGHT_MAX;
     }
+    if (inFlight == 0 || (requestsInFlight < IMMEDIATE_MAX && crowdedEntriesLeft == 0)) {
+      return true;
+    }
     // Many senders settle into two halves: one is replicated while the other is decoded.
-    return requestsInFlight < IMMEDIATE_MAX
-        || (inFlight < IMMEDIATE_MAX && queue.size() >= requestsInFlight);
+    return inFlight < IMMEDIATE_MAX && queue.size() >= Math.max(requestsInFlight, IMMEDIATE_MAX);
   }
 
   private void submit(List<PendingAppend> joined) {

@@ -139,6 +139,50 @@ class WriteBatcherTest {
     assertThat(log.batches(2)).hasSize(1);
   }
 
+  /** Submits a crowd as entry 0 and applies it. */
+  private void startWithACrowd() {
+    for (int i = 0; i <= WriteBatcher.CROWD; i++) {
+      var _ = append(1, 1);
+    }
+    batcher.start();
+    awaitEntries(1);
+    log.apply(0);
+  }
+
+  @Test
+  void afterACrowdOnlyAnEmptyLogTakesASmallEntry() {
+    startWithACrowd();
+    var _ = append(2, 1);
+    awaitEntries(2);
+    for (int i = 0; i < WriteBatcher.IMMEDIATE_MAX; i++) {
+      awaitEntries(2);
+      var _ = append(3, 1);
+    }
+    awaitEntries(3);
+    assertThat(log.batches(2)).hasSize(WriteBatcher.IMMEDIATE_MAX);
+
+    var _ = append(4, 1);
+    log.apply(2);
+    awaitEntries(3);
+    log.answers.get(1).accept(new NotLeader(null));
+    awaitEntries(4);
+    assertThat(log.batches(3)).hasSize(1);
+  }
+
+  @Test
+  void aFewSendersAreNotDelayedOnceTheCrowdHasGone() {
+    startWithACrowd();
+    for (int entry = 1; entry < WriteBatcher.CROWDED_ENTRIES; entry++) {
+      var _ = append(2, 1);
+      awaitEntries(entry + 1);
+      log.apply(entry);
+    }
+    for (int i = 1; i <= WriteBatcher.IMMEDIATE_MAX; i++) {
+      var _ = append(3, 1);
+      awaitEntries(WriteBatcher.CROWDED_ENTRIES + i);
+    }
+  }
+
   @Test
   void fullEntriesDoNotWaitOrExceedTheTargetSize() {
     batcher.start();
