@@ -10,6 +10,9 @@ import java.util.List;
 
 /** What an operator should know before confirming a scale-out. */
 final class ScaleOutWarnings {
+  /** The most that a node accepts. */
+  private static final long PAUSE_MINUTES_MAX = 60;
+
   private ScaleOutWarnings() {}
 
   static List<String> ofRoom(ScaleOutPlan plan) {
@@ -27,7 +30,7 @@ final class ScaleOutWarnings {
       if (node.exhaustsHeap()) {
         lines.add(node.node() + " might run out of memory during the split.");
       }
-      if (node.diskBytes() > node.spareDiskBytes()) {
+      if (node.diskBytes() > Math.max(0, node.spareDiskBytes())) {
         lines.add(
             "Warning: "
                 + node.node()
@@ -50,7 +53,7 @@ final class ScaleOutWarnings {
             "Warning: a split is undone once it has paused writes for "
                 + Humanize.duration(ScaleGoal.PAUSE_MAX_DEFAULT)
                 + ". Allow more, such as --pause-max "
-                + Math.ceilDiv(2 * longestSeconds, 60)
+                + Math.min(PAUSE_MINUTES_MAX, Math.ceilDiv(2 * longestSeconds, 60))
                 + "m.");
   }
 }

@@ -32,7 +32,9 @@ final class ScaleOutWarningsTest {
 
   @Test
   void onlyANodeThatLacksDiskSpaceIsNamed() {
-    List<OnNode> nodes = List.of(needing100Bytes("a", 100), needing100Bytes("b", 99));
+    OnNode withoutSplits = new OnNode("c", 1, 1, 10, false, false, 0, 0, -1);
+    List<OnNode> nodes =
+        List.of(needing100Bytes("a", 100), needing100Bytes("b", 99), withoutSplits);
     assertThat(ScaleOutWarnings.ofRoom(plan(1, nodes)))
         .singleElement()
         .asString()
@@ -46,5 +48,9 @@ final class ScaleOutWarningsTest {
         .singleElement()
         .asString()
         .contains("--pause-max 14m");
+    assertThat(ScaleOutWarnings.ofDefaultPause(plan(2_000, List.of())))
+        .singleElement()
+        .asString()
+        .contains("--pause-max 60m");
   }
 }
