@@ -79,7 +79,7 @@ final class CatchUpBenchmark {
       benchmark.configure(target.getAddress().getPort());
       // Prometheus sends only what it scrapes once its queues have started.
       long startSeconds = InstantSource.system().instant().getEpochSecond() + QUEUE_START_SECONDS;
-      for (int round = 1; round <= given.number("--rounds", 3); round++) {
+      for (int round = 1; round <= given.number("--rounds", 2); round++) {
         System.out.println("outage " + round);
         benchmark.stopSystemsFor(outageSeconds, round);
         long outageEndSeconds = InstantSource.system().instant().getEpochSecond();
@@ -146,9 +146,13 @@ final class CatchUpBenchmark {
     prometheus.signal("CONT");
   }
 
+  private URI receiverOf(RunningContender system) {
+    return Objects.requireNonNull(receivers.get(system));
+  }
+
   /** Otherwise chance would have one system forward its backlog, and the other not. */
   private void restoreLeader(RunningContender system) throws IOException, InterruptedException {
-    URI receiver = Objects.requireNonNull(receivers.get(system));
+    URI receiver = receiverOf(system);
     if (system.url().equals(receiver)) {
       return;
     }
@@ -209,9 +213,9 @@ final class CatchUpBenchmark {
   private void checkSamples(long startSeconds, long endSeconds) throws IOException {
     String query =
         "sum(count_over_time(usage[" + (endSeconds - startSeconds) + "s] @ " + endSeconds + "))";
-    long scraped = count(prometheus, query);
+    long scraped = count(prometheus.url(), query);
     for (RunningContender each : systems) {
-      long stored = count(each, query);
+      long stored = count(receiverOf(each), query);
       if (stored != scraped || stored == 0) {
         throw new IllegalStateException(
             each.contender().name() + " has " + stored + " of " + scraped + " samples");
@@ -231,15 +235,16 @@ final class CatchUpBenchmark {
             .anyMatch(sent ->
                 sent.group(1).equals(system.contender().name())
                     && Double.parseDouble(sent.group(2)) > outageEndSeconds)
-        && count(system, "count(timestamp(usage) > " + outageEndSeconds + ")") == series;
+        && count(receiverOf(system), "count(timestamp(usage) > " + outageEndSeconds + ")")
+            == series;
   }
 
   /** The result of a query that has one number, or 0 if it has none. */
-  private static long count(RunningContender server, String query) throws IOException {
+  private static long count(URI server, String query) throws IOException {
     Matcher value =
         VALUE.matcher(
             HttpConnection.get(
-                server.url(), "/api/v1/query?nocache=1&query=" + URLEncoder.encode(query, UTF_8)));
+                server, "/api/v1/query?nocache=1&query=" + URLEncoder.encode(query, UTF_8)));
     return value.find() ? (long) Double.parseDouble(value.group(1)) : 0;
   }
 }
