@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Batches write requests into log entries, in arrival order. Unless {@link GroupCommit} holds it
  * back, a request is sent at once while fewer than {@link #IMMEDIATE_MAX} are in flight. Otherwise
  * it waits until as many are queued as are in flight, or they fill an entry (1 MiB), up to {@link
- * #IN_FLIGHT_MAX} entries. After a {@link #CROWD} of requests, only an empty log takes fewer than
- * {@link #IMMEDIATE_MAX}. A request too large for an entry is refused, and the caller splits it.
+ * #IN_FLIGHT_MAX} entries. After a {@link #CROWD} of requests, a small entry of fewer than {@link
+ * #IMMEDIATE_MAX} waits until none is in flight. A request too large for an entry is refused, and
+ * the caller splits it.
  *
  * <p>The caller's thread encodes a request. A dedicated thread submits the entries, and drops
  * requests past their deadline. Results are delivered on the apply thread.
