@@ -59,7 +59,10 @@ final class CatchUpBenchmark {
   public static void main(String[] arguments) throws Exception {
     Arguments given =
         Arguments.parse(arguments, "--series", "--seconds", "--rounds", "--systems", "--data");
-    Contender sender = new Contender.Prometheus();
+    // If it is resharding a queue when an outage begins, it drops that queue after this deadline.
+    Contender sender =
+        new Contender.Tuned(
+            new Contender.Prometheus(), "", List.of("--storage.remote.flush-deadline=1h"));
     if (!sender.takesPart()) {
       return;
     }
