@@ -280,9 +280,21 @@ public final class ShardReplica implements AutoCloseable {
             .node
             .readRounds
             .begin(replicas.stream().map(each -> each.raft.division()).toList());
+    return reaching(replicas, indexes, deadline);
+  }
+
+  /** Returns the replicas that apply their read indexes before the deadline. */
+  static Set<ShardReplica> reaching(
+      List<ShardReplica> replicas, List<CompletableFuture<Long>> indexes, long deadline)
+      throws InterruptedException {
+    // All replicas apply while this thread waits for one, so their time runs from each arrival.
+    List<CompletableFuture<ArrivedIndex>> arrivals =
+        indexes.stream()
+            .map(each -> each.thenApply(index -> new ArrivedIndex(index, System.nanoTime())))
+            .toList();
     Set<ShardReplica> confirmed = new HashSet<>();
     for (int i = 0; i < replicas.size(); i++) {
-      if (replicas.get(i).reaches(indexes.get(i), deadline)) {
+      if (replicas.get(i).reaches(arrivals.get(i), deadline)) {
         confirmed.add(replicas.get(i));
       }
     }
@@ -293,12 +305,15 @@ public final class ShardReplica implements AutoCloseable {
     return !isStalled() && System.nanoTime() - lagsUntilNanos >= 0;
   }
 
-  boolean reaches(CompletableFuture<Long> readIndex, long deadline) throws InterruptedException {
+  private record ArrivedIndex(long index, long atNanos) {}
+
+  private boolean reaches(CompletableFuture<ArrivedIndex> arrival, long deadline)
+      throws InterruptedException {
     try {
-      long index = readIndex.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-      long leftNanos = deadline - System.nanoTime();
+      ArrivedIndex arrived = arrival.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+      long index = arrived.index();
       if (index >= 0 && !prepared.machine.waits.await(index, deadline)) {
-        if (leftNanos >= LAG_MIN.toNanos()) {
+        if (deadline - arrived.atNanos() >= LAG_MIN.toNanos()) {
           lagsUntilNanos = System.nanoTime() + LAG_PAUSE.toNanos();
         }
         return false;

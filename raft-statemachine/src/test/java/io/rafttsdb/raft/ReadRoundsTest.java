@@ -82,6 +82,21 @@ class ReadRoundsTest {
   }
 
   @Test
+  void oneReadFindsAllReplicasThatLag() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 2)) {
+      cluster.startAll().awaitReady();
+      List<ShardReplica> replicas = List.of(cluster.replica(0), cluster.replica(1));
+      assertThat(replicas).allMatch(ShardReplica::keepsUp);
+      CompletableFuture<Long> farAhead = CompletableFuture.completedFuture(Long.MAX_VALUE);
+      long deadline = System.nanoTime() + Duration.ofSeconds(2).toNanos();
+
+      assertThat(ShardReplica.reaching(replicas, List.of(farAhead, farAhead), deadline)).isEmpty();
+
+      assertThat(replicas).noneMatch(ShardReplica::keepsUp);
+    }
+  }
+
+  @Test
   void aHurriedReadDoesNotSendOthersToTheBarrier() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3)) {
       cluster.startAll().awaitReady();
@@ -100,7 +115,8 @@ class ReadRoundsTest {
         long deadline = System.nanoTime() + Duration.ofMillis(500).toNanos();
         CompletableFuture<Long> lateIndex =
             new CompletableFuture<Long>().completeOnTimeout(Long.MAX_VALUE, 400, MILLISECONDS);
-        assertThat(follower.reaches(lateIndex, deadline)).isFalse();
+        assertThat(ShardReplica.reaching(List.of(follower), List.of(lateIndex), deadline))
+            .isEmpty();
         assertThat(follower.keepsUp()).as("after a late answer of the leader").isTrue();
 
         await("a patient read finds the lag")
