@@ -10,8 +10,8 @@ import java.util.List;
 
 /** What an operator should know before confirming a scale-out. */
 final class ScaleOutWarnings {
-  /** The most that a node accepts. */
-  private static final long PAUSE_MINUTES_MAX = 60;
+  /** The estimate of a pause knows neither the machines' speed nor how full the open chunks are. */
+  private static final int PAUSE_MARGIN = 3;
 
   private ScaleOutWarnings() {}
 
@@ -47,13 +47,14 @@ final class ScaleOutWarnings {
   /** For an operator who has not chosen {@code --pause-max}. */
   static List<String> ofDefaultPause(ScaleOutPlan plan) {
     long longestSeconds = plan.splits().stream().mapToLong(OfSplit::pauseSeconds).max().orElse(0);
-    return longestSeconds <= ScaleGoal.PAUSE_MAX_DEFAULT.toSeconds()
+    long safeSeconds = PAUSE_MARGIN * longestSeconds;
+    return safeSeconds <= ScaleGoal.PAUSE_MAX_DEFAULT.toSeconds()
         ? List.of()
         : List.of(
             "Warning: a split is undone once it has paused writes for "
                 + Humanize.duration(ScaleGoal.PAUSE_MAX_DEFAULT)
-                + ". Allow more, such as --pause-max "
-                + Math.min(PAUSE_MINUTES_MAX, Math.ceilDiv(2 * longestSeconds, 60))
+                + ", and it can take longer than estimated. Allow more, such as --pause-max "
+                + Math.min(ScaleGoal.PAUSE_MAX_LIMIT.toMinutes(), Math.ceilDiv(safeSeconds, 60))
                 + "m.");
   }
 }

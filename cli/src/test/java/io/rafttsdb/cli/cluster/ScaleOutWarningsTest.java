@@ -42,12 +42,16 @@ final class ScaleOutWarningsTest {
   }
 
   @Test
-  void aPauseAboveTheDefaultLimitGetsOneThatSuffices() {
-    assertThat(ScaleOutWarnings.ofDefaultPause(plan(300, List.of()))).isEmpty();
+  void aPauseNearTheDefaultLimitGetsOneThatSuffices() {
+    assertThat(ScaleOutWarnings.ofDefaultPause(plan(100, List.of()))).isEmpty();
+    assertThat(ScaleOutWarnings.ofDefaultPause(plan(101, List.of())))
+        .singleElement()
+        .asString()
+        .contains("--pause-max 6m");
     assertThat(ScaleOutWarnings.ofDefaultPause(plan(400, List.of())))
         .singleElement()
         .asString()
-        .contains("--pause-max 14m");
+        .contains("--pause-max 20m");
     assertThat(ScaleOutWarnings.ofDefaultPause(plan(2_000, List.of())))
         .singleElement()
         .asString()

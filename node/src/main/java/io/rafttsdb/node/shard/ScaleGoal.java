@@ -18,6 +18,9 @@ public record ScaleGoal(
 
   public static final Duration PAUSE_MAX_DEFAULT = Duration.ofMinutes(5);
 
+  /** Senders keep about two hours of samples. */
+  public static final Duration PAUSE_MAX_LIMIT = Duration.ofHours(1);
+
   public static final ScaleGoal NONE = new ScaleGoal(0, Placement.ALL_NODES, PAUSE_MAX_DEFAULT, "");
 
   /** A goal that takes one round. */

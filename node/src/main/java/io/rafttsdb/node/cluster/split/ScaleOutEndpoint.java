@@ -35,9 +35,6 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   private static final String STATUS_PATH = "/api/v1/cluster/status";
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
 
-  /** Senders keep about two hours of samples. */
-  private static final Duration PAUSE_MAX_LIMIT = Duration.ofHours(1);
-
   // The estimate of a pause, from the measurements in docs/benchmarks.md.
   private static final long PAUSE_BASE_SECONDS = 6;
   private static final long SERIES_PER_SECOND = 28_000;
@@ -223,7 +220,7 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
 
   private static Duration pauseMax(@Nullable String text) {
     Duration pauseMax = text == null ? ScaleGoal.PAUSE_MAX_DEFAULT : PrometheusDuration.parse(text);
-    if (!pauseMax.isPositive() || pauseMax.compareTo(PAUSE_MAX_LIMIT) > 0) {
+    if (!pauseMax.isPositive() || pauseMax.compareTo(ScaleGoal.PAUSE_MAX_LIMIT) > 0) {
       throw new IllegalArgumentException("pause_max must be above 0 and at most 1h");
     }
     return pauseMax;
