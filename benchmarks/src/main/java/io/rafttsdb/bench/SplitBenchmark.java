@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,10 @@ final class SplitBenchmark {
 
   private static final int NODES = 3;
   private static final long PROBE_PAUSE_MS = 200;
+  private static final long BLOCK_RANGE_MS = TimeUnit.HOURS.toMillis(2);
+
+  /** Half a chunk, which is what a series has on average. */
+  private static final int OPEN_SAMPLES = 60;
 
   private final RunningContender cluster;
   private final Workload workload;
@@ -40,14 +45,25 @@ final class SplitBenchmark {
         Arguments.parse(arguments, "--series", "--samples", "--shards", "--systems", "--data");
     Workload workload =
         new Workload("split", given.number("--series", 200_000), given.number("--samples", 130));
+    InstantSource end =
+        InstantSource.fixed(endOfSamples(workload, InstantSource.system().millis()));
     for (Contender nodes :
         IngestOptions.contenders(given.text("--systems").orElse("raft-tsdb-x3"))) {
       try (RunningContender cluster = RunningContender.start(nodes, given.path("--data", "data"))) {
         System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
-        IngestRun.write(workload, cluster.url(), InstantSource.system());
+        IngestRun.write(workload, cluster.url(), end);
         new SplitBenchmark(cluster, workload).run(given.number("--shards", 6));
       }
     }
+  }
+
+  /**
+   * A split decodes the open chunks, and where a chunk ends depends on the time of day. So the
+   * samples end shortly after the start of a block range, where each series begins a chunk.
+   */
+  private static Instant endOfSamples(Workload workload, long nowMs) {
+    long openMs = Math.min(workload.samplesPerSeries(), OPEN_SAMPLES) * Workload.STEP_MS;
+    return Instant.ofEpochMilli((nowMs - openMs) / BLOCK_RANGE_MS * BLOCK_RANGE_MS + openMs);
   }
 
   private void run(int shards) throws IOException, InterruptedException, ExecutionException {
