@@ -66,6 +66,7 @@ final class PacedBenchmark {
             "--samples",
             "--connections",
             "--minutes",
+            "--interval",
             "--overload-minute",
             "--systems",
             "--data",
@@ -75,7 +76,8 @@ final class PacedBenchmark {
             given.number("--rate", 100),
             given.number("--samples", DevopsSeries.SERIES_PER_HOST),
             given.number("--connections", IngestOptions.CONNECTIONS_DEFAULT),
-            given.number("--minutes", 6));
+            given.number("--minutes", 6),
+            given.number("--interval", PacedRun.INTERVAL_SECONDS));
     String names = given.text("--systems").orElse("raft-tsdb-x3,victoria-metrics-x3");
     List<Measured> all = new ArrayList<>();
     try {
@@ -143,7 +145,7 @@ final class PacedBenchmark {
   private static List<JsonObject> report(Measured measured, Measured last, PacedRun.Load load)
       throws IOException, InterruptedException {
     String name = measured.system.contender().name();
-    double thousands = load.rate() * 60 / 1e3; // of requests in a minute
+    double thousands = load.requestsPerMinute() / 1e3;
     System.out.printf(
         Locale.ROOT,
         "%n%s: %d retries, %,.0f MiB at most%n",

@@ -21,12 +21,23 @@ import java.util.stream.IntStream;
  */
 final class PacedRun {
 
+  /** Unless a load has its own. */
   static final int INTERVAL_SECONDS = 10;
-  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(INTERVAL_SECONDS);
-  private static final int STEPS_PER_MINUTE = 60 / INTERVAL_SECONDS;
 
   /** The rate is in requests per second, of {@code samples} each. */
-  record Load(int rate, int samples, int connections, int minutes) {}
+  record Load(int rate, int samples, int connections, int minutes, int intervalSeconds) {
+    Load(int rate, int samples, int connections, int minutes) {
+      this(rate, samples, connections, minutes, INTERVAL_SECONDS);
+    }
+
+    long intervalNanos() {
+      return TimeUnit.SECONDS.toNanos(intervalSeconds);
+    }
+
+    int requestsPerMinute() {
+      return rate * 60;
+    }
+  }
 
   private final IntFunction<List<URI>> urls;
   private final List<FutureTask<Void>> senders = new ArrayList<>();
@@ -40,13 +51,13 @@ final class PacedRun {
   PacedRun(IntFunction<List<URI>> urls, Load load) {
     this.urls = urls;
     this.load = load;
-    int count = load.rate * INTERVAL_SECONDS;
+    int count = load.rate * load.intervalSeconds;
     this.agents =
         IntStream.range(0, count)
             .mapToObj(agent -> new SeriesGroup(agent * load.samples, load.samples))
             .toList();
-    this.offsetNanos = new Random(1).longs(count, 0, INTERVAL_NANOS).sorted().toArray();
-    this.latencies = new long[count * STEPS_PER_MINUTE * load.minutes];
+    this.offsetNanos = new Random(1).longs(count, 0, load.intervalNanos()).sorted().toArray();
+    this.latencies = new long[load.requestsPerMinute() * load.minutes];
   }
 
   void start(long startNanos, long startMs) {
@@ -83,7 +94,7 @@ final class PacedRun {
     try (Sender sender = new Sender(urls.apply(connection))) {
       for (int i = connection; i < latencies.length; i += load.connections) {
         int step = i / agents.size();
-        long dueNanos = step * INTERVAL_NANOS + offsetNanos[i % agents.size()];
+        long dueNanos = step * load.intervalNanos() + offsetNanos[i % agents.size()];
         TimeUnit.NANOSECONDS.sleep(startNanos + dueNanos - System.nanoTime());
         SeriesGroup agent = agents.get(i % agents.size());
         retries.addAndGet(sender.write(agent.await(step, startMs + dueNanos / 1_000_000)));
@@ -95,7 +106,7 @@ final class PacedRun {
 
   /** Of the requests that were due in a minute, counted from 1. For after the run. */
   long[] latencies(int minute) {
-    int count = agents.size() * STEPS_PER_MINUTE;
+    int count = load.requestsPerMinute();
     return Arrays.copyOfRange(latencies, (minute - 1) * count, minute * count);
   }
 
