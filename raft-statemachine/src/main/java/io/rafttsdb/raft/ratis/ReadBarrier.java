@@ -34,7 +34,11 @@ public final class ReadBarrier {
   }
 
   private void begin(CompletableFuture<Void> shared) {
-    var _ = start.get().whenComplete((nothing, error) -> end(shared, error));
+    try {
+      var _ = start.get().whenComplete((nothing, error) -> end(shared, error));
+    } catch (RuntimeException e) {
+      end(shared, e); // or all later callers would wait for this barrier
+    }
   }
 
   private void end(CompletableFuture<Void> shared, @Nullable Throwable error) {

@@ -9,8 +9,12 @@ import org.junit.jupiter.api.Test;
 
 class ReadBarrierTest {
   private final List<CompletableFuture<Void>> started = new ArrayList<>();
+  private boolean canStart = true;
   private final ReadBarrier barrier =
       new ReadBarrier(() -> {
+        if (!canStart) {
+          throw new IllegalStateException("the log is closed");
+        }
         CompletableFuture<Void> one = new CompletableFuture<>();
         started.add(one);
         return one;
@@ -34,6 +38,21 @@ class ReadBarrierTest {
     assertThat(started).hasSize(2);
     assertThat(barrier.join()).isNotDone();
     assertThat(started).hasSize(3);
+  }
+
+  @Test
+  void aRoundThatCannotStartFailsOnlyItsOwnReads() {
+    CompletableFuture<Void> first = barrier.join();
+    CompletableFuture<Void> second = barrier.join();
+    canStart = false;
+    started.get(0).complete(null);
+    assertThat(first).isCompleted();
+    assertThat(second).isCompletedExceptionally();
+
+    canStart = true;
+    CompletableFuture<Void> third = barrier.join();
+    started.get(1).complete(null);
+    assertThat(third).isCompleted();
   }
 
   @Test
