@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,11 +64,11 @@ final class ScaleOutCommandTest {
       assertThat(aborted.out()).contains("timed out", "The cluster has 1 shard;");
       writeAndCount(nodes);
 
-      for (int shards : new int[] {2, 4}) {
-        assertThat(run(nodes, ExitCode.OK, "scale-out --yes --shards " + shards).out())
-            .contains("done: the cluster has " + shards + " shards");
-        writeAndCount(nodes);
-      }
+      assertThat(run(nodes, ExitCode.OK, "scale-out --yes --shards 2").out())
+          .contains("done: the cluster has 2 shards");
+      writeAndCount(nodes);
+      aScaleOutInProgressTakesANewPauseLimit(nodes);
+      writeAndCount(nodes);
       await()
           .atMost(NodesInProcess.LIMIT)
           .untilAsserted(() ->
@@ -87,6 +88,28 @@ final class ScaleOutCommandTest {
           .containsExactly("-", "-", "-", "-", "-", "0/4", "1/4", "2/4", "3/4");
       placementFollowsTheLossOfNodes(nodes);
     }
+  }
+
+  /** It stays in progress for a while, since the cluster rests before each of its two splits. */
+  private static void aScaleOutInProgressTakesANewPauseLimit(NodesInProcess nodes)
+      throws Exception {
+    for (String parameters : List.of("&pause_max=7m", "&pause_max=8m&dry_run=true", "")) {
+      String target = ScaleOutEndpoint.PATH + "?shards=4" + parameters;
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> nodes.post(0, target, new byte[0]).statusCode() == 200);
+    }
+    assertThat(nodes.shards(0).placement().goal().pauseMax()).hasMinutes(7);
+
+    FutureTask<Run> repeated =
+        new FutureTask<>(
+            () -> run(nodes, ExitCode.OK, "scale-out --yes --shards 4 --pause-max 9m"));
+    Thread.ofPlatform().daemon().start(repeated);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(
+            () -> assertThat(nodes.shards(0).placement().goal().pauseMax()).hasMinutes(9));
+    assertThat(repeated.get().out()).contains("for 9m", "done: the cluster has 4 shards");
   }
 
   private static void placementFollowsTheLossOfNodes(NodesInProcess nodes) {

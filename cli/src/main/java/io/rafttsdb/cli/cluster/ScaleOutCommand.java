@@ -101,6 +101,8 @@ public final class ScaleOutCommand implements Callable<Integer> {
         return ExitCode.NOT_DONE;
       }
       var _ = whenAvailable(start());
+    } else if (pauseMax != null) {
+      changePauseMax();
     }
     ScaleOutProgress end = watch();
     if (!end.failure().isEmpty()) {
@@ -113,6 +115,17 @@ public final class ScaleOutCommand implements Callable<Integer> {
     }
     cluster.say("done: the cluster has " + shape(after));
     return ExitCode.OK;
+  }
+
+  /** Needs consent, since the request starts the scale-out again if it has just stopped. */
+  private void changePauseMax() throws IOException, InterruptedException {
+    if (!isConfirmed) {
+      cluster.say("The scale-out in progress keeps its --pause-max. To change that, add --yes.");
+    } else if (whenAvailable(start()).forecast() == null) {
+      cluster.say("A node of release 0.2 can't change --pause-max. Use --cancel, and start again.");
+    } else {
+      cluster.say("A split may now pause writes for " + pauseMax + ".");
+    }
   }
 
   private Request start() {

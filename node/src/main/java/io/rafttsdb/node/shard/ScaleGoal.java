@@ -32,6 +32,10 @@ public record ScaleGoal(
     return new ScaleGoal(shards, replicas, pauseMax, failure, changed);
   }
 
+  public ScaleGoal withPauseMax(Duration changed) {
+    return new ScaleGoal(shards, replicas, changed, failure, firstRound);
+  }
+
   /** What the splits of the present round lead to. */
   public ScaleGoal round() {
     return new ScaleGoal(firstRound, replicas, pauseMax, failure);

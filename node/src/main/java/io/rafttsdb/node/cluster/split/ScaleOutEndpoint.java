@@ -100,15 +100,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     }
     Survey survey = peers.survey(shards, _ -> true);
     Placement placement = survey.table();
-    ScaleGoal present = placement.goal();
-    if (present.isPending()) {
-      return present.shards() == goal.shards() && present.replicas() == goal.replicas()
-          ? preview(shards, survey, present, SplitForecast.of(present, survey, upgraded(shards)))
-          : HttpReply.text(
-              409,
-              "a scale-out to "
-                  + present.shards()
-                  + " shards is in progress: wait for it, or stop it with scale-out --cancel");
+    if (placement.goal().isPending()) {
+      return repeat(request, shards, survey, goal);
     }
     Optional<Refusal> impossible = SplitChecks.ofGoal(goal, survey);
     if (impossible.isPresent()) {
@@ -142,6 +135,28 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
     return store.update(started)
         ? preview(shards, survey.with(started), goal, forecast)
         : HttpReply.unavailable(OVERTAKEN);
+  }
+
+  /** Of a scale-out in progress, only the limit on its pauses can be changed. */
+  private HttpReply repeat(HttpRequest request, ShardMap shards, Survey survey, ScaleGoal asked)
+      throws StoreUnavailable, InterruptedException {
+    ScaleGoal present = survey.table().goal();
+    if (present.shards() != asked.shards() || present.replicas() != asked.replicas()) {
+      return HttpReply.text(
+          409,
+          "a scale-out to "
+              + present.shards()
+              + " shards is in progress: wait for it, or stop it with scale-out --cancel");
+    }
+    boolean changesLimit =
+        request.parameter("pause_max") != null
+            && !asked.pauseMax().equals(present.pauseMax())
+            && !"true".equals(request.parameter("dry_run"));
+    if (changesLimit
+        && !store.update(survey.table().withGoal(present.withPauseMax(asked.pauseMax())))) {
+      return HttpReply.unavailable(OVERTAKEN);
+    }
+    return preview(shards, survey, present, SplitForecast.of(present, survey, upgraded(shards)));
   }
 
   /** The names of the nodes that run a release after 0.2, which has the same cluster version. */
