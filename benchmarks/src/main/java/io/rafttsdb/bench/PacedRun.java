@@ -26,6 +26,13 @@ final class PacedRun {
 
   /** The rate is in requests per second, of {@code samples} each. */
   record Load(int rate, int samples, int connections, int minutes, int intervalSeconds) {
+    Load {
+      if (intervalSeconds < 1 || 60 % intervalSeconds != 0) {
+        throw new IllegalArgumentException(
+            "an interval of " + intervalSeconds + " s, expected one that divides a minute");
+      }
+    }
+
     Load(int rate, int samples, int connections, int minutes) {
       this(rate, samples, connections, minutes, INTERVAL_SECONDS);
     }
