@@ -34,7 +34,9 @@ final class LatencyBenchmark {
           new Load("four senders, pausing 10 ms", 0, 4, 10));
 
   private static final Load WARM_UP = new Load("warm-up", 0, 3, 0);
-  private static final int WARM_UP_TURNS = 15;
+
+  /** In the first minutes the JIT compilers compete with the requests for the cores. */
+  private static final int WARM_UP_TURNS = 120;
 
   /** More than a sender's requests in one turn, which are a millisecond apart in sample time. */
   private static final int TURN_SAMPLE_MS = 20_000;
