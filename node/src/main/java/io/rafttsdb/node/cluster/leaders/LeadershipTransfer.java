@@ -1,7 +1,5 @@
 package io.rafttsdb.node.cluster.leaders;
 
-import static java.util.Objects.requireNonNull;
-
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.messages.NodeState;
 import io.rafttsdb.node.cluster.messages.PeerClient;
@@ -15,8 +13,6 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,8 +33,8 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
   /** A voter that has missed heartbeats for so long would only let a question time out. */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
 
-  private static final Comparator<NodeState> BY_FITNESS =
-      Comparator.comparing(NodeState::hasRoom).thenComparingInt(NodeState::priority);
+  /** How long to wait for the fittest voter. Under writes even a healthy one is often behind. */
+  private static final Duration PATIENCE = Duration.ofMillis(500);
 
   /** The other voters, or only the one that has this name. */
   public List<Member> others(@Nullable String name) {
@@ -48,13 +44,16 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
         .toList();
   }
 
-  /** Transfers to the first candidate that is ready; empty if none was within the limit. */
+  /** Transfers to the fittest candidate; empty if none has caught up within the limit. */
   public Optional<Member> handOver(List<Member> candidates, Duration limit)
       throws NotLeader, Unavailable, InterruptedException {
-    long committed = replica.status().commitIndex();
+    SuccessorChoice choice = new SuccessorChoice(replica.shard(), replica.status().commitIndex());
     Deadline deadline = Deadline.after(limit);
+    Deadline patience =
+        Deadline.after(limit.compareTo(TRANSFER_LIMIT) < 0 ? Duration.ZERO : PATIENCE);
     while (!deadline.isOver()) {
-      Optional<Member> best = best(candidates, committed);
+      List<Member> voters = electable(candidates, replica.membership().present());
+      Optional<Member> best = choice.next(voters, states(voters), !patience.isOver());
       if (best.isPresent()) {
         try {
           replica.membership().transfer(best.get(), TRANSFER_LIMIT);
@@ -91,27 +90,22 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
    * limits the time by an interrupt.
    */
   void resign() throws InterruptedException {
-    long committed = replica.status().commitIndex();
+    SuccessorChoice choice = new SuccessorChoice(replica.shard(), replica.status().commitIndex());
     Map<String, Contact> contacts = replica.membership().contacts();
     List<Member> candidates = new ArrayList<>(others(null));
     candidates.removeIf(each -> {
       Contact contact = contacts.get(each.id());
       return contact == null || contact.silentMs() > SILENCE_MAX.toMillis();
     });
-    Collections.rotate(candidates, replica.shard()); // spreads the shards over equal voters
+    Deadline patience = Deadline.after(PATIENCE);
     while (replica.isLeader()) {
-      Map<Member, NodeState> states =
-          peers.states(replica.clusterId(), candidates, replica.shard(), _ -> {});
+      Map<Member, NodeState> states = states(candidates);
       states.values().removeIf(state -> !state.isReady() || !state.runs());
       candidates.retainAll(states.keySet());
       if (candidates.isEmpty()) {
         return;
       }
-      states.values().removeIf(state -> state.appliedIndex() < committed);
-      Optional<Member> best =
-          candidates.stream()
-              .filter(states::containsKey)
-              .max(Comparator.comparing(each -> requireNonNull(states.get(each)), BY_FITNESS));
+      Optional<Member> best = choice.next(candidates, states, !patience.isOver());
       if (best.isPresent()) {
         try {
           replica.membership().transfer(best.get(), TRANSFER_LIMIT);
@@ -119,7 +113,6 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
           return;
         } catch (ReplicaFailure e) {
           log.info("shard {}: {}", replica.shard(), e.getMessage());
-          Collections.rotate(candidates, 1);
         }
       }
       Pause.of(PAUSE);
@@ -134,21 +127,7 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
     return candidates.stream().filter(now::isVoter).toList();
   }
 
-  private Optional<Member> best(List<Member> candidates, long committed)
-      throws InterruptedException {
-    Member best = null;
-    long bestApplied = committed - 1;
-    for (Member candidate : electable(candidates, replica.membership().present())) {
-      long applied =
-          peers
-              .state(replica.clusterId(), candidate, replica.shard())
-              .map(NodeState::appliedIndex)
-              .orElse(-1L);
-      if (applied > bestApplied) {
-        best = candidate;
-        bestApplied = applied;
-      }
-    }
-    return Optional.ofNullable(best);
+  private Map<Member, NodeState> states(List<Member> members) throws InterruptedException {
+    return peers.states(replica.clusterId(), members, replica.shard(), _ -> {});
   }
 }

@@ -1,0 +1,80 @@
+package io.rafttsdb.node.cluster.leaders;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.cluster.messages.NodeState;
+import io.rafttsdb.node.cluster.messages.ShardSummary;
+import io.rafttsdb.raft.Member;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class SuccessorChoiceTest {
+
+  private static final Member A = new Member("a", "ofa", "a:1", "a:2");
+  private static final Member B = new Member("b", "ofb", "b:1", "b:2");
+  private static final long COMMITTED = 7;
+  private static final long BEHIND = COMMITTED - 1;
+
+  @Test
+  void aPreferredVoterThatIsBehindIsAwaitedForAWhile() {
+    Map<Member, NodeState> states = Map.of(A, healthy(0, COMMITTED), B, healthy(1, BEHIND));
+    assertThat(atFirst(states)).isEmpty();
+    assertThat(new SuccessorChoice(0, COMMITTED).next(List.of(A, B), states, false)).contains(A);
+  }
+
+  @Test
+  void neitherAnEqualNorASilentVoterIsAwaited() {
+    assertThat(atFirst(Map.of(A, healthy(1, BEHIND), B, healthy(1, COMMITTED)))).contains(B);
+    assertThat(atFirst(Map.of(B, healthy(0, COMMITTED)))).contains(B);
+  }
+
+  @Test
+  void healthCountsBeforePriorityAndPriorityBeforeOrder() {
+    NodeState plain = healthy(1, COMMITTED);
+    assertThat(atFirst(Map.of(A, state(false, true, 9, COMMITTED), B, plain))).contains(B);
+    assertThat(atFirst(Map.of(A, state(true, false, 9, COMMITTED), B, plain))).contains(B);
+    assertThat(atFirst(Map.of(A, healthy(0, COMMITTED + 1), B, plain))).contains(B);
+  }
+
+  @Test
+  void shardsAreSpreadOverEqualVoters() {
+    Map<Member, NodeState> states = Map.of(A, healthy(1, COMMITTED), B, healthy(1, COMMITTED));
+    assertThat(new SuccessorChoice(2, COMMITTED).next(List.of(A, B), states, true)).contains(A);
+    assertThat(new SuccessorChoice(3, COMMITTED).next(List.of(A, B), states, true)).contains(B);
+  }
+
+  @Test
+  void afterAFailedTransferTheOthersGetTheirTurn() {
+    Map<Member, NodeState> states = Map.of(A, healthy(0, COMMITTED), B, healthy(1, COMMITTED));
+    SuccessorChoice choice = new SuccessorChoice(0, COMMITTED);
+    for (Member expected : List.of(B, A, B)) {
+      assertThat(choice.next(List.of(A, B), states, true)).contains(expected);
+    }
+  }
+
+  private static Optional<Member> atFirst(Map<Member, NodeState> states) {
+    return new SuccessorChoice(0, COMMITTED).next(List.of(A, B), states, true);
+  }
+
+  private static NodeState healthy(int priority, long applied) {
+    return state(true, true, priority, applied);
+  }
+
+  private static NodeState state(boolean isReady, boolean hasRoom, int priority, long applied) {
+    return new NodeState(
+        "",
+        "follower",
+        isReady,
+        applied,
+        hasRoom,
+        0,
+        priority,
+        0,
+        0,
+        Duration.ZERO,
+        ShardSummary.NONE);
+  }
+}
