@@ -212,7 +212,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Threads of {{ $labels.instance }} wait for a processor {{ $value | humanizePercentage }} of the time"
-          description: This slows every write to the shards that it leads. Give it more CPU, or have another node lead (raft-tsdb move-leader).
+          description: This slows every write to the shards that it leads. Give it more CPU, or have another node lead (raft-tsdb move-leader; with several shards, restart it with leader-priority = 0).
       - alert: RaftTsdbClockOff
         expr: raft_tsdb_clock_fit == 0
         for: 1m
