@@ -122,7 +122,8 @@ public final class ScaleOutCommand implements Callable<Integer> {
     if (!isConfirmed) {
       cluster.say("The scale-out in progress keeps its --pause-max. To change that, add --yes.");
     } else if (whenAvailable(start()).forecast() == null) {
-      cluster.say("A node of release 0.2 can't change --pause-max. Use --cancel, and start again.");
+      cluster.say(
+          "A node of release 0.2 can't change --pause-max. Give --url of an upgraded node.");
     } else {
       cluster.say("A split may now pause writes for " + pauseMax + ".");
     }
