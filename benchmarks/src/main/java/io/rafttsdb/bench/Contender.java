@@ -201,6 +201,7 @@ sealed interface Contender {
                   "-storageDataPath=" + data.resolve("copy" + copy),
                   "-httpListenAddr=127.0.0.1:" + (port + copy),
                   "-http.connTimeout=0", // else it closes connections after two minutes
+                  "-http.idleConnTimeout=1h", // a sender may wait long for another server
                   "-retentionPeriod=10y"))
           .toList();
     }

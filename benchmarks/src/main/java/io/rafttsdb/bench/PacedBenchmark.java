@@ -67,6 +67,7 @@ final class PacedBenchmark {
             "--connections",
             "--minutes",
             "--interval",
+            "--ramp-minutes",
             "--overload-minute",
             "--systems",
             "--data",
@@ -77,7 +78,8 @@ final class PacedBenchmark {
             given.number("--samples", DevopsSeries.SERIES_PER_HOST),
             given.number("--connections", IngestOptions.CONNECTIONS_DEFAULT),
             given.number("--minutes", 6),
-            given.number("--interval", PacedRun.INTERVAL_SECONDS));
+            given.number("--interval", PacedRun.INTERVAL_SECONDS),
+            given.number("--ramp-minutes", 0));
     String names = given.text("--systems").orElse("raft-tsdb-x3,victoria-metrics-x3");
     List<Measured> all = new ArrayList<>();
     try {
@@ -153,7 +155,7 @@ final class PacedBenchmark {
         measured.run.retries(),
         measured.system.tree().peakRssMib());
     List<JsonObject> figures = new ArrayList<>();
-    for (int minute = 1; minute <= load.minutes(); minute++) {
+    for (int minute = load.rampMinutes() + 1; minute <= load.minutes(); minute++) {
       double cpuMs = measured.cpuSecondsIn(minute) / thousands;
       double ratio = measured.cpuSecondsIn(minute) / last.cpuSecondsIn(minute);
       double p50Ms = IngestRun.percentileMs(measured.run.latencies(minute), 0.5);

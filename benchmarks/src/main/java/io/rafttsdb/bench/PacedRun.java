@@ -24,9 +24,18 @@ final class PacedRun {
   /** Unless a load has its own. */
   static final int INTERVAL_SECONDS = 10;
 
-  /** The rate is in requests per second, of {@code samples} each. */
-  record Load(int rate, int samples, int connections, int minutes, int intervalSeconds) {
+  /**
+   * The rate is in requests per second, of {@code samples} each. In the first {@code rampMinutes}
+   * the agents start one after another, since cold systems can build up a backlog that outlasts the
+   * run.
+   */
+  record Load(
+      int rate, int samples, int connections, int minutes, int intervalSeconds, int rampMinutes) {
     Load {
+      if (rampMinutes < 0 || rampMinutes >= minutes) {
+        throw new IllegalArgumentException(
+            "a ramp of " + rampMinutes + " minutes, expected one that is shorter than the run");
+      }
       if (intervalSeconds < 1 || 60 % intervalSeconds != 0) {
         throw new IllegalArgumentException(
             "an interval of " + intervalSeconds + " s, expected one that divides a minute");
@@ -34,7 +43,11 @@ final class PacedRun {
     }
 
     Load(int rate, int samples, int connections, int minutes) {
-      this(rate, samples, connections, minutes, INTERVAL_SECONDS);
+      this(rate, samples, connections, minutes, INTERVAL_SECONDS, 0);
+    }
+
+    int firstStepOf(int agent) {
+      return rampMinutes == 0 ? 0 : agent % (rampMinutes * 60 / intervalSeconds);
     }
 
     long intervalNanos() {
@@ -104,7 +117,10 @@ final class PacedRun {
         long dueNanos = step * load.intervalNanos() + offsetNanos[i % agents.size()];
         TimeUnit.NANOSECONDS.sleep(startNanos + dueNanos - System.nanoTime());
         SeriesGroup agent = agents.get(i % agents.size());
-        retries.addAndGet(sender.write(agent.await(step, startMs + dueNanos / 1_000_000)));
+        byte[] body = agent.await(step, startMs + dueNanos / 1_000_000);
+        if (step >= load.firstStepOf(i % agents.size())) {
+          retries.addAndGet(sender.write(body));
+        }
         latencies[i] = System.nanoTime() - startNanos - dueNanos;
         agent.sent();
       }

@@ -8,12 +8,12 @@ import java.util.List;
 /** Sends one request at a time, to each of its servers. Not thread-safe. */
 final class Sender implements AutoCloseable {
 
+  private final List<URI> urls;
   private final List<HttpConnection> copies = new ArrayList<>();
 
-  Sender(List<URI> urls) throws IOException {
-    for (URI url : urls) {
-      copies.add(new HttpConnection(url));
-    }
+  /** Connects at the first write, since a server may close a connection that starts in silence. */
+  Sender(List<URI> urls) {
+    this.urls = urls;
   }
 
   /**
@@ -21,6 +21,9 @@ final class Sender implements AutoCloseable {
    * of 503 responses.
    */
   int write(byte[] body) throws IOException, InterruptedException {
+    while (copies.size() < urls.size()) {
+      copies.add(new HttpConnection(urls.get(copies.size())));
+    }
     for (HttpConnection copy : copies) {
       copy.send(body);
     }
