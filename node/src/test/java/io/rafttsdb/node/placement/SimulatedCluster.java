@@ -108,6 +108,11 @@ public final class SimulatedCluster {
     return new Member(Member.nameOf(id), id.substring(id.indexOf('-') + 1), "host:1", "host:2");
   }
 
+  public Member addNode() {
+    members.add(id(members.size()));
+    return member(members.getLast());
+  }
+
   long shardsOn(String node) {
     return groups.values().stream().filter(group -> group.voters.contains(node)).count();
   }
@@ -128,7 +133,7 @@ public final class SimulatedCluster {
   }
 
   /** Deposes all leaders, so that silence counts from the start. */
-  void elect() {
+  public void elect() {
     groups.values().forEach(group -> group.leader = "");
     dead.clear();
   }
@@ -202,7 +207,7 @@ public final class SimulatedCluster {
   }
 
   /** Each actor takes a step with this probability; true if one changed anything. */
-  boolean round(double probability) {
+  public boolean round(double probability) {
     boolean isChanged = random.nextDouble() < probability && plan();
     Map<String, NodeReport> reports = survey().reports();
     for (ShardRow row : table.rows()) {

@@ -128,7 +128,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     return Optional.empty();
   }
 
-  private static Optional<String> unfilled(Survey survey, Member node) {
+  static Optional<String> unfilled(Survey survey, Member node) {
     if (!survey.reports().containsKey(node.id())) {
       return Optional.of("it does not answer");
     }
@@ -161,9 +161,14 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     }
     // The end of one move may free the next shard for this node.
     return next.rows().stream()
-        .filter(row -> !next.isOnAllNodes() && survey.isMoving(row))
+        .filter(row -> !next.isOnAllNodes() && (survey.isMoving(row) || isMovingTo(node, row)))
         .findFirst()
         .map(row -> "shard " + row.shard() + " is still moving");
+  }
+
+  /** By the table alone, since the shard has no leader to ask while a leaving one hands over. */
+  private static boolean isMovingTo(Member node, ShardRow row) {
+    return row.wanted().contains(node.id()) && !row.holders().equals(row.wanted());
   }
 
   /** Why a member can't be drained; empty if it can, or is draining already. */
