@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
 /**
@@ -69,23 +70,48 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     if (!(unmarked instanceof ChangeResult.Done)) {
       return unmarked;
     }
-    return waitFor(
-        node.name() + " has joined" + losses,
-        done,
-        deadline,
-        shards -> {
-          Placement table = shards.placement();
-          if (table.draining().contains(node.id()) || !shards.members().contains(node.id())) {
-            throw new Hopeless(
-                "adding " + node.name() + " was cancelled by remove-node or drain-node");
-          }
-          Survey survey = survey(shards);
-          Optional<String> left =
-              unfilled(survey, node)
-                  .or(() -> heldByFormer(node.name(), shards))
-                  .map(step -> step + leaderless(survey));
-          return left.isPresent() ? left : untaken(survey, node);
-        });
+    AtomicReference<String> putOff = new AtomicReference<>("");
+    ChangeResult result =
+        waitFor(
+            node.name() + " has joined" + losses,
+            done,
+            deadline,
+            shards -> {
+              Placement table = shards.placement();
+              if (table.draining().contains(node.id()) || !shards.members().contains(node.id())) {
+                throw new Hopeless(
+                    "adding " + node.name() + " was cancelled by remove-node or drain-node");
+              }
+              Survey survey = survey(shards);
+              putOff.set(putOff(survey, node));
+              Optional<String> left =
+                  unfilled(survey, node)
+                      .or(() -> heldByFormer(node.name(), shards))
+                      .map(step -> step + leaderless(survey));
+              return left.isPresent() ? left : untaken(survey, node);
+            });
+    return result instanceof ChangeResult.Done
+        ? new ChangeResult.Done(done + putOff.get())
+        : result;
+  }
+
+  /** Names the shards that can't be planned now. They are not awaited, as they may stay so. */
+  static String putOff(Survey survey, Member node) {
+    List<Integer> shards =
+        survey.table().rows().stream()
+            .filter(row -> !row.wanted().contains(node.id()))
+            .filter(row ->
+                !survey.hasLeader(row) || !survey.reports().keySet().containsAll(row.wanted()))
+            .map(ShardRow::shard)
+            .sorted()
+            .toList();
+    return shards.isEmpty()
+        ? ""
+        : "; shards "
+            + shards
+            + " lack a leader or a node at the moment, so "
+            + node.name()
+            + " may get more replicas later (see raft-tsdb placement)";
   }
 
   private static String leaderless(Survey survey) {

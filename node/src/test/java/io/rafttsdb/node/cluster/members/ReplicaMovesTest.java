@@ -6,9 +6,30 @@ import io.rafttsdb.node.placement.SimulatedCluster;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.raft.Member;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class ReplicaMovesTest {
+
+  @Test
+  void shardsThatCanNotBePlannedAreNamedAndNotAwaited() {
+    SimulatedCluster cluster = new SimulatedCluster(1, 3, 2, 3);
+    boolean _ = cluster.round(1);
+    Member added = cluster.addNode();
+    Survey healthy = cluster.survey();
+    assertThat(ReplicaMoves.putOff(healthy, added)).isEmpty();
+
+    var reports = new HashMap<>(healthy.reports());
+    reports.remove(healthy.table().rows().getFirst().wanted().getLast());
+    Survey oneSilent = new Survey(healthy.table(), healthy.members(), reports, Map.of());
+    cluster.elect();
+    for (Survey survey : List.of(oneSilent, cluster.survey())) {
+      assertThat(ReplicaMoves.unfilled(survey, added)).isEmpty();
+      assertThat(ReplicaMoves.putOff(survey, added)).contains("shards [1, 2]");
+    }
+  }
 
   @Test
   void anElectionAtAnyStepOfAMoveDoesNotEndTheWaitForIt() {
