@@ -19,7 +19,7 @@ public final class MoveLeaderCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "NAME",
-      description = "The new leader (default: the voter that has applied the most entries).")
+      description = "The new leader (default: a healthy voter with the highest leader-priority).")
   private @Nullable String name;
 
   @Option(

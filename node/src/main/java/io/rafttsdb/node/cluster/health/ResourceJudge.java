@@ -141,11 +141,11 @@ final class ResourceJudge {
     return voters;
   }
 
-  /** The other voters with enough disk space and a good clock, with their leader priorities. */
+  /** The leader priorities of the other voters that are ready, with disk space and a good clock. */
   private static Map<String, Integer> fit(Map<String, NodeState> answers, Set<String> rightClocks) {
     Map<String, Integer> fit = new HashMap<>();
     answers.forEach((name, state) -> {
-      if (state.hasRoom() && rightClocks.contains(name)) {
+      if (state.isReady() && state.hasRoom() && rightClocks.contains(name)) {
         fit.put(name, state.priority());
       }
     });

@@ -81,6 +81,7 @@ public record StatusEndpoint(
             table.isReady(),
             leaderPriority,
             name(disk.state().level()),
+            name(clock.verdict().kind()),
             head.ownLimitBytes(),
             clock.timeMs(),
             monitor.shardView().orElse(null)));

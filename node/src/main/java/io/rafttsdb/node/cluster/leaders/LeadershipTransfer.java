@@ -44,16 +44,22 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
         .toList();
   }
 
-  /** Transfers to the fittest candidate; empty if none has caught up within the limit. */
+  /**
+   * Transfers to the fittest candidate; empty if none has caught up within the limit, or before
+   * this node was deposed.
+   */
   public Optional<Member> handOver(List<Member> candidates, Duration limit)
       throws NotLeader, Unavailable, InterruptedException {
     SuccessorChoice choice = new SuccessorChoice(replica.shard(), replica.status().commitIndex());
     Deadline deadline = Deadline.after(limit);
     Deadline patience =
         Deadline.after(limit.compareTo(TRANSFER_LIMIT) < 0 ? Duration.ZERO : PATIENCE);
-    while (!deadline.isOver()) {
+    do {
       List<Member> voters = electable(candidates, replica.membership().present());
-      Optional<Member> best = choice.next(voters, states(voters), !patience.isOver());
+      List<Member> heard = heard(voters);
+      // A leader that is short of CPU may hear nobody in time.
+      Map<Member, NodeState> states = states(heard.isEmpty() ? voters : heard);
+      Optional<Member> best = choice.next(voters, states, !patience.isOver());
       if (best.isPresent()) {
         try {
           replica.membership().transfer(best.get(), TRANSFER_LIMIT);
@@ -65,7 +71,7 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
         }
       }
       Pause.of(PAUSE);
-    }
+    } while (!deadline.isOver() && replica.isLeader());
     return Optional.empty();
   }
 
@@ -91,12 +97,7 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
    */
   void resign() throws InterruptedException {
     SuccessorChoice choice = new SuccessorChoice(replica.shard(), replica.status().commitIndex());
-    Map<String, Contact> contacts = replica.membership().contacts();
-    List<Member> candidates = new ArrayList<>(others(null));
-    candidates.removeIf(each -> {
-      Contact contact = contacts.get(each.id());
-      return contact == null || contact.silentMs() > SILENCE_MAX.toMillis();
-    });
+    List<Member> candidates = new ArrayList<>(heard(others(null)));
     Deadline patience = Deadline.after(PATIENCE);
     while (replica.isLeader()) {
       Map<Member, NodeState> states = states(candidates);
@@ -125,6 +126,16 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
    */
   public static List<Member> electable(List<Member> candidates, Membership now) {
     return candidates.stream().filter(now::isVoter).toList();
+  }
+
+  private List<Member> heard(List<Member> voters) {
+    Map<String, Contact> contacts = replica.membership().contacts();
+    return voters.stream()
+        .filter(each -> {
+          Contact contact = contacts.get(each.id());
+          return contact != null && contact.silentMs() <= SILENCE_MAX.toMillis();
+        })
+        .toList();
   }
 
   private Map<Member, NodeState> states(List<Member> members) throws InterruptedException {

@@ -451,9 +451,12 @@ final class MembershipChanges implements AutoCloseable {
     }
     try {
       Optional<Member> leader = choice.handOver(candidates, limit);
-      return leader.isPresent()
-          ? new ChangeResult.Done(leader.get().name() + " leads now")
-          : new ChangeResult.NotNow(self + " is still the leader: " + notReady(candidates));
+      if (leader.isPresent()) {
+        return new ChangeResult.Done(leader.get().name() + " leads now");
+      }
+      return replica.isLeader()
+          ? new ChangeResult.NotNow(self + " is still the leader: " + notReady(candidates))
+          : new ChangeResult.LeaderElsewhere();
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
     } catch (Unavailable e) {

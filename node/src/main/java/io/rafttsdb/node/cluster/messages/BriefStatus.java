@@ -14,6 +14,7 @@ public record BriefStatus(
     @Nullable Boolean ready,
     @Nullable Integer leaderPriority,
     @Nullable String disk,
+    @Nullable String clock,
     @JsonRecords.MayBeAbsent long headBytesMax,
     @Nullable Long timeMs,
     @JsonInclude(NON_NULL) @Nullable ShardSummary shardView) {}

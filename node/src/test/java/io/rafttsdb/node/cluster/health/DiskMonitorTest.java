@@ -71,6 +71,7 @@ final class DiskMonitorTest {
               true,
               5,
               hasRoom,
+              false,
               0,
               0,
               0,

@@ -18,6 +18,13 @@ final class SuccessorChoiceTest {
   private static final long COMMITTED = 7;
   private static final long BEHIND = COMMITTED - 1;
 
+  private enum Trouble {
+    NONE,
+    NOT_READY,
+    DISK,
+    CLOCK
+  }
+
   @Test
   void aPreferredVoterThatIsBehindIsAwaitedForAWhile() {
     Map<Member, NodeState> states = Map.of(A, healthy(0, COMMITTED), B, healthy(1, BEHIND));
@@ -34,8 +41,11 @@ final class SuccessorChoiceTest {
   @Test
   void healthCountsBeforePriorityAndPriorityBeforeOrder() {
     NodeState plain = healthy(1, COMMITTED);
-    assertThat(atFirst(Map.of(A, state(false, true, 9, COMMITTED), B, plain))).contains(B);
-    assertThat(atFirst(Map.of(A, state(true, false, 9, COMMITTED), B, plain))).contains(B);
+    for (Trouble trouble : List.of(Trouble.NOT_READY, Trouble.DISK, Trouble.CLOCK)) {
+      assertThat(atFirst(Map.of(A, state(trouble, 9, COMMITTED), B, plain)))
+          .as("%s", trouble)
+          .contains(B);
+    }
     assertThat(atFirst(Map.of(A, healthy(0, COMMITTED + 1), B, plain))).contains(B);
   }
 
@@ -55,21 +65,35 @@ final class SuccessorChoiceTest {
     }
   }
 
+  @Test
+  void aVoterThatMayBeStoppingIsChosenOnlyIfNoneIsReady() {
+    NodeState stopping = state(Trouble.NOT_READY, 1, COMMITTED);
+    SuccessorChoice choice = new SuccessorChoice(0, COMMITTED);
+    List<Member> both = List.of(A, B);
+    assertThat(choice.next(both, Map.of(A, stopping, B, healthy(1, BEHIND)), false)).isEmpty();
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(choice.next(both, Map.of(A, stopping, B, healthy(1, COMMITTED)), false))
+          .contains(B);
+    }
+    assertThat(choice.next(both, Map.of(A, stopping), false)).contains(A);
+  }
+
   private static Optional<Member> atFirst(Map<Member, NodeState> states) {
     return new SuccessorChoice(0, COMMITTED).next(List.of(A, B), states, true);
   }
 
   private static NodeState healthy(int priority, long applied) {
-    return state(true, true, priority, applied);
+    return state(Trouble.NONE, priority, applied);
   }
 
-  private static NodeState state(boolean isReady, boolean hasRoom, int priority, long applied) {
+  private static NodeState state(Trouble trouble, int priority, long applied) {
     return new NodeState(
         "",
         "follower",
-        isReady,
+        trouble != Trouble.NOT_READY,
         applied,
-        hasRoom,
+        trouble != Trouble.DISK,
+        trouble == Trouble.CLOCK,
         0,
         priority,
         0,

@@ -1,0 +1,41 @@
+package io.rafttsdb.node;
+
+import static io.rafttsdb.node.NodesInProcess.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.testing.Slow;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow
+final class MoveLeaderTest {
+
+  @TempDir Path directory;
+
+  @Test
+  void aRequestThatDoesNotWaitTriesOnce() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 3, "")) {
+      nodes.startAll();
+      await()
+          .atMost(LIMIT)
+          .untilAsserted(() -> assertThat(move(nodes, nodes.leader(), "0s")).contains("leads now"));
+    }
+  }
+
+  @Test
+  void aLeaderThatIsDeposedWhileItWaitsDoesNotClaimToLead() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 3, "")) {
+      nodes.startAll();
+      int leader = nodes.leader();
+      nodes.stop((leader + 1) % 3);
+      nodes.stop((leader + 2) % 3);
+      assertThat(move(nodes, leader, "15s")).contains("no leader");
+    }
+  }
+
+  private static String move(NodesInProcess nodes, int asked, String wait) throws Exception {
+    return nodes.post(asked, "/api/v1/cluster/leader?wait=" + wait, new byte[0]).body();
+  }
+}
