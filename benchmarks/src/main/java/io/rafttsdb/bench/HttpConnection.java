@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Locale;
@@ -69,30 +70,42 @@ final class HttpConnection implements AutoCloseable {
 
   /** Posts a body without waiting. Call {@link #awaitStored} before sending the next one. */
   void send(byte[] body) throws IOException {
-    out.write((head + body.length + "\r\n\r\n").getBytes(ISO_8859_1));
-    out.write(body);
-    out.flush();
+    try {
+      out.write((head + body.length + "\r\n\r\n").getBytes(ISO_8859_1));
+      out.write(body);
+      out.flush();
+    } catch (SocketException _) {
+      // The server has closed its side. Reading tells whether it answered first.
+    }
   }
 
   /**
-   * Waits for the answer to the body that was sent, and sends it again after a 503. Returns how
-   * often it did.
+   * Waits for the answer to the body that was sent, and sends it again after a 503 or a dropped
+   * connection, as Prometheus does. Returns how often it did. A server that is down is an error.
    */
   int awaitStored(byte[] body) throws IOException, InterruptedException {
     for (int retries = 0; retries < RETRIES_MAX; retries++) {
-      int status = answer(OutputStream.nullOutputStream());
-      if (status / 100 == 2) {
+      if (wasStored()) {
         return retries;
-      }
-      if (status != 503) {
-        throw new IOException("HTTP status " + status + ", expected 2xx or 503");
       }
       TimeUnit.MILLISECONDS.sleep(RETRY_PAUSE_MS);
       close(); // a node that has no leader has closed its side
       connect();
       send(body);
     }
-    throw new IOException("503 for " + RETRIES_MAX + " attempts");
+    throw new IOException(authority + " was unavailable for " + RETRIES_MAX + " attempts");
+  }
+
+  private boolean wasStored() throws IOException {
+    try {
+      int status = answer(OutputStream.nullOutputStream());
+      if (status / 100 != 2 && status != 503) {
+        throw new IOException("HTTP status " + status + ", expected 2xx or 503");
+      }
+      return status != 503;
+    } catch (SocketException | EOFException _) {
+      return false; // a node that is short of CPU drops connections that wait to be accepted
+    }
   }
 
   /** Like {@link #get(String)}, as text and on a connection of its own. */

@@ -26,7 +26,7 @@ final class IngestBenchmark {
    */
   private record Figure(String name, String format, double value) {}
 
-  /** The results of one run of one system. Each of the retries followed a 503. */
+  /** The results of one run of one system. */
   private record Run(String workload, String system, int round, List<Figure> figures, int retries) {
 
     JsonObject json() {

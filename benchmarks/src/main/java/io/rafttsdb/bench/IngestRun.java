@@ -25,7 +25,7 @@ final class IngestRun {
    *
    * @param warmSeconds the part of the run after the warm-up
    * @param latencies time until each request was stored, in nanoseconds
-   * @param retries the number of 503 responses
+   * @param retries the number of 503 responses and dropped connections
    */
   @SuppressWarnings("ArrayRecordComponent") // taken apart, never compared
   record Result(double seconds, double warmSeconds, long[] latencies, int retries) {}

@@ -18,7 +18,7 @@ final class Sender implements AutoCloseable {
 
   /**
    * Sends to all servers before waiting for any, so that they work concurrently. Returns the number
-   * of 503 responses.
+   * of retries.
    */
   int write(byte[] body) throws IOException, InterruptedException {
     while (copies.size() < urls.size()) {
