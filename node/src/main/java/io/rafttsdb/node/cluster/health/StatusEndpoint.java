@@ -79,6 +79,7 @@ public record StatusEndpoint(
             raft == null ? "none" : name(raft.role()),
             raft == null ? -1 : raft.appliedIndex(),
             table.isReady(),
+            table.isStopping(),
             leaderPriority,
             name(disk.state().level()),
             name(clock.verdict().kind()),

@@ -84,7 +84,10 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
           replica.shard(),
           leader
               .map(m -> m.name() + " leads now")
-              .orElse("leadership was not transferred: no other voter was ready"));
+              .orElse(
+                  replica.isLeader()
+                      ? "leadership was not transferred: no other voter was ready"
+                      : "this node lost the leadership before it could transfer it"));
     } catch (ReplicaFailure e) {
       log.info(
           "transferring the leadership of shard {} failed: {}", replica.shard(), e.getMessage());

@@ -18,7 +18,8 @@ import java.util.function.Predicate;
 final class SuccessorChoice {
 
   private static final Comparator<NodeState> BY_FITNESS =
-      Comparator.comparing((NodeState state) -> !state.isClockOff())
+      Comparator.comparing(NodeState::isReady)
+          .thenComparing(state -> !state.isClockOff())
           .thenComparing(NodeState::hasRoom)
           .thenComparingInt(NodeState::priority);
 
@@ -34,19 +35,17 @@ final class SuccessorChoice {
   /**
    * The fittest candidate that has applied what was committed. One that was chosen before has
    * failed, and comes after the others. Empty if there is none, or if {@code isPatient} and a
-   * better one is still behind. One that is not ready may be stopping, and counts only if no
-   * candidate is ready.
+   * better one is still behind.
    */
   Optional<Member> next(List<Member> candidates, Map<Member, NodeState> states, boolean isPatient) {
     Function<Member, NodeState> state = each -> requireNonNull(states.get(each));
     Predicate<Member> isCaughtUp = each -> state.apply(each).appliedIndex() >= committed;
     List<Member> ordered = new ArrayList<>(candidates);
     Collections.rotate(ordered, shard); // spreads the shards over equal voters
-    ordered.removeIf(each -> !states.containsKey(each) || !state.apply(each).runs());
-    List<Member> ready = ordered.stream().filter(each -> state.apply(each).isReady()).toList();
-    List<Member> eligible = ready.isEmpty() ? ordered : ready;
     Optional<Member> best =
-        eligible.stream()
+        ordered.stream()
+            .filter(each -> states.containsKey(each) && state.apply(each).runs())
+            .filter(each -> !state.apply(each).isStopping()) // it would exit as the leader
             .filter(each -> isPatient || isCaughtUp.test(each))
             .max(
                 Comparator.<Member>comparingInt(each -> -attempts.getOrDefault(each, 0))

@@ -454,8 +454,11 @@ final class MembershipChanges implements AutoCloseable {
       if (leader.isPresent()) {
         return new ChangeResult.Done(leader.get().name() + " leads now");
       }
-      return replica.isLeader()
-          ? new ChangeResult.NotNow(self + " is still the leader: " + notReady(candidates))
+      if (replica.isLeader()) {
+        return new ChangeResult.NotNow(self + " is still the leader: " + notReady(candidates));
+      }
+      return name == null && replica.leader() != null
+          ? new ChangeResult.Done(self + " is no longer the leader")
           : new ChangeResult.LeaderElsewhere();
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
@@ -472,7 +475,7 @@ final class MembershipChanges implements AutoCloseable {
 
   private static String notReady(List<Member> candidates) {
     return candidates.stream().map(Member::name).toList()
-        + " has not caught up with the log, or does not answer";
+        + " has not caught up with the log, is stopping, or does not answer";
   }
 
   @Override

@@ -12,6 +12,7 @@ public record BriefStatus(
     @Nullable String role,
     @Nullable Long appliedIndex,
     @Nullable Boolean ready,
+    @JsonRecords.MayBeAbsent boolean stopping,
     @Nullable Integer leaderPriority,
     @Nullable String disk,
     @Nullable String clock,

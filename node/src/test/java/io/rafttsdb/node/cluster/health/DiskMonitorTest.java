@@ -69,6 +69,7 @@ final class DiskMonitorTest {
               "of" + name,
               "follower",
               true,
+              false,
               5,
               hasRoom,
               false,

@@ -21,6 +21,7 @@ final class SuccessorChoiceTest {
   private enum Trouble {
     NONE,
     NOT_READY,
+    STOPPING,
     DISK,
     CLOCK
   }
@@ -66,16 +67,14 @@ final class SuccessorChoiceTest {
   }
 
   @Test
-  void aVoterThatMayBeStoppingIsChosenOnlyIfNoneIsReady() {
-    NodeState stopping = state(Trouble.NOT_READY, 1, COMMITTED);
-    SuccessorChoice choice = new SuccessorChoice(0, COMMITTED);
-    List<Member> both = List.of(A, B);
-    assertThat(choice.next(both, Map.of(A, stopping, B, healthy(1, BEHIND)), false)).isEmpty();
-    for (int attempt = 0; attempt < 2; attempt++) {
-      assertThat(choice.next(both, Map.of(A, stopping, B, healthy(1, COMMITTED)), false))
-          .contains(B);
-    }
-    assertThat(choice.next(both, Map.of(A, stopping), false)).contains(A);
+  void aStoppingVoterIsNeverChosen() {
+    assertThat(atFirst(Map.of(A, state(Trouble.STOPPING, 1, COMMITTED)))).isEmpty();
+  }
+
+  @Test
+  void aVoterThatIsNotReadyTakesOverIfTheReadyOneStaysBehind() {
+    var states = Map.of(A, state(Trouble.NOT_READY, 1, COMMITTED), B, healthy(1, BEHIND));
+    assertThat(new SuccessorChoice(0, COMMITTED).next(List.of(A, B), states, false)).contains(A);
   }
 
   private static Optional<Member> atFirst(Map<Member, NodeState> states) {
@@ -90,7 +89,8 @@ final class SuccessorChoiceTest {
     return new NodeState(
         "",
         "follower",
-        trouble != Trouble.NOT_READY,
+        trouble != Trouble.NOT_READY && trouble != Trouble.STOPPING,
+        trouble == Trouble.STOPPING,
         applied,
         trouble != Trouble.DISK,
         trouble == Trouble.CLOCK,

@@ -135,7 +135,19 @@ final class ReleasedClusterMessagesTest {
     assertThat(NodeState.parse(ReleasedMessages.read("cluster/status.json"), 0, 0))
         .isEqualTo(
             new NodeState(
-                LIFE, "follower", false, 17, false, false, 8192, 3, 99, 0, Duration.ZERO, view));
+                LIFE,
+                "follower",
+                false,
+                false,
+                17,
+                false,
+                false,
+                8192,
+                3,
+                99,
+                0,
+                Duration.ZERO,
+                view));
     assertThat(digest("digest.json")).isEqualTo(new DigestReport(17, OptionalLong.of(-5), true));
     assertThat(digest("digest-unknown.json"))
         .isEqualTo(new DigestReport(17, OptionalLong.empty(), false));
