@@ -16,7 +16,14 @@ import java.util.stream.IntStream;
 final class LargeClusterBenchmark {
 
   private static final int FOUNDERS_MAX = 9;
+  private static final int RAMP_MINUTES = 1;
   private static final int REST_SECONDS = 30;
+
+  /**
+   * Many JVMs on few cores would stay in slow, profiling code while their optimizing compilers
+   * compete. The cluster would fall behind, and the counts would be those of retries.
+   */
+  private static final String QUICK_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
 
   private final LocalNodes nodes;
   private final int size;
@@ -34,6 +41,7 @@ final class LargeClusterBenchmark {
     int shards = given.number("--shards", 24);
     try (LocalNodes nodes = new LocalNodes(given.path("--data", "data").resolve("large"), shards)) {
       System.out.println("starting " + size + " nodes with " + shards + " shards");
+      nodes.useJavaOptions(QUICK_COMPILER_ONLY);
       nodes.found(Math.min(size, FOUNDERS_MAX));
       nodes.startSpares(Math.max(0, size - FOUNDERS_MAX));
       nodes.addSpares();
@@ -41,7 +49,12 @@ final class LargeClusterBenchmark {
       int rate = given.number("--rate", 4);
       benchmark.write(
           new PacedRun.Load(
-              rate, given.number("--samples", 2_000), size * rate, given.number("--minutes", 2)),
+              rate,
+              given.number("--samples", 2_000),
+              size * rate,
+              given.number("--minutes", 4),
+              PacedRun.INTERVAL_SECONDS,
+              RAMP_MINUTES),
           shards);
       benchmark.rest();
     }

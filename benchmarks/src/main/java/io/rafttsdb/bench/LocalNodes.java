@@ -43,6 +43,11 @@ final class LocalNodes implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(new Thread(this::close)); // Ctrl-C does not reach them
   }
 
+  /** For the nodes that start from now on. */
+  void useJavaOptions(String options) {
+    javaOptions = options;
+  }
+
   /** Creates the cluster, and waits until it has split and spread its shards. */
   void found(int nodes) throws IOException, InterruptedException {
     startMembers(nodes, "shards = " + shards + ", replicas = " + REPLICAS);
@@ -54,7 +59,7 @@ final class LocalNodes implements AutoCloseable {
    */
   void foundUnsplit(int nodes, String javaOptions, String settings)
       throws IOException, InterruptedException {
-    this.javaOptions = javaOptions;
+    useJavaOptions(javaOptions);
     this.commonSettings = settings;
     startMembers(nodes, "shards = " + shards);
     for (int i = 0; i < nodes; i++) {
