@@ -15,7 +15,7 @@ final class MoveLeaderTest {
   @TempDir Path directory;
 
   @Test
-  void aRequestThatDoesNotWaitTriesOnce() throws Exception {
+  void aRequestThatDoesNotWaitStillMovesTheLeader() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 3, "")) {
       nodes.startAll();
       await()

@@ -36,6 +36,9 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
   /** How long to wait for the fittest voter. Under writes even a healthy one is often behind. */
   private static final Duration PATIENCE = Duration.ofMillis(500);
 
+  /** Leaves time to try the other voters when the patience is over. */
+  private static final Duration LIMIT_MIN = PATIENCE.multipliedBy(2);
+
   /** The other voters, or only the one that has this name. */
   public List<Member> others(@Nullable String name) {
     return replica.membership().present().voters().stream()
@@ -51,9 +54,8 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
   public Optional<Member> handOver(List<Member> candidates, Duration limit)
       throws NotLeader, Unavailable, InterruptedException {
     SuccessorChoice choice = new SuccessorChoice(replica.shard(), replica.status().commitIndex());
-    Deadline deadline = Deadline.after(limit);
-    Deadline patience =
-        Deadline.after(limit.compareTo(TRANSFER_LIMIT) < 0 ? Duration.ZERO : PATIENCE);
+    Deadline deadline = Deadline.after(limit.compareTo(LIMIT_MIN) < 0 ? LIMIT_MIN : limit);
+    Deadline patience = Deadline.after(PATIENCE);
     do {
       List<Member> voters = electable(candidates, replica.membership().present());
       List<Member> heard = heard(voters);
