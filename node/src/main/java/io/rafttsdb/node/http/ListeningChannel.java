@@ -3,6 +3,7 @@ package io.rafttsdb.node.http;
 import io.netty.channel.ChannelException;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -10,24 +11,31 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts connections, and drops the queue of them when it hardly moves. On a node that is short of
+ * Accepts connections, and sheds them when their queue hardly moves. On a node that is short of
  * CPU, clients and peers time out and connect again. The kernel's queue then fills with abandoned
  * requests, behind which every new one times out too.
+ *
+ * <p>While it sheds, it admits a few connections for each turn of all event loops, the newest
+ * first. A request takes several turns, and with a whole batch in each they would outlast its
+ * timeout.
  *
  * <p>For its event loop.
  */
 final class ListeningChannel extends NioServerSocketChannel {
-  /**
-   * Accepted in one turn of the event loop. So many of the newest are kept when the queue is
-   * dropped.
-   */
+  /** Accepted in one turn of the event loop. So many of the newest are held while shedding. */
   static final int BATCH = 16;
+
+  /** Admitted at a time while shedding. */
+  static final int SMALL_BATCH = 4;
 
   /**
    * The queue is stuck if, for this long, it was never empty and moved by less than {@link
@@ -44,6 +52,8 @@ final class ListeningChannel extends NioServerSocketChannel {
   private final LongSupplier nanoTime;
   private final Runnable dropped;
   private final LogGate gate = new LogGate(Duration.ofMinutes(1));
+  private final Deque<SocketChannel> held = new ArrayDeque<>(); // the newest first
+  private boolean isShedding;
   private long turnNanos;
   private long waitedNanos;
   private int moved;
@@ -59,52 +69,101 @@ final class ListeningChannel extends NioServerSocketChannel {
    */
   @Override
   protected int doReadMessages(List<Object> accepted) throws IOException {
-    long now = nanoTime.getAsLong();
+    if (!isShedding && isStuck()) {
+      isShedding = true;
+      moved = 0;
+      eventLoop().execute(this::admitNewest);
+    }
+    if (isShedding) {
+      int _ = accept(BACKLOG, this::hold);
+      return 0;
+    }
     int before = moved;
     moved = 0;
-    // One pause of the process is not enough.
-    waitedNanos =
-        before == 0 ? 0 : waitedNanos + Math.min(now - turnNanos, STUCK_AFTER.toNanos() / 2);
-    turnNanos = now;
-    boolean isStuck = waitedNanos >= STUCK_AFTER.toNanos();
-    int count = accept(isStuck ? BACKLOG : BATCH, accepted);
-    if (count > BATCH && gate.pass()) {
-      LOG.warn(
-          "dropped {} connections that this node was too slow to accept; give it more CPU. At most one such line a minute is logged",
-          count - BATCH);
-    }
-    if (!isStuck && count == BATCH && before + count < MOVED_MIN && hasMore()) {
+    int count = accept(BATCH, socket -> adopt(socket, accepted::add));
+    if (count == BATCH && before + count < MOVED_MIN && hasMore()) {
       moved = before + count;
     }
     return 0;
   }
 
+  /** Call it once in a turn. */
+  private boolean isStuck() {
+    long now = nanoTime.getAsLong();
+    // One pause of the process is not enough.
+    waitedNanos =
+        moved == 0 ? 0 : waitedNanos + Math.min(now - turnNanos, STUCK_AFTER.toNanos() / 2);
+    turnNanos = now;
+    return waitedNanos >= STUCK_AFTER.toNanos();
+  }
+
   /** Returns how many it took from the queue. */
-  private int accept(int max, List<Object> accepted) throws IOException {
-    Deque<SocketChannel> newest = new ArrayDeque<>();
-    try {
-      for (int count = 0; count < max; count++) {
-        SocketChannel next = javaChannel().accept();
-        if (next == null) {
-          return count;
-        }
-        newest.add(next);
-        if (newest.size() > BATCH) {
-          dropped.run();
-          newest.remove().close();
-        }
+  private int accept(int max, Consumer<SocketChannel> taker) throws IOException {
+    for (int count = 0; count < max; count++) {
+      SocketChannel next = javaChannel().accept();
+      if (next == null) {
+        return count;
       }
-      return max;
-    } finally {
-      newest.forEach(each -> adopt(each, accepted));
+      taker.accept(next);
+    }
+    return max;
+  }
+
+  private void hold(SocketChannel socket) {
+    held.push(socket);
+    if (held.size() > BATCH) {
+      discard(held.removeLast());
+      dropped.run();
+      if (gate.pass()) {
+        LOG.warn(
+            "dropping connections that this node was too slow to accept; give it more CPU. At most one such line a minute is logged");
+      }
     }
   }
 
-  private void adopt(SocketChannel socket, List<Object> accepted) {
+  /** After {@link #MOVED_MIN} the queue is judged anew, since this pace may be what fills it. */
+  private void admitNewest() {
+    moved += SMALL_BATCH;
+    isShedding = held.size() > SMALL_BATCH && moved < MOVED_MIN;
+    if (isShedding) {
+      afterTurnOfEach(eventLoop().parent().iterator());
+    } else {
+      moved = 0;
+    }
+    for (int left = isShedding ? SMALL_BATCH : held.size(); left > 0; left--) {
+      adopt(held.pop(), pipeline()::fireChannelRead);
+    }
+  }
+
+  /** A plain task for the loop that runs this could come before its sockets. */
+  private void afterTurnOfEach(Iterator<EventExecutor> loops) {
+    if (loops.hasNext()) {
+      var _ = loops.next().schedule(() -> afterTurnOfEach(loops), 0, TimeUnit.NANOSECONDS);
+    } else {
+      eventLoop().execute(this::admitNewest);
+    }
+  }
+
+  private void adopt(SocketChannel socket, Consumer<NioSocketChannel> taker) {
     try {
-      accepted.add(new NioSocketChannel(this, socket));
+      taker.accept(new NioSocketChannel(this, socket));
     } catch (ChannelException e) {
       LOG.debug("setting up a connection failed", e); // Netty has closed it
+    }
+  }
+
+  @Override
+  protected void doClose() throws Exception {
+    held.forEach(ListeningChannel::discard);
+    held.clear();
+    super.doClose();
+  }
+
+  private static void discard(SocketChannel socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      LOG.debug("closing a connection failed", e);
     }
   }
 
