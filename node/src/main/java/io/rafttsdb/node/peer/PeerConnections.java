@@ -158,6 +158,8 @@ final class PeerConnections {
     private final long deadlineNanos;
     private final CompletableFuture<PeerReply> reply = new CompletableFuture<>();
     private @Nullable PeerConnection connection;
+    private long watchedNanos = System.nanoTime();
+    private long ownDelayNanos;
 
     Call(PeerRequest request, Predicate<PeerReply> mayKeep) {
       this.request = request;
@@ -245,9 +247,12 @@ final class PeerConnections {
     }
 
     private void watch() {
+      long now = System.nanoTime();
+      ownDelayNanos += now - watchedNanos - WATCH_PERIOD.toNanos();
+      watchedNanos = now;
       try {
         request.watch().check();
-        if (System.nanoTime() - deadlineNanos >= 0) {
+        if (now - deadlineNanos >= Math.min(ownDelayNanos, PeerTransport.OWN_DELAY_MAX.toNanos())) {
           throw new HttpTimeoutException("request timed out");
         }
       } catch (IOException | RuntimeException e) {

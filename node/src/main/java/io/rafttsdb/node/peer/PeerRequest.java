@@ -14,8 +14,8 @@ import java.util.Map;
  *
  * @param target the path with its query
  * @param body must not be changed until the call has ended
- * @param timeout for the whole call, from connecting to the reply's last byte; in a stream, for
- *     each silence
+ * @param timeout for the whole call, from connecting to the reply's last byte, not counting a few
+ *     seconds in which this node could not run; in a stream, for each silence
  * @param watch for calls only
  */
 @SuppressWarnings("ArrayRecordComponent") // handed through once, never compared

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.peer;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -107,6 +110,28 @@ final class PeerConnectionsTest {
       answer(connection, "");
       assertThatThrownBy(second::get).hasCauseInstanceOf(HttpTimeoutException.class);
       assertThat(connection.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void theTimeInWhichTheLoopCouldNotRunIsNotHeldAgainstThePeer() throws Exception {
+    AtomicBoolean hasStalled = new AtomicBoolean();
+    CountDownLatch watched = new CountDownLatch(3);
+    PeerRequest.Watch stallOnce =
+        () -> {
+          if (!hasStalled.getAndSet(true)) {
+            var _ = new CompletableFuture<Boolean>().completeOnTimeout(true, 2, SECONDS).join();
+          }
+          watched.countDown();
+        };
+    Future<PeerReply> reply =
+        transport.startCall(
+            new PeerRequest(
+                to, "GET", "/", Map.of(), new byte[0], Duration.ofSeconds(2), stallOnce));
+    try (Socket connection = peer.accept()) {
+      assertThat(watched.await(10, SECONDS)).as("the call goes on").isTrue();
+      answer(connection, STORED);
+      assertThat(reply.get().status()).isEqualTo(204);
     }
   }
 

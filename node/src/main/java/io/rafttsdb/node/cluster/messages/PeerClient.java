@@ -249,7 +249,10 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
               .whenComplete((_, _) -> ended.countDown());
     }
     // Calls time out by themselves, unless their event loop has stopped.
-    boolean _ = ended.await(2 * ANSWER_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+    boolean _ =
+        ended.await(
+            2 * ANSWER_LIMIT.toNanos() + PeerTransport.OWN_DELAY_MAX.toNanos(),
+            TimeUnit.NANOSECONDS);
     return new HashMap<>(states);
   }
 
