@@ -86,7 +86,7 @@ public final class RaftNode implements AutoCloseable {
             tls == null ? _ -> true : tls.isTrusted());
     this.tlsGeneration = tls == null ? () -> 0 : tls.generation();
     this.firstElections = new FirstElections(server.getProperties());
-    this.readRounds = new ReadRounds(server, tlsGeneration);
+    this.readRounds = new ReadRounds(server, tlsGeneration, () -> isShortOfCpu.getAsBoolean());
   }
 
   /**

@@ -11,7 +11,6 @@ import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.raft.ratis.ForcedIndex;
 import io.rafttsdb.raft.ratis.PeerWatch;
 import io.rafttsdb.raft.ratis.ReadBarrier;
-import io.rafttsdb.raft.ratis.ReadRounds;
 import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.ServedFiles;
@@ -265,22 +264,43 @@ public final class ShardReplica implements AutoCloseable {
 
   /**
    * As {@link #awaitReadable} for several replicas of one node, at the cost of one. It tries once
-   * and briefly, and returns those that can be read now.
+   * and briefly, and returns those that can be read now. At least half the timeout is left for
+   * barriers.
+   *
+   * <p>But a node that is short of CPU, and has all read indexes, gives apply the whole of a long
+   * timeout. Barriers would start over with later indexes.
    */
   public static Set<ShardReplica> confirmTogether(List<ShardReplica> wanted, Duration timeout)
       throws InterruptedException {
-    List<ShardReplica> replicas = wanted.stream().filter(ShardReplica::keepsUp).toList();
-    if (replicas.isEmpty()) {
+    if (wanted.isEmpty()) {
       return Set.of();
     }
-    long deadline = System.nanoTime() + Math.min(timeout.toNanos(), ReadRounds.PATIENCE.toNanos());
+    RaftNode node = wanted.getFirst().node;
+    Duration patience = node.readRounds.patience();
+    boolean isPatient = node.isShortOfCpu.getAsBoolean() && timeout.compareTo(patience) > 0;
+    List<ShardReplica> replicas =
+        wanted.stream().filter(each -> isPatient ? !each.isStalled() : each.keepsUp()).toList();
+    long now = System.nanoTime();
+    long deadline = now + Math.min(timeout.toNanos() / 2, patience.toNanos());
     List<CompletableFuture<Long>> indexes =
-        replicas
-            .getFirst()
-            .node
-            .readRounds
-            .begin(replicas.stream().map(each -> each.raft.division()).toList());
-    return reaching(replicas, indexes, deadline);
+        node.readRounds.begin(replicas.stream().map(each -> each.raft.division()).toList());
+    boolean needsNoBarrier =
+        isPatient && replicas.size() == wanted.size() && allArrive(indexes, deadline);
+    return reaching(replicas, indexes, needsNoBarrier ? now + timeout.toNanos() : deadline);
+  }
+
+  private static boolean allArrive(List<CompletableFuture<Long>> indexes, long deadline)
+      throws InterruptedException {
+    try {
+      for (CompletableFuture<Long> index : indexes) {
+        if (index.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS) < 0) {
+          return false;
+        }
+      }
+      return true;
+    } catch (ExecutionException | TimeoutException e) {
+      return false;
+    }
   }
 
   /** Returns the replicas that apply their read indexes before the deadline. */

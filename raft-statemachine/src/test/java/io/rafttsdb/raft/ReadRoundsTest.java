@@ -97,6 +97,31 @@ class ReadRoundsTest {
   }
 
   @Test
+  void aNodeThatIsShortOfCpuWaitsForItsSlowApply() throws Exception {
+    try (TestCluster cluster = withoutHeartbeats(3)) {
+      cluster.startAll().write(TestCluster.batch("a", 0, 1));
+      cluster.isShortOfCpu = true;
+      ShardReplica follower = cluster.replica((cluster.leaderIndex() + 1) % 3);
+      awaitConfirmed(follower);
+      CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
+      follower.prepared().applier.afterChange = mayApply::join;
+      try {
+        var _ = cluster.leader().proposals().freeze(follower.newUlid()).get();
+        cluster.write(TestCluster.batch("a", 1, 1));
+        assertThat(ShardReplica.confirmTogether(List.of(follower), Duration.ofSeconds(1)))
+            .as("a brief read, which finds the lag")
+            .isEmpty();
+        var _ = mayApply.completeOnTimeout(true, 4000, MILLISECONDS);
+
+        assertThat(confirms(follower)).isTrue();
+        assertThat(TestCluster.samples(follower)).isEqualTo(2);
+      } finally {
+        mayApply.complete(true);
+      }
+    }
+  }
+
+  @Test
   void aHurriedReadDoesNotSendOthersToTheBarrier() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3)) {
       cluster.startAll().awaitReady();
@@ -107,7 +132,7 @@ class ReadRoundsTest {
         var _ = cluster.leader().proposals().freeze(follower.newUlid()).get();
         cluster.write(TestCluster.batch("a", 1, 1));
         for (int i = 0; i < 20; i++) {
-          assertThat(ShardReplica.confirmTogether(List.of(follower), Duration.ofMillis(30)))
+          assertThat(ShardReplica.confirmTogether(List.of(follower), Duration.ofMillis(60)))
               .isEmpty();
         }
         assertThat(follower.keepsUp()).isTrue();

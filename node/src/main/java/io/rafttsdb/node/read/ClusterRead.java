@@ -42,6 +42,9 @@ final class ClusterRead implements ShardSet.Home {
   /** A linearizable read of the table since this read began. */
   private volatile @Nullable ShardMap confirmed;
 
+  /** Whole seconds that {@link #confirmLocal} took, as it may on a node that is short of CPU. */
+  private volatile long waitedSeconds;
+
   ClusterRead(ShardLocator node, ShardMap map, Demand demand, Deadline deadline) throws ApiError {
     this.node = node;
     this.deadline = deadline;
@@ -100,7 +103,15 @@ final class ClusterRead implements ShardSet.Home {
         token == null ? -1 : token.indexOf(shard));
   }
 
-  Duration indexWait() {
+  /** For a shard that {@link #confirmLocal} has not confirmed. */
+  Duration indexWaitLeft() {
+    return waitedSeconds == 0
+        ? indexWait()
+        : deadline.leftUpTo(
+            Duration.ofSeconds(Math.max(0, INDEX_WAIT_MAX.toSeconds() - waitedSeconds)));
+  }
+
+  private Duration indexWait() {
     return deadline.timeout().compareTo(INDEX_WAIT_MAX) < 0 ? deadline.timeout() : INDEX_WAIT_MAX;
   }
 
@@ -140,8 +151,11 @@ final class ClusterRead implements ShardSet.Home {
         demands.put(each.shard(), freshness(map, each.shard()));
       }
     }
-    Map<Integer, ShardReader> fresh =
-        node.replicas.confirmTogether(map, demands, deadline.left().dividedBy(2));
+    Duration left = deadline.left();
+    Duration wait =
+        deadline.leftUpTo(mayAskOthers(map) ? LocalReplicas.BRIEF_WAIT : INDEX_WAIT_MAX);
+    Map<Integer, ShardReader> fresh = node.replicas.confirmTogether(map, demands, wait);
+    waitedSeconds = left.minus(deadline.left()).toSeconds();
     for (ShardSource each : shards) {
       ShardReader local = fresh.get(each.shard());
       if (local != null && each instanceof RoutedShard routed) {

@@ -22,6 +22,9 @@ import java.util.concurrent.atomic.LongAdder;
 /** Decides whether this node's replicas may be read, and waits until they may. Thread-safe. */
 final class LocalReplicas {
 
+  /** For {@link #confirmTogether} if another holder could answer instead. */
+  static final Duration BRIEF_WAIT = Duration.ofSeconds(1);
+
   /** The newest read barrier that passed, by shard. It must not keep a deleted Head in memory. */
   private final Map<Integer, Barrier> lastBarriers = new ConcurrentHashMap<>();
 

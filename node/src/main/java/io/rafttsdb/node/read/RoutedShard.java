@@ -110,7 +110,7 @@ final class RoutedShard implements ShardSource {
       throws Retired, ApiError, InterruptedException {
     if (local != null || !read.mayAskOthers(map)) {
       try {
-        return checked(askHere(question, read.indexWait()));
+        return checked(askHere(question, read.indexWaitLeft()));
       } catch (ReplicaMiss e) {
         if (!read.mayAskOthers(read.node.table.current())) {
           throw ApiError.unavailable(e.getMessage());

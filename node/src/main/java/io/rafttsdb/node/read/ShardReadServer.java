@@ -23,6 +23,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -194,7 +195,9 @@ public final class ShardReadServer {
     Map<Integer, Freshness> demands = new HashMap<>();
     targets.forEach(each -> demands.put(each.shard(), each.freshness()));
     try { // Briefly, since no heartbeats are sent yet.
-      return replicas.confirmTogether(demands, targets.getFirst().barrierWait().dividedBy(8));
+      Duration share = targets.getFirst().barrierWait().dividedBy(4);
+      return replicas.confirmTogether(
+          demands, Collections.min(List.of(share, LocalReplicas.BRIEF_WAIT)));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the next wait reports it
       return Map.of();

@@ -25,7 +25,7 @@ final class QuestionStream<Q, A> implements AutoCloseable {
 
   private final MethodDescriptor<Q, A> method;
   private final ManagedChannel channel;
-  private final long patienceNanos;
+  private final Supplier<Duration> patience;
   private final Consumer<Optional<A>> listener;
 
   // Guarded by this.
@@ -40,11 +40,11 @@ final class QuestionStream<Q, A> implements AutoCloseable {
   QuestionStream(
       MethodDescriptor<Q, A> method,
       ManagedChannel channel,
-      Duration patience,
+      Supplier<Duration> patience,
       Consumer<Optional<A>> listener) {
     this.method = method;
     this.channel = channel;
-    this.patienceNanos = patience.toNanos();
+    this.patience = patience;
     this.listener = listener;
   }
 
@@ -53,7 +53,7 @@ final class QuestionStream<Q, A> implements AutoCloseable {
    */
   synchronized boolean ask(Supplier<@Nullable Q> question) {
     if (isAsked) {
-      return System.nanoTime() - askedNanos < patienceNanos;
+      return System.nanoTime() - askedNanos < patience.get().toNanos();
     }
     if (isClosed || (stream == null && System.nanoTime() - retryNanos < 0)) {
       return false;

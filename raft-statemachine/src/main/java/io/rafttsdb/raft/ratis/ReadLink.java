@@ -10,6 +10,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -26,7 +27,7 @@ final class ReadLink implements AutoCloseable {
   private final LongAdder sent;
   private final QuestionStream<GroupsQuestion, GroupsAnswer> stream;
 
-  /** At most the reads of {@link ReadRounds#PATIENCE}, after which the stream takes none. */
+  /** At most the reads of {@link ReadRounds#patience}, after which the stream takes none. */
   private final Queue<List<Wanted>> waiting = new ConcurrentLinkedQueue<>();
 
   /** By the question's number, and then in the order of its groups. */
@@ -34,12 +35,16 @@ final class ReadLink implements AutoCloseable {
 
   private long lastNumber; // guarded by stream
 
-  ReadLink(RaftPeerId self, RaftPeerId peer, ManagedChannel channel, LongAdder sent) {
+  ReadLink(
+      RaftPeerId self,
+      RaftPeerId peer,
+      ManagedChannel channel,
+      Supplier<Duration> patience,
+      LongAdder sent) {
     this.self = self;
     this.peer = peer;
     this.sent = sent;
-    this.stream =
-        new QuestionStream<>(TermCheck.ASK_GROUPS, channel, ReadRounds.PATIENCE, this::answered);
+    this.stream = new QuestionStream<>(TermCheck.ASK_GROUPS, channel, patience, this::answered);
   }
 
   void ask(List<Wanted> groups) {

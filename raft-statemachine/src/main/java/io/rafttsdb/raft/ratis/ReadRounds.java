@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -24,13 +25,17 @@ import org.apache.ratis.server.RaftServer;
  * group for which that fails needs its own barrier. Thread-safe.
  */
 public final class ReadRounds implements AutoCloseable {
+  private static final Duration PATIENCE = Duration.ofMillis(500);
+
   /**
-   * How long a read waits for this way. A peer that is silent for longer is not waited for at all.
+   * A barrier for each group would add to the load. No longer than a silent leader keeps its
+   * followers.
    */
-  public static final Duration PATIENCE = Duration.ofMillis(500);
+  private static final Duration PATIENCE_SHORT_OF_CPU = Duration.ofSeconds(3);
 
   private final RaftServer server;
   private final LongSupplier tlsGeneration;
+  private final BooleanSupplier isShortOfCpu;
   private final LongAdder questions = new LongAdder();
 
   // Guarded by this.
@@ -38,9 +43,17 @@ public final class ReadRounds implements AutoCloseable {
   private long generation;
   private boolean isClosed;
 
-  public ReadRounds(RaftServer server, LongSupplier tlsGeneration) {
+  public ReadRounds(RaftServer server, LongSupplier tlsGeneration, BooleanSupplier isShortOfCpu) {
     this.server = server;
     this.tlsGeneration = tlsGeneration;
+    this.isShortOfCpu = isShortOfCpu;
+  }
+
+  /**
+   * How long a read waits for answers. A peer that is silent for longer is not waited for at all.
+   */
+  public Duration patience() {
+    return isShortOfCpu.getAsBoolean() ? PATIENCE_SHORT_OF_CPU : PATIENCE;
   }
 
   /**
@@ -102,7 +115,12 @@ public final class ReadRounds implements AutoCloseable {
         links.computeIfAbsent(
             peer.getId(),
             id ->
-                new ReadLink(server.getId(), id, ReadIndexRpc.channelTo(server, peer), questions)));
+                new ReadLink(
+                    server.getId(),
+                    id,
+                    ReadIndexRpc.channelTo(server, peer),
+                    this::patience,
+                    questions)));
   }
 
   /**

@@ -73,7 +73,7 @@ final class TermCheck implements AutoCloseable {
         new QuestionStream<>(
             ASK,
             channel,
-            PATIENCE,
+            () -> PATIENCE,
             reply ->
                 listener.accept(
                     reply
