@@ -381,7 +381,9 @@ public final class ShardReplica implements AutoCloseable {
         }
         failure = new Unavailable(UNCONFIRMED, Outcome.NOT_STORED);
       } catch (TimeoutException e) {
-        throw new Unavailable("no majority confirmed the read in time", Outcome.NOT_STORED, e);
+        String lag = keepsUp() ? "" : "this node is behind in applying its log, or ";
+        throw new Unavailable(
+            lag + "no majority confirmed the read in time", Outcome.NOT_STORED, e);
       } catch (ExecutionException e) {
         failure =
             e.getCause() instanceof Unavailable unavailable

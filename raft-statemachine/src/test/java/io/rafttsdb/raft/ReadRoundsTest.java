@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.testing.Slow;
@@ -108,9 +109,13 @@ class ReadRoundsTest {
       try {
         var _ = cluster.leader().proposals().freeze(follower.newUlid()).get();
         cluster.write(TestCluster.batch("a", 1, 1));
-        assertThat(ShardReplica.confirmTogether(List.of(follower), Duration.ofSeconds(1)))
-            .as("a brief read, which finds the lag")
-            .isEmpty();
+        await("a brief read finds the lag")
+            .atMost(TestCluster.PATIENCE)
+            .until(() ->
+                ShardReplica.confirmTogether(List.of(follower), Duration.ofSeconds(1)).isEmpty()
+                    && !follower.keepsUp());
+        assertThatThrownBy(() -> follower.awaitReadable(Duration.ZERO))
+            .hasMessageContaining("behind in applying");
         var _ = mayApply.completeOnTimeout(true, 4000, MILLISECONDS);
 
         assertThat(confirms(follower)).isTrue();

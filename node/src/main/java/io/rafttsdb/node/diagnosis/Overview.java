@@ -61,7 +61,7 @@ public record Overview(
                 new Problem(
                     true,
                     name + " does not answer, or runs an earlier release",
-                    "Start it, or read its log. If its machine is lost, use `raft-tsdb replace-node`.",
+                    "Start it, or read its log: a node that is far short of CPU drops connections. If its machine is lost, use `raft-tsdb replace-node`.",
                     "cluster"));
     List<Problem> problems =
         Stream.concat(silent, nodes.values().stream().flatMap(node -> node.problems().stream()))
