@@ -4,14 +4,12 @@ import io.rafttsdb.node.text.JsonObject;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.ToDoubleFunction;
 
 /**
  * {@code benchmarks/run side-by-side}: remote-writes to two systems at the same time. A virtual
@@ -69,9 +67,9 @@ final class SideBySideBenchmark {
           second.seconds);
     }
     System.out.println(pair.getFirst().name() + " divided by " + pair.getLast().name() + ":");
-    print("CPU time", rounds, Round::cpuRatio);
-    print("CPU time in the second half", rounds, Round::warmCpuRatio);
-    print("time until all is written", rounds, Round::timeRatio);
+    Ratios.print("CPU time", rounds, Round::cpuRatio);
+    Ratios.print("CPU time in the second half", rounds, Round::warmCpuRatio);
+    Ratios.print("time until all is written", rounds, Round::timeRatio);
     options.writeOut("rounds", rounds.stream().map(Round::json).toList());
   }
 
@@ -113,17 +111,5 @@ final class SideBySideBenchmark {
         result.seconds(),
         threadsBefore,
         ThreadCpu.of(tree));
-  }
-
-  private static void print(String name, List<Round> rounds, ToDoubleFunction<Round> ratio) {
-    DoubleSummaryStatistics logs =
-        rounds.stream().mapToDouble(ratio).map(Math::log).summaryStatistics();
-    System.out.printf(
-        Locale.ROOT,
-        "  %s: geometric mean %.2f, rounds from %.2f to %.2f%n",
-        name,
-        Math.exp(logs.getAverage()),
-        Math.exp(logs.getMin()),
-        Math.exp(logs.getMax()));
   }
 }

@@ -29,6 +29,16 @@ final class SplitBenchmark {
   /** Half a chunk, which is what a series has on average. */
   private static final int OPEN_SAMPLES = 60;
 
+  /** In seconds, or the ratios of two systems. */
+  private record Cost(double longestWrite, double longestQuery, double cpuPerNode) {
+    Cost dividedBy(Cost other) {
+      return new Cost(
+          longestWrite / other.longestWrite,
+          longestQuery / other.longestQuery,
+          cpuPerNode / other.cpuPerNode);
+    }
+  }
+
   private final RunningContender cluster;
   private final Workload workload;
   private final InstantSource clock = InstantSource.system();
@@ -42,18 +52,37 @@ final class SplitBenchmark {
 
   public static void main(String[] arguments) throws Exception {
     Arguments given =
-        Arguments.parse(arguments, "--series", "--samples", "--shards", "--systems", "--data");
+        Arguments.parse(
+            arguments, "--series", "--samples", "--shards", "--rounds", "--systems", "--data");
     Workload workload =
         new Workload("split", given.number("--series", 200_000), given.number("--samples", 130));
     InstantSource end =
         InstantSource.fixed(endOfSamples(workload, InstantSource.system().millis()));
-    for (Contender nodes :
-        IngestOptions.contenders(given.text("--systems").orElse("raft-tsdb-x3"))) {
-      try (RunningContender cluster = RunningContender.start(nodes, given.path("--data", "data"))) {
-        System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
-        IngestRun.write(workload, cluster.url(), end);
-        new SplitBenchmark(cluster, workload).run(given.number("--shards", 6));
+    List<Contender> systems =
+        IngestOptions.contenders(given.text("--systems").orElse("raft-tsdb-x3"));
+    List<Cost> ratios = new ArrayList<>();
+    for (int round = 1; round <= given.number("--rounds", 1); round++) {
+      System.out.println("round " + round);
+      // They take turns at going first, so that a machine that slows down favours neither.
+      boolean isReversed = round % 2 == 0;
+      List<Cost> costs = new ArrayList<>();
+      for (Contender nodes : isReversed ? systems.reversed() : systems) {
+        try (RunningContender cluster =
+            RunningContender.start(nodes, given.path("--data", "data"))) {
+          System.out.printf(Locale.ROOT, "writing %,d samples%n", workload.samples());
+          IngestRun.write(workload, cluster.url(), end);
+          costs.add(new SplitBenchmark(cluster, workload).run(given.number("--shards", 6)));
+        }
       }
+      List<Cost> asNamed = isReversed ? costs.reversed() : costs;
+      ratios.add(asNamed.getFirst().dividedBy(asNamed.getLast()));
+    }
+    if (systems.size() > 1 && !ratios.isEmpty()) {
+      System.out.println(
+          systems.getFirst().name() + " divided by " + systems.getLast().name() + ":");
+      Ratios.print("longest write", ratios, Cost::longestWrite);
+      Ratios.print("longest query", ratios, Cost::longestQuery);
+      Ratios.print("CPU time", ratios, Cost::cpuPerNode);
     }
   }
 
@@ -66,7 +95,7 @@ final class SplitBenchmark {
     return Instant.ofEpochMilli((nowMs - openMs) / BLOCK_RANGE_MS * BLOCK_RANGE_MS + openMs);
   }
 
-  private void run(int shards) throws IOException, InterruptedException, ExecutionException {
+  private Cost run(int shards) throws IOException, InterruptedException, ExecutionException {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Double>> writers = new ArrayList<>();
       List<Future<Double>> readers = new ArrayList<>();
@@ -81,6 +110,11 @@ final class SplitBenchmark {
       } finally {
         isOver = true;
       }
+      Cost cost =
+          new Cost(
+              longest(writers),
+              longest(readers),
+              (cluster.tree().cpuSeconds() - cpuBefore) / NODES);
       System.out.printf(
           Locale.ROOT,
           "%s, %,d series of %,d samples into %d shards: the longest write took %.1f s, the longest query %.1f s; none failed; %.1f CPU s a node%n",
@@ -88,9 +122,10 @@ final class SplitBenchmark {
           workload.series(),
           workload.samplesPerSeries(),
           shards,
-          longest(writers),
-          longest(readers),
-          (cluster.tree().cpuSeconds() - cpuBefore) / NODES);
+          cost.longestWrite,
+          cost.longestQuery,
+          cost.cpuPerNode);
+      return cost;
     }
   }
 
