@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.rafttsdb</groupId>
     <artifactId>raft-tsdb</artifactId>
-    <version>0.3.0</version>
+    <version>0.4.0-SNAPSHOT</version>
   </parent>
   <artifactId>test-support</artifactId>
   <description>What the tests of all modules share: suites, seeds, ports, and the report of failed and skipped tests.</description>
