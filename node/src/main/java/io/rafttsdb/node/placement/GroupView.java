@@ -3,6 +3,7 @@ package io.rafttsdb.node.placement;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.ReplicaReport;
 import io.rafttsdb.raft.Member;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,14 +74,19 @@ public record GroupView(
     return has(node, block) || (!isCaughtUp(node) && state(node) != State.LOST);
   }
 
-  private boolean isElsewhere(String node, String block) {
-    return copies.keySet().stream().anyMatch(other -> !other.equals(node) && has(other, block));
+  private boolean isElsewhere(String node, String block, Collection<String> others) {
+    return others.stream().anyMatch(other -> !other.equals(node) && has(other, block));
   }
 
   /** The blocks that this node may have, and that no other is known to have. */
   public List<String> blocksOnlyOn(String node) {
+    return blocksOnlyOn(node, copies.keySet());
+  }
+
+  /** The same, where only the copies of these nodes count. */
+  List<String> blocksOnlyOn(String node, Collection<String> among) {
     return blocks.stream()
-        .filter(block -> mayHave(node, block) && !isElsewhere(node, block))
+        .filter(block -> mayHave(node, block) && !isElsewhere(node, block, among))
         .toList();
   }
 
@@ -94,7 +100,9 @@ public record GroupView(
       return Optional.of(name + " is catching up in shard " + shard);
     }
     long left =
-        blocks.stream().filter(block -> !has(node, block) && isElsewhere(node, block)).count();
+        blocks.stream()
+            .filter(block -> !has(node, block) && isElsewhere(node, block, copies.keySet()))
+            .count();
     return left > 0
         ? Optional.of(
             name

@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
  *       not make more safe, since a new leader of Ratis leaves it before it is committed.
  *   <li>A majority of the new voters runs and has the log, so that it can elect and commit.
  *   <li>No block loses its majority, or its last copy. So a new voter has all blocks that can be
- *       had, and a voter leaves only when a majority of the rest has whatever it may have.
+ *       had, and a voter leaves only when a majority of the rest has whatever it may have. A copy
+ *       on a node that has left the cluster does not count, even if that node still answers.
  * </ol>
  */
 public final class VoterRules {
@@ -56,15 +57,17 @@ public final class VoterRules {
     if (early.isPresent() || goal.isForced()) {
       return early;
     }
+    List<String> staying = without(both(change.voters(), change.listeners()), goal.givenUp());
     return both(going, without(group.listeners(), both(coming, change.listeners()))).stream()
-        .flatMap(node -> ofLeaving(group, node, goal.givenUp().contains(node)).stream())
+        .flatMap(node -> ofLeaving(group, node, staying, goal.givenUp().contains(node)).stream())
         .findFirst();
   }
 
   /**
    * The shards that follow are judged now, since the node will not run for long once it has left.
    */
-  private static Optional<Wait> ofLeaving(GroupView group, String node, boolean isGivenUp) {
+  private static Optional<Wait> ofLeaving(
+      GroupView group, String node, List<String> staying, boolean isGivenUp) {
     if (!group.contains(node)) {
       return Optional.empty();
     }
@@ -75,10 +78,10 @@ public final class VoterRules {
                 .or(() -> ofBlocks(group, node, rest))
             : Optional.empty();
     return asVoter
-        .or(() -> ofLastCopies(group, node, isGivenUp))
+        .or(() -> ofLastCopies(group, node, staying, isGivenUp))
         .or(() ->
             group.following().stream()
-                .flatMap(other -> ofLeaving(other, node, isGivenUp).stream())
+                .flatMap(other -> ofLeaving(other, node, staying, isGivenUp).stream())
                 .findFirst());
   }
 
@@ -129,8 +132,9 @@ public final class VoterRules {
                     + describe(scarce, group.shard())));
   }
 
-  private static Optional<Wait> ofLastCopies(GroupView group, String leaving, boolean isGivenUp) {
-    List<String> blocks = group.blocksOnlyOn(leaving);
+  private static Optional<Wait> ofLastCopies(
+      GroupView group, String leaving, List<String> staying, boolean isGivenUp) {
+    List<String> blocks = group.blocksOnlyOn(leaving, only(staying, group::contains));
     List<String> served = blocks.stream().filter(block -> group.has(leaving, block)).toList();
     if (!served.isEmpty()) {
       return Optional.of(

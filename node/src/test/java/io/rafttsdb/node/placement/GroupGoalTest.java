@@ -167,6 +167,24 @@ final class GroupGoalTest {
     assertThat(goal("abd", "c").givingUpReplaced().next(view("abc+d"))).isEqualTo(change("ab+d"));
   }
 
+  /** Such a node still answers, but may be switched off at any moment. */
+  @Test
+  void aCopyOnANodeThatHasLeftTheClusterDoesNotCount() {
+    set("abe", State.CAUGHT_UP);
+    GroupGoal withoutC = new GroupGoal(nodes("ab"), List.of(), List.of(), nodes("c"), false);
+    assertWaits(withoutC.next(view("abc+d")), Obstacle.IN_PROGRESS, "which only d has");
+
+    following = List.of(view("abc+d"));
+    set("ab", State.CAUGHT_UP, BLOCK);
+    assertWaits(next("ab+d", "ab"), Obstacle.IN_PROGRESS, "which only d has");
+  }
+
+  @Test
+  void listenersThatLeaveTogetherDoNotCountOnEachOther() {
+    set("abe", State.CAUGHT_UP);
+    assertWaits(goal("ab+e", "cd").next(view("ab+cd")), Obstacle.IN_PROGRESS, BLOCK);
+  }
+
   @Test
   void aReplacedMemberNeverSharesItsRoleWithItsSuccessor() {
     assertThat(goal("abd", "c").next(view("abc+d"))).isEqualTo(change("ab+d"));
