@@ -10,9 +10,12 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +29,9 @@ class ReadIndexQuorumTest {
 
   /** Ratis's hook before a follower replies to an append. */
   private static final String BEFORE_REPLY = "RaftServerImpl.appendEntries.logComplete";
+
+  /** Ratis's hook at the start of the thread that writes the log. */
+  private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 
   @TempDir Path root;
 
@@ -68,6 +74,41 @@ class ReadIndexQuorumTest {
       assertThatThrownBy(() -> follower.awaitReadable(Duration.ofSeconds(1)))
           .isInstanceOf(Unavailable.class);
     }
+  }
+
+  /** Until it has committed an entry, a restarted voter may not know what it committed before. */
+  @Test
+  void aListenerGetsNoReadIndexFromASoleVoterThatIsNotReady() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1).startAll()) {
+      cluster.write(batch("a", 0, 1));
+      ShardReplica listener = cluster.replica(cluster.startStranger());
+      RaftGroupAdmin admin = cluster.leader().membership();
+      admin.change(admin.present(), admin.present().voters(), List.of(listener.self()), () -> true);
+      listener.awaitReadable(TestCluster.PATIENCE);
+      DivisionInfo listening = listener.raft().division().getInfo();
+      long term = listening.getCurrentTerm();
+      cluster.stop(0);
+
+      CompletableFuture<Boolean> diskWorks = new CompletableFuture<>();
+      CodeInjectionForTesting.put(LOG_WORKER, (_, _, _) -> diskWorks.join());
+      try {
+        cluster.start(0);
+        await().atMost(TestCluster.PATIENCE).until(() -> listening.getCurrentTerm() > term);
+        await()
+            .atMost(TestCluster.PATIENCE)
+            .failFast("the listener reads", () -> refusal(listener).isEmpty())
+            .until(() -> refusal(listener).contains("not ready"));
+      } finally {
+        CodeInjectionForTesting.remove(LOG_WORKER);
+        diskWorks.complete(true);
+      }
+      listener.awaitReadable(TestCluster.PATIENCE);
+      assertThat(TestCluster.samples(listener)).isEqualTo(1);
+    }
+  }
+
+  private static String refusal(ShardReplica reader) {
+    return reader.raft().barrier().handle((_, error) -> Objects.toString(error, "")).join();
   }
 
   /** Heartbeats are so rare here that a read that waits for one times out. */

@@ -94,6 +94,11 @@ public final class ReadIndexQuorum {
       }
       asked = Map.copyOf(appenders);
       begun = new Round(++lastRound, asked.keySet());
+      // A sole voter is its own majority, and Ratis would give out its commit index at once. After
+      // a restart, that lacks acknowledged entries until one of the new term is committed.
+      if (!begun.division.getInfo().isLeaderReady()) {
+        return CompletableFuture.failedFuture(new IOException("the leader is not ready yet"));
+      }
       round = begun;
     }
     asked.forEach((follower, check) -> ask(follower, check, begun));
