@@ -185,24 +185,20 @@ class WriteBatcherTest {
 
   @Test
   void fullEntriesDoNotWaitOrExceedTheTargetSize() {
-    batcher.start();
     for (int i = 1; i <= 40; i++) {
       var _ = append(i, 60_000); // 480 kB each: two fill an entry
     }
+    batcher.start();
     awaitEntries(WriteBatcher.IN_FLIGHT_MAX);
-    assertThat(log.entries)
-        .allSatisfy(entry ->
-            assertThat(entry.getContent().size()).isLessThan(WriteBatcher.ENTRY_BYTES + 16));
-    for (int i = 0; i < 21 && i < log.entries.size(); i++) {
-      log.apply(i);
-      await().atMost(TestCluster.PATIENCE).until(() -> batcher.waitingBytes() >= 0);
-    }
-    await().atMost(TestCluster.PATIENCE).until(() -> log.entries.size() >= 20);
     List<Long> order = new ArrayList<>();
-    for (int i = 0; i < log.entries.size(); i++) {
+    for (int i = 0; i < 20; i++) {
+      int entry = i;
+      await().atMost(TestCluster.PATIENCE).until(() -> log.entries.size() > entry);
+      assertThat(log.entries.get(i).getContent().size()).isLessThan(WriteBatcher.ENTRY_BYTES + 16);
       log.batches(i).forEach(batch -> order.add(batch.ref(0)));
+      log.apply(i);
     }
-    assertThat(order).isSorted();
+    assertThat(order).hasSize(40).isSorted().doesNotHaveDuplicates();
   }
 
   @Test
