@@ -7,21 +7,24 @@ import java.nio.file.Path;
 
 /**
  * A mistake that a node of the simulation makes, so that a test can show that it would be found.
+ * Each breaks one of these rules: apply depends only on the state and the entry, not on block files
+ * or on who leads; background work changes no answer; a node drops only what it can rebuild from
+ * its own synced files.
  */
 enum Mutant {
   /** As it ought to be. */
   NONE,
-  /** The log goes as far as it was applied, whatever the snapshots have. R4. */
+  /** The log goes as far as it was applied, whatever the snapshots have. */
   PURGES_TOO_EARLY,
-  /** Blocks count as there before they are forced, and parts are forgotten upon that. R4. */
+  /** Blocks count as there before they are forced, and parts are forgotten upon that. */
   FORGETS_BEFORE_FSYNC,
-  /** What becomes of a delete depends on the blocks that are here. R3. */
+  /** What becomes of a delete depends on the blocks that are here. */
   APPLY_READS_BLOCKS,
-  /** What went into a compaction goes as soon as this node has built the result. R2. */
+  /** What went into a compaction goes as soon as this node has built the result. */
   DROPS_SOURCES_EARLY,
-  /** A command that no longer fits is carried out as far as it goes, by the node that leads. R5. */
+  /** A command that no longer fits is carried out as far as it goes, by the node that leads. */
   LEADER_APPLIES_ANYHOW,
-  /** An immutable head leaves the memory as soon as the manifest has its block. R4. */
+  /** An immutable head leaves the memory as soon as the manifest has its block. */
   FORGETS_WHAT_OTHERS_HAVE;
 
   /** The disk as this node uses it. */

@@ -7,7 +7,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Integration;
-import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.SeededTest;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
@@ -29,7 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A whole shard in one thread under seeded chance: entries, delays, kills, power losses, snapshots,
  * purges, installs, damaged files, changes of leader, and every step of the work behind. After each
- * event the rules of the design hold; at the end all nodes have the same blocks, byte for byte.
+ * event the {@link SimulationChecks} hold; at the end all nodes have the same blocks, byte for
+ * byte.
  */
 @Integration
 class ShardSimulationTest {
@@ -39,8 +39,8 @@ class ShardSimulationTest {
   /** So many have each kind of event; the rarest comes once in ten. */
   private static final int SEEDS_FOR_EVERYTHING = 200;
 
-  /** Of mistakes that are looked for, how many seeds may miss one. */
-  private static final int SEEDS_OF_MUTANT = 60;
+  /** Of the full suite. They must find every injected bug. */
+  private static final int SEEDS = 24;
 
   private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.rafttsdb");
 
@@ -58,14 +58,14 @@ class ShardSimulationTest {
     }
   }
 
-  @SeededTest(value = 24, quick = 2, all = 1000)
+  @SeededTest(value = SEEDS, quick = 2, all = 1000)
   void invariantsHoldAfterEachEvent(long seed, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     run(seed, directory, Mutant.NONE, TALLY);
     TALLY.merge("seeds", 1, Integer::sum);
   }
 
-  /** What goes wrong here is meant to, a thousand times. */
+  /** The injected faults would fill the log with errors. */
   @BeforeAll
   static void silence() {
     LOG.setLevel(Level.OFF);
@@ -92,6 +92,7 @@ class ShardSimulationTest {
               "exemplars and metadata",
               "installed",
               "killed",
+              "power lost after a build",
               "killed while starting",
               "killed while working",
               "late command",
@@ -109,18 +110,33 @@ class ShardSimulationTest {
   /** The checks can fail: each mistake is found within some seeds. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  @Nightly
+  @Slow
   void anInjectedBugIsDetected(Mutant mutant, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
-    for (long seed = 0; seed < SEEDS_OF_MUTANT; seed++) {
+    for (long seed = 0; seed < SEEDS; seed++) {
       try {
         run(seed, directory.resolve("seed" + seed), mutant, new TreeMap<>());
       } catch (AssertionError e) {
-        assertThat(e).hasMessageContaining("seed " + seed);
+        assertThat(e.getCause())
+            .isInstanceOf(AssertionError.class)
+            .message()
+            .containsPattern(invariantBrokenBy(mutant));
+        System.out.println(mutant + " is found by seed " + seed);
         return;
       }
     }
-    fail("%s is not found by any of %d seeds", mutant, SEEDS_OF_MUTANT);
+    fail("%s is not found by any of %d seeds", mutant, SEEDS);
+  }
+
+  /** How the checks describe it. Any other failure is one of the simulation, and no detection. */
+  private static String invariantBrokenBy(Mutant mutant) {
+    return switch (mutant) {
+      case PURGES_TOO_EARLY -> "snapshots? of node.*, whose log";
+      case FORGETS_BEFORE_FSYNC -> "new block of node. after a power loss";
+      case APPLY_READS_BLOCKS, LEADER_APPLIES_ANYHOW -> "makes of entry|state of node";
+      case DROPS_SOURCES_EARLY, FORGETS_WHAT_OTHERS_HAVE -> "node. at \\d+ refuses|answer of node";
+      case NONE -> throw new IllegalArgumentException("it breaks none");
+    };
   }
 
   @Test

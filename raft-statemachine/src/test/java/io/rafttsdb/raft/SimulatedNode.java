@@ -158,7 +158,7 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
     return TermIndex.valueOf(shard.history().entry(index).term(), index);
   }
 
-  /** Applies the next entry of its log, and compares what became of it (R1, R3, R5). */
+  /** Applies the next entry of its log, whose result must not depend on its blocks or its role. */
   void applyNext() {
     long index = applied() + 1;
     assertThat(index).as("the log of %s", this).isBetween(logStart, logEnd);
@@ -191,7 +191,7 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
     return result;
   }
 
-  /** Takes a snapshot if one is due, and lets the log go that is not needed any more (R4). */
+  /** Takes a snapshot if one is due, and lets the log go that its own snapshots cover. */
   void takeSnapshot() {
     if (applied() < 0) {
       return;
@@ -368,11 +368,29 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
     return disk.isStopped();
   }
 
-  /** The process is killed, perhaps with the machine, and starts again (R4). */
+  /** The process is killed, perhaps with the machine, and starts again from its own disk. */
   void restart() throws IOException {
     disk.stopAfter(0);
     process.close();
     shard.count("killed");
+    startAgain();
+  }
+
+  /** A block that counts as here is synced, since what it was made of may go from now on. */
+  void losePowerAfterBuilding(Ulid ulid) throws IOException {
+    Path block = disk.root().relativize(process.store.directory().of(ulid));
+    byte[] checksum = BlockVerifier.checksum(disk.root().resolve(block), _ -> {});
+    disk.stopAfter(0);
+    process.close();
+    disk.powerLoss(SimulatedDisk.Loss.ALL, random);
+    shard.count("power lost after a build");
+    Path left = disk.root().resolve(block);
+    assertThat(left).as("new block of %s after a power loss", member.name()).isDirectory();
+    assertThat(BlockVerifier.checksum(left, _ -> {})).isEqualTo(checksum);
+    startAgain();
+  }
+
+  private void startAgain() throws IOException {
     while (true) {
       if (random.nextInt(3) > 0) {
         SimulatedDisk.Loss[] losses = SimulatedDisk.Loss.values();

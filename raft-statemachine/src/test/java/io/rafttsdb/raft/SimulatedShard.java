@@ -256,7 +256,15 @@ final class SimulatedShard implements AutoCloseable {
           node.damageSnapshot();
         }
       }
-      default -> node.work();
+      default -> {
+        List<Ulid> had = node.process().store.names();
+        node.work();
+        List<Ulid> added = new ArrayList<>(node.process().store.names());
+        added.removeAll(had);
+        if (!added.isEmpty() && !node.isDead() && random.nextInt(6) == 0) {
+          node.losePowerAfterBuilding(added.getFirst());
+        }
+      }
     }
   }
 

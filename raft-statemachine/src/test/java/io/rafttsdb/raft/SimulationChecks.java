@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** What has to be so after each event: the rules of the design about states and answers. */
+/** What has to be so after each event, of states and of answers. */
 final class SimulationChecks {
   private static final Selection ALL = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
 
@@ -69,8 +69,8 @@ final class SimulationChecks {
   }
 
   /**
-   * One history, as an engine has it that applied all of it without a block (R1, R3), and what a
-   * query answers is a function of it, whatever became of blocks meanwhile (R2).
+   * One history, as an engine has it that applied all of it without a block, and what a query
+   * answers is a function of it, whatever became of blocks meanwhile.
    */
   void check(SimulatedNode node) {
     long index = node.applied();
@@ -91,7 +91,7 @@ final class SimulationChecks {
     }
   }
 
-  /** The snapshot of this node, alone, gives state and answers back (R4). */
+  /** The snapshot of this node, alone, gives state and answers back. */
   void checkStart(SimulatedNode node) {
     long index = node.applied();
     if (index < 0) {
@@ -99,7 +99,11 @@ final class SimulationChecks {
     }
     checkState(node, index);
     if (!node.isDamaged()) {
-      checkAnswer(node, index);
+      try {
+        checkAnswer(node, index);
+      } catch (MissingBlock e) {
+        throw new AssertionError(node + " refuses after its start: " + e, e);
+      }
     }
     tally.accept("started from a snapshot");
   }
