@@ -4,8 +4,8 @@ global:
   external_labels:
     cluster: shop
     # Each Prometheus of an HA pair needs a value of its own; what both write becomes one history (docs/ha-pairs.md).
-    # Prometheus adds these labels when it sends. Its own blocks lack them: before you import some, read "Moving from a
-    # Prometheus" in docs/operations.md.
+    # Prometheus adds these labels when it sends. Its own blocks lack them: before you import some, read "From
+    # Prometheus" in docs/moving.md.
     __replica__: a
 
 rule_files: [alerts.yaml]

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Damages one file of a stopped node, and then does what the node's message and docs/operations.md
+ * Damages one file of a stopped node, and then does what the node's message and docs/recovery.md
  * say. The node must end up serving every sample, except in the ranges that a command has named
  * beforehand, and no deleted one.
  *
