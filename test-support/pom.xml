@@ -9,7 +9,7 @@
     <version>0.4.0-SNAPSHOT</version>
   </parent>
   <artifactId>test-support</artifactId>
-  <description>What the tests of all modules share: suites, seeds, ports, and the report of failed and skipped tests.</description>
+  <description>What the tests and benchmarks share: suites, seeds, ports, processes, and the report of failed and skipped tests.</description>
 
   <dependencies>
     <dependency>

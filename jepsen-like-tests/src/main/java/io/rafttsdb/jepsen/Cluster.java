@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Ground.Member;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;

@@ -5,6 +5,8 @@ import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Ground.Member;
+import io.rafttsdb.testing.JavaCommand;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -24,7 +26,6 @@ public final class NodeProcess extends ServerProcess {
 
   private static final Duration READY_MAX = Duration.ofMinutes(3);
   private static final Duration ANSWER_MAX = Duration.ofSeconds(5);
-  private static final String MAIN_CLASS = "io.rafttsdb.cli.RaftTsdb";
 
   private final Path data;
   private final URI http;
@@ -45,12 +46,8 @@ public final class NodeProcess extends ServerProcess {
 
   /** The command line that runs raft-tsdb with the given arguments. */
   public static List<String> command(List<String> arguments) {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(
+    return JavaCommand.raftTsdb(
         List.of(
-            "--sun-misc-unsafe-memory-access=allow",
-            "--enable-native-access=ALL-UNNAMED",
             "-XX:+CrashOnOutOfMemoryError",
             "-XX:-CreateCoredumpOnCrash",
             "-ea",
@@ -58,12 +55,8 @@ public final class NodeProcess extends ServerProcess {
             "-XX:MaxDirectMemorySize=192m",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
-            "-XX:-UsePerfData",
-            // The product's configuration; that of the tests is on the class path too.
-            "-Dlogback.configurationFile=logback.xml"));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
-    command.addAll(arguments);
-    return command;
+            "-XX:-UsePerfData"),
+        arguments.toArray(String[]::new));
   }
 
   public Path data() {

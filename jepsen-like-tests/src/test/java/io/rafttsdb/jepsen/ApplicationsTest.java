@@ -6,6 +6,7 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

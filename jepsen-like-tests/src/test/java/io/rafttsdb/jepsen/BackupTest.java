@@ -10,7 +10,10 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.PrometheusProcess;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
@@ -76,7 +79,7 @@ class BackupTest {
       NodeProcess node = same.node(1);
       Path again = backup(node, "");
       Map<Map<String, String>, NavigableMap<Long, Long>> samples = samples(node);
-      Optional<Path> program = Prometheus.program();
+      Optional<Path> program = PrometheusProcess.PROGRAM.path();
       if (program.isPresent()) {
         Path copy = copy(again, "again");
         Prometheus prometheus = workshop.use(Prometheus.startOn(workshop, program.get(), copy));
@@ -157,19 +160,14 @@ class BackupTest {
       Ledger all,
       Map<Map<String, String>, NavigableMap<Long, Long>> expected)
       throws Exception {
-    Optional<Path> program = Prometheus.program();
+    Optional<Path> program = PrometheusProcess.PROGRAM.path();
     if (program.isEmpty()) {
       System.out.println(
           "no prometheus in PROMETHEUS_HOME or on the PATH: the backups are not opened by it");
       return;
     }
-    Path promtool = program.get().resolveSibling("promtool");
-    if (Files.isExecutable(promtool)) {
-      ServerProcess list =
-          workshop.process(
-              "promtool", List.of(promtool.toString(), "tsdb", "list", underLoad.toString()));
-      list.start();
-      assertThat(list.awaitExit()).as(list.output()).isZero();
+    if (Promtool.find().isPresent()) {
+      Promtool.orSkip().run("tsdb", "list", underLoad.toString());
     }
     Path copy = copy(underLoad, "under-load");
     List<TimeSeries> stored =
@@ -215,7 +213,8 @@ class BackupTest {
     for (NodeProcess each : restored.nodes()) {
       List<TimeSeries> stored = Stored.read(each, ".+", Consistency.LINEARIZABLE).series();
       assertThat(ledger.violations(stored)).allMatch(v -> v.startsWith("never sent"));
-      assertThat(stored).anyMatch(s -> s.metricName().equals("foreign") || !hasPromtool());
+      assertThat(stored)
+          .anyMatch(s -> s.metricName().equals("foreign") || Promtool.find().isEmpty());
       Map<Map<String, String>, NavigableMap<Long, Long>> now = bySeries(stored);
       expected.forEach((series, samples) ->
           assertThat(now.get(series)).as("%s", series).containsAllEntriesOf(samples));
@@ -223,16 +222,9 @@ class BackupTest {
     return restored;
   }
 
-  private static boolean hasPromtool() {
-    return Prometheus.program()
-        .map(program -> program.resolveSibling("promtool"))
-        .filter(Files::isExecutable)
-        .isPresent();
-  }
-
   /** Blocks of another Prometheus, of hours before. */
   private void importForeign(NodeProcess node, long newestMs) throws IOException {
-    if (!hasPromtool()) {
+    if (Promtool.find().isEmpty()) {
       System.out.println("no promtool: no foreign blocks imported");
       return;
     }
@@ -243,18 +235,7 @@ class BackupTest {
     }
     Path metrics = Files.writeString(directory.resolve("metrics.txt"), text + "# EOF\n");
     Path blocks = directory.resolve("blocks");
-    ServerProcess create =
-        workshop.process(
-            "promtool-" + directory.getFileName(),
-            List.of(
-                Prometheus.program().orElseThrow().resolveSibling("promtool").toString(),
-                "tsdb",
-                "create-blocks-from",
-                "openmetrics",
-                metrics.toString(),
-                blocks.toString()));
-    create.start();
-    assertThat(create.awaitExit()).as(create.output()).isZero();
+    Promtool.orSkip().createBlocks(metrics, blocks);
     HttpResponse<String> answer =
         node.post("/api/v1/admin/tsdb/import?dir=" + encoded(blocks.toString()));
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);

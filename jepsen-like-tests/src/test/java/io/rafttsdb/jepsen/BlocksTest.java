@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigSyntax;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -158,20 +159,12 @@ class BlocksTest {
   }
 
   private static void listByPromtool(NodeProcess node, String blocks) throws Exception {
-    Optional<Path> promtool =
-        Prometheus.program()
-            .map(program -> program.resolveSibling("promtool"))
-            .filter(Files::isExecutable);
+    Optional<Promtool> promtool = Promtool.find();
     if (promtool.isEmpty()) {
       System.out.println("no promtool on the PATH or in PROMETHEUS_HOME: blocks not listed by it");
       return;
     }
-    Process list =
-        new ProcessBuilder(promtool.get().toString(), "tsdb", "list", directory(node).toString())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(list.getInputStream().readAllBytes(), UTF_8);
-    assertThat(list.waitFor()).as(output).isZero();
+    String output = promtool.get().run("tsdb", "list", directory(node).toString());
     assertThat(output).contains(names(blocks));
   }
 

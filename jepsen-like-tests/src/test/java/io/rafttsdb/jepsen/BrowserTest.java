@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.sun.net.httpserver.HttpServer;
+import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
-import java.io.File;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -30,10 +30,7 @@ class BrowserTest {
 
   static String browserOrSkip() {
     return Stream.of("chromium", "chromium-browser", "google-chrome")
-        .flatMap(name ->
-            Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                .map(place -> Path.of(place, name)))
-        .filter(Files::isExecutable)
+        .flatMap(name -> Executable.onPath(name).path().stream())
         .findFirst()
         .map(Path::toString)
         .orElseGet(() -> abort("no chromium on the PATH (Debian: chromium)"));

@@ -8,6 +8,7 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;

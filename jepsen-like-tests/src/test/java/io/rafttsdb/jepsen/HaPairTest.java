@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.Nightly;
 import java.io.IOException;
 import java.net.URI;
@@ -78,7 +79,7 @@ class HaPairTest {
   @Test
   void anHaPairYieldsOneHistoryWhenEitherSenderFails() throws Exception {
     Path newer = Prometheus.programOrSkip();
-    Path older = Prometheus.installedProgramOrSkip();
+    Path older = Executable.onPath("prometheus").from("Debian: prometheus").orSkip();
     Cluster cluster = workshop.cluster(3).start();
     CountingTarget target = workshop.use(new CountingTarget());
     pair.add(start("a", older, 1, cluster, target));

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.testing.ServerProcess;
 import java.util.ArrayList;
 import java.util.List;
 

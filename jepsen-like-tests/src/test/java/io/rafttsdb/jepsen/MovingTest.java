@@ -13,6 +13,8 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.testing.PrometheusProcess;
+import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -104,7 +106,7 @@ final class MovingTest {
     Prometheus prometheus =
         workshop.use(
             Prometheus.startAsReceiver(
-                workshop, Prometheus.anyProgramOrSkip(), "--web.enable-admin-api"));
+                workshop, PrometheusProcess.PROGRAM.orSkip(), "--web.enable-admin-api"));
     writeHistory(prometheus.http());
     return prometheus;
   }

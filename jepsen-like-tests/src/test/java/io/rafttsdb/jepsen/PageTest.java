@@ -3,13 +3,12 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.Nightly;
-import java.io.File;
-import java.nio.file.Files;
+import io.rafttsdb.testing.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -26,8 +25,7 @@ class PageTest {
   void everythingOnThePageWorksWithLiveData() throws Exception {
     String browser = BrowserTest.browserOrSkip();
     Path launcher = Path.of(CommandLineTest.launcher());
-    if (Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
-        .noneMatch(place -> Files.isExecutable(Path.of(place, "npm")))) {
+    if (Executable.onPath("npm").path().isEmpty()) {
       abort("no npm on the PATH, which brings what clicks and types");
     }
     int port = workshop.ports().nextWith(1, 2, 1000, 1001, 1002);

@@ -1,15 +1,14 @@
 package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.environment.GoClock;
-import java.io.BufferedReader;
-import java.io.File;
+import io.rafttsdb.testing.PrometheusProcess;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -17,15 +16,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /** A real Prometheus that scrapes each second and remote-writes to a node. */
 final class Prometheus implements AutoCloseable {
@@ -45,59 +40,22 @@ final class Prometheus implements AutoCloseable {
   private final HttpClient client = HttpClient.newHttpClient();
 
   /**
-   * One of a process.
+   * Starts it and waits until it is ready.
    *
    * @param idle its configuration without targets
    */
-  private Prometheus(ServerProcess process, Path config, String idle, URI http) {
-    this.process = process;
+  private Prometheus(
+      Workshop workshop, List<String> command, Path config, String idle, Path data, URI http) {
+    this.process = workshop.process(new PrometheusProcess(command, config, data, http.getPort()));
     this.config = config;
     this.idle = idle;
     this.http = http;
-  }
-
-  /** The program, in PROMETHEUS_HOME, its bin, or on the PATH. */
-  static Optional<Path> program() {
-    Optional<Path> chosen =
-        Optional.ofNullable(System.getenv("PROMETHEUS_HOME"))
-            .flatMap(home -> programIn(Stream.of(Path.of(home), Path.of(home, "bin"))));
-    return chosen.or(Prometheus::installedProgram);
-  }
-
-  private static Optional<Path> installedProgram() {
-    String places = System.getenv().getOrDefault("PATH", "");
-    return programIn(Arrays.stream(places.split(File.pathSeparator, -1)).map(Path::of));
-  }
-
-  private static Optional<Path> programIn(Stream<Path> places) {
-    return places.map(place -> place.resolve("prometheus")).filter(Files::isExecutable).findFirst();
-  }
-
-  /** The program of any version; without one the test is skipped, and says so. */
-  static Path anyProgramOrSkip() {
-    return program()
-        .orElseGet(
-            () -> abort("no prometheus in PROMETHEUS_HOME or on the PATH (Debian: prometheus)"));
-  }
-
-  /** The program on the PATH, of any version, whatever PROMETHEUS_HOME has. */
-  static Path installedProgramOrSkip() {
-    return installedProgram()
-        .orElseGet(() -> abort("no prometheus on the PATH (Debian: prometheus)"));
+    process.start();
   }
 
   /** The program, of version 3.5 or later; without one the test is skipped, and says so. */
   static Path programOrSkip() throws IOException {
-    Path program = anyProgramOrSkip();
-    Process process =
-        new ProcessBuilder(program.toString(), "--version").redirectErrorStream(true).start();
-    try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
-      String version = String.valueOf(lines.readLine());
-      if (!version.matches("prometheus, version 3\\.([5-9]|[1-9][0-9])\\..*")) {
-        abort("expected Prometheus 3.5 or later, found " + version);
-      }
-    }
-    return program;
+    return PrometheusProcess.recentOrSkip();
   }
 
   /**
@@ -244,7 +202,6 @@ final class Prometheus implements AutoCloseable {
   /** Starts it where it was killed, on its data. */
   void startAgain() throws IOException {
     process.start();
-    awaitReady();
   }
 
   /** Where one that scrapes has its data. */
@@ -369,19 +326,12 @@ final class Prometheus implements AutoCloseable {
       Workshop workshop, Path program, Path data, String configuration, List<String> flags)
       throws IOException {
     URI http = URI.create("http://127.0.0.1:" + workshop.ports().next());
-    Path config = workshop.directory().resolve(data.getFileName() + "-idle.yml");
+    Path config = workshop.directory().resolve(data.getFileName() + ".yml");
     Files.writeString(config, configuration);
     List<String> command = new ArrayList<>();
     command.add(program.toString());
-    command.add("--config.file=" + config);
-    command.add("--storage.tsdb.path=" + data);
-    command.add("--web.listen-address=" + http.getAuthority());
     command.addAll(flags);
-    ServerProcess process = workshop.process(String.valueOf(data.getFileName()), command);
-    process.start();
-    Prometheus prometheus = new Prometheus(process, config, configuration, http);
-    prometheus.awaitReady();
-    return prometheus;
+    return new Prometheus(workshop, command, config, configuration, data, http);
   }
 
   /**
@@ -420,19 +370,9 @@ final class Prometheus implements AutoCloseable {
     Files.writeString(config, idle + scrapes.replace("SELF", http.getAuthority()));
     List<String> command = new ArrayList<>(instance.before());
     command.add(program.toString());
-    command.add("--config.file=" + config);
-    command.add("--storage.tsdb.path=" + workshop.directory().resolve(instance.name()));
-    command.add("--web.listen-address=" + http.getAuthority());
     command.addAll(features);
-    ServerProcess process = workshop.process(instance.name(), command);
-    process.start();
-    Prometheus prometheus = new Prometheus(process, config, idle, http);
-    prometheus.awaitReady();
-    return prometheus;
-  }
-
-  private void awaitReady() {
-    process.await("ready", READY_MAX, () -> get("/-/ready").contains("Ready"));
+    Path data = workshop.directory().resolve(instance.name());
+    return new Prometheus(workshop, command, config, idle, data, http);
   }
 
   /** Short waits, so that a run needs little time; retries without end, as by default. */

@@ -1,11 +1,12 @@
 package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.PrometheusProcess;
+import io.rafttsdb.testing.Promtool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
@@ -13,13 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -44,16 +43,10 @@ class PrometheusMoveTest {
 
   private final Launcher launcher = new Launcher(workshop);
 
-  private Path promtool() {
-    Path program = Prometheus.program().orElseGet(() -> abort("no prometheus on the PATH"));
-    Path promtool = program.resolveSibling("promtool");
-    return Files.isExecutable(promtool) ? promtool : abort("no promtool beside it");
-  }
-
   @Test
   void everythingMovesAndNothingChanges() throws Exception {
-    Path promtool = promtool();
-    Path program = promtool.resolveSibling("prometheus");
+    Promtool promtool = Promtool.orSkip();
+    Path program = PrometheusProcess.PROGRAM.orSkip();
     Path data = Prometheus.dataOf(workshop);
     makeOldBlocks(promtool, data);
     Cluster cluster = workshop.cluster("first", 3, "admin-api = true").start();
@@ -83,8 +76,8 @@ class PrometheusMoveTest {
     String range = "2000-01-01T00:00:00Z";
     launcher.run(
         0, "export", "--url", url, "--format", "blocks", "--out", exported + "", "--start", range);
-    runTool(promtool, "tsdb", "list", exported.toString());
-    runTool(promtool, "tsdb", "analyze", exported.toString());
+    promtool.run("tsdb", "list", exported.toString());
+    promtool.run("tsdb", "analyze", exported.toString());
     Prometheus other = workshop.use(Prometheus.startOn(workshop, program, exported));
     assertThat(bySeries(other.samples())).isEqualTo(expected);
 
@@ -117,7 +110,7 @@ class PrometheusMoveTest {
   }
 
   /** Hours of samples from before, as a Prometheus that ran for long has them. */
-  private void makeOldBlocks(Path promtool, Path data) throws Exception {
+  private void makeOldBlocks(Promtool promtool, Path data) throws Exception {
     long now = InstantSource.system().instant().getEpochSecond();
     StringBuilder text = new StringBuilder("# TYPE old gauge\n");
     for (int series = 0; series < 3; series++) {
@@ -128,16 +121,7 @@ class PrometheusMoveTest {
     }
     Path metrics = Files.writeString(workshop.directory().resolve("old.om"), text + "# EOF\n");
     Files.createDirectories(data);
-    runTool(
-        promtool, "tsdb", "create-blocks-from", "openmetrics", metrics.toString(), data.toString());
-  }
-
-  private void runTool(Path promtool, String... arguments) {
-    List<String> command =
-        Stream.concat(Stream.of(promtool.toString()), Arrays.stream(arguments)).toList();
-    ServerProcess process = workshop.process("promtool-" + arguments[1], command);
-    process.start();
-    assertThat(process.awaitExit()).as(process.output()).isZero();
+    promtool.createBlocks(metrics, data);
   }
 
   /** Until the cluster has some scrapes: the snapshot overlaps what was written to it. */

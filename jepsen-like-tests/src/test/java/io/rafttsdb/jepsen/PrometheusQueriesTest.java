@@ -9,6 +9,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Scope;
 import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
 import java.net.URI;
 import java.net.http.HttpClient;

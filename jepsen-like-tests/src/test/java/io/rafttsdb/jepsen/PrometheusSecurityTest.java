@@ -10,6 +10,7 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.security.Authorities;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.PrometheusProcess;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +32,7 @@ class PrometheusSecurityTest {
 
   @Test
   void itWritesAndScrapesAsAUser() throws Exception {
-    Path program = Prometheus.anyProgramOrSkip();
+    Path program = PrometheusProcess.PROGRAM.orSkip();
     Launcher launcher = new Launcher(workshop);
     Path made = workshop.directory().resolve("made");
     Path authority = made.resolve("authority.crt");

@@ -6,6 +6,7 @@ import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.PrometheusProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ class PrometheusTest {
 
   @Test
   void everySampleOfPrometheusIsOnEveryNodeOnceAlthoughTheLeaderIsKilledTwice() throws Exception {
-    Path program = Prometheus.anyProgramOrSkip();
+    Path program = PrometheusProcess.PROGRAM.orSkip();
     Cluster cluster = workshop.cluster(3).start();
     LiveTarget target = workshop.use(new LiveTarget(SEED));
     NodeProcess receiver = cluster.awaitLeader();

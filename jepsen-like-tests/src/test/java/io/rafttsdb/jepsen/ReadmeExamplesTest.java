@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;

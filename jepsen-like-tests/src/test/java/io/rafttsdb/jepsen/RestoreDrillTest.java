@@ -12,6 +12,7 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

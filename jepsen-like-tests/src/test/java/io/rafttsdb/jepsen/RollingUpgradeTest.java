@@ -22,6 +22,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.ServerProcess;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -3,7 +3,6 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
@@ -15,9 +14,10 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Scope;
-import java.io.File;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -36,7 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -100,16 +99,7 @@ class RulesTest {
   private final HttpClient http = workshop.use(HttpClient.newHttpClient());
 
   private static Path alertmanagerOrSkip() {
-    String name = "prometheus-alertmanager";
-    Path program =
-        Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-            .map(directory -> Path.of(directory, name))
-            .filter(Files::isExecutable)
-            .findFirst()
-            .orElse(null);
-    String reason = "no " + name + " on the PATH";
-    assumeTrue(program != null, reason);
-    return program;
+    return Executable.onPath("prometheus-alertmanager").orSkip();
   }
 
   @Test

@@ -7,6 +7,8 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.PrometheusProcess;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -237,7 +239,7 @@ class ScheduledBackupTest {
 
   private void openInPrometheus(
       Path backup, Map<Map<String, String>, NavigableMap<Long, Long>> expected) throws Exception {
-    Optional<Path> program = Prometheus.program();
+    Optional<Path> program = PrometheusProcess.PROGRAM.path();
     if (program.isPresent()) {
       Prometheus prometheus = workshop.use(Prometheus.startOn(workshop, program.get(), backup));
       assertThat(BackupTest.bySeries(prometheus.samples())).isEqualTo(expected);

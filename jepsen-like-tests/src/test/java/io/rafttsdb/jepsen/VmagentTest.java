@@ -1,12 +1,12 @@
 package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.Nightly;
-import java.io.File;
+import io.rafttsdb.testing.ServerProcess;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,20 +37,9 @@ class VmagentTest {
 
   /** The program, in VICTORIAMETRICS_HOME or on the PATH; without one the test is skipped. */
   static Path programOrSkip(String name) {
-    Stream<String> places =
-        Stream.concat(
-            Stream.ofNullable(System.getenv("VICTORIAMETRICS_HOME")),
-            Stream.of(System.getenv("PATH").split(File.pathSeparator, -1)));
-    return places
-        .map(place -> Path.of(place, name))
-        .filter(Files::isExecutable)
-        .findFirst()
-        .orElseGet(() ->
-            abort(
-                "no "
-                    + name
-                    + " in VICTORIAMETRICS_HOME or on the PATH (Debian:"
-                    + " victoria-metrics, from version 1.100 on)"));
+    return Executable.named(name, "VICTORIAMETRICS_HOME")
+        .from("Debian: victoria-metrics, from version 1.100 on")
+        .orSkip();
   }
 
   @Test

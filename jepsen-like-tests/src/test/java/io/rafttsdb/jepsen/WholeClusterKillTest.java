@@ -7,6 +7,7 @@ import io.rafttsdb.testing.Integration;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Scope;
 import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.ServerProcess;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen;
 
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,7 +102,10 @@ final class Workshop
 
   /** A process that is not started yet. */
   ServerProcess process(String name, List<String> command) {
-    ServerProcess process = new ServerProcess(name, command, directory.resolve(name + ".log"));
+    return process(new ServerProcess(name, command, directory.resolve(name + ".log")));
+  }
+
+  ServerProcess process(ServerProcess process) {
     processes.add(process);
     return use(process);
   }

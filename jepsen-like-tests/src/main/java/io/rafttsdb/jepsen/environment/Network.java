@@ -1,6 +1,6 @@
 package io.rafttsdb.jepsen.environment;
 
-import io.rafttsdb.jepsen.ServerProcess;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.rafttsdb.jepsen.environment;
 
-import io.rafttsdb.jepsen.ServerProcess;
 import io.rafttsdb.jepsen.environment.Machine.Means;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -9,9 +9,10 @@ import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.jepsen.LoopbackPorts;
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.ServerProcess;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
+import io.rafttsdb.testing.PrometheusProcess;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -57,14 +58,12 @@ final class PrometheusSender implements AutoCloseable {
     Files.writeString(
         config,
         CONFIGURATION.replace("SELF", http.getAuthority()).replace("NODE", node.toString()));
-    List<String> command =
-        List.of(
-            Path.of(System.getenv().getOrDefault("PROMETHEUS_HOME", ""), "prometheus").toString(),
-            "--config.file=" + config,
-            "--storage.tsdb.path=" + stage.directory().resolve("prometheus"),
-            "--web.listen-address=" + http.getAuthority());
-    this.process =
-        new ServerProcess("prometheus", command, stage.directory().resolve("prometheus.log"));
+    Path program =
+        PrometheusProcess.PROGRAM
+            .path()
+            .orElseThrow(() -> new IOException(PrometheusProcess.PROGRAM.ifMissing()));
+    Path data = stage.directory().resolve("prometheus");
+    this.process = new PrometheusProcess(List.of(program.toString()), config, data, http.getPort());
   }
 
   /** Returns once the cluster has its first samples. */
