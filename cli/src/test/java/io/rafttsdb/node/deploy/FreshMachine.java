@@ -52,7 +52,9 @@ final class FreshMachine implements AutoCloseable {
     String launcher = Files.readString(DeployFiles.TOP.resolve("raft-tsdb"));
     executable(path("checkout/raft-tsdb"), launcher.replace("JAVA_FEATURE=25", "JAVA_FEATURE=99"));
     Files.createDirectory(path("checkout/.mvn"));
-    Files.copy(DeployFiles.TOP.resolve(".mvn/tools"), path("checkout/.mvn/tools"));
+    for (String script : List.of(".mvn/tools", ".mvn/test-report")) {
+      Files.copy(DeployFiles.TOP.resolve(script), path("checkout/" + script));
+    }
     Files.createFile(path("checkout/pom.xml"));
     script(path("bin/uname"), "echo Linux x86_64");
     for (String program : PROGRAMS.split(" ", -1)) {

@@ -77,11 +77,11 @@ final class LauncherToolsTest {
     Run run = machine.launch("test", "-Dtest=A, B*").exitsWith(7);
 
     Path jdk = tools.resolve("jdk-99/home");
-    assertThat(run.out().lines())
+    assertThat(run.out().lines().skip(1))
         .startsWith(machine.path("checkout").toString(), jdk.toString(), jdk + "/bin/java")
         .anyMatch(line -> line.startsWith(tools + "/maven-"))
         .endsWith("verify", "-Dtest=A, B*");
-    assertThat(machine.path("checkout/target")).doesNotExist();
+    assertThat(machine.path("checkout/target").toFile().list()).containsExactly("tests.log");
   }
 
   @ParameterizedTest
