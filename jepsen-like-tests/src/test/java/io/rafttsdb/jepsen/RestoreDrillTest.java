@@ -11,8 +11,8 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.api.BlockEncoding;
-import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.ServerProcess;
+import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * settings, late samples and deletes is backed up and destroyed, and one command restores it into a
  * new one.
  */
-@Nightly
+@Slow
 class RestoreDrillTest {
 
   private static final long HOUR_MS = Duration.ofHours(1).toMillis();
