@@ -13,6 +13,7 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # README's command, as a user other than root. The workflow ci has the linters and the longer suites.
   verify:
     runs-on: ubuntu-latest
     timeout-minutes: 40
@@ -25,7 +26,7 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - run: ./raft-tsdb test -B -ntp -Plint
+      - run: ./raft-tsdb test
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -36,6 +36,10 @@ final class Fuzz implements Callable<Integer> {
   @Option(names = "--timeout")
   private int timeoutSeconds = 10;
 
+  /** With 0, Jazzer draws one. */
+  @Option(names = "--seed")
+  private int seed;
+
   @Option(names = "--out")
   private Path out = Path.of(System.getProperty("raft-tsdb.home", "."), "node/target/fuzz");
 
@@ -105,7 +109,7 @@ final class Fuzz implements Callable<Integer> {
           pool.submit(() -> {
             running.add(run);
             try {
-              run.run(duration, Duration.ofSeconds(timeoutSeconds));
+              run.run(duration, Duration.ofSeconds(timeoutSeconds), seed);
             } finally {
               running.remove(run);
             }

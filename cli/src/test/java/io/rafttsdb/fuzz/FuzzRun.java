@@ -46,10 +46,10 @@ final class FuzzRun {
     this.findings = directory.resolve("findings");
   }
 
-  void run(Duration duration, Duration perInput) throws Exception {
+  void run(Duration duration, Duration perInput, int seed) throws Exception {
     prepare();
     Process jazzer =
-        new ProcessBuilder(command(duration, perInput))
+        new ProcessBuilder(command(duration, perInput, seed))
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .start();
@@ -87,7 +87,7 @@ final class FuzzRun {
             .toList());
   }
 
-  private List<String> command(Duration duration, Duration perInput) {
+  private List<String> command(Duration duration, Duration perInput, int seed) {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         "-ea",
@@ -108,6 +108,7 @@ final class FuzzRun {
         "--keep_going=" + FINDINGS_MAX,
         "-max_total_time=" + duration.toSeconds(),
         "-timeout=" + perInput.toSeconds(),
+        "-seed=" + seed,
         "-rss_limit_mb=" + RESIDENT_MIB,
         "-max_len=" + INPUT_BYTES_MAX,
         "-dict=dictionary",

@@ -15,7 +15,7 @@ final class SeedArguments extends AnnotationBasedArgumentsProvider<SeededTest> {
       ParameterDeclarations parameters, ExtensionContext context, SeededTest test) {
     int quick = test.quick() > 0 ? test.quick() : Math.ceilDiv(test.value(), 4);
     int count = Scope.size(quick, test.value(), Math.max(test.value(), test.all()));
-    return LongStream.concat(Seeds.take(count), LongStream.of(test.regressions()))
+    return LongStream.concat(Seeds.takeOrFillTheTime(count), LongStream.of(test.regressions()))
         .distinct()
         .mapToObj(Arguments::of);
   }

@@ -1,5 +1,7 @@
 package io.rafttsdb.testing;
 
+import java.time.Duration;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
@@ -11,6 +13,7 @@ import java.util.stream.LongStream;
 public final class Seeds {
 
   static final String PROPERTY = "test.seed";
+  private static final String MINUTES = "test.minutes";
 
   /** Followed by its seed, this is the name of a test that {@link ConsoleReport} can run alone. */
   public static final String NAME_PREFIX = "seed ";
@@ -27,6 +30,20 @@ public final class Seeds {
   /** So many seeds, unless the property names a range. */
   public static LongStream take(int count) {
     return take(count, System.getProperty(PROPERTY, "0"));
+  }
+
+  /** As {@link #take}, but with {@code -Dtest.minutes} as many as begin within that time. */
+  public static LongStream takeOrFillTheTime(int count) {
+    String minutes = System.getProperty(MINUTES);
+    return minutes == null
+        ? take(count)
+        : within(
+            take(Integer.MAX_VALUE), Duration.ofMinutes(Long.parseLong(minutes)), System::nanoTime);
+  }
+
+  static LongStream within(LongStream seeds, Duration time, LongSupplier nanoClock) {
+    long startNanos = nanoClock.getAsLong();
+    return seeds.takeWhile(_ -> nanoClock.getAsLong() - startNanos < time.toNanos());
   }
 
   static LongStream take(int count, String property) {

@@ -3,6 +3,8 @@ package io.rafttsdb.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,5 +26,13 @@ final class SeedsTest {
   @ValueSource(strings = {"", "random", "-1", "9..7", "7..", "99999999999999999999"})
   void anythingElseIsRefused(String property) {
     assertThatThrownBy(() -> Seeds.take(3, property)).hasMessageContaining("names no seed");
+  }
+
+  @Test
+  void noSeedBeginsAfterTheTimeIsOver() {
+    AtomicLong nanos = new AtomicLong();
+
+    assertThat(Seeds.within(Seeds.take(100, "5"), Duration.ofNanos(10), () -> nanos.getAndAdd(3)))
+        .containsExactly(5L, 6L, 7L);
   }
 }

@@ -35,7 +35,7 @@ final class TestSourcesTest {
   @Test
   void everyTestThatCiNamesExists() throws IOException {
     String scripts =
-        Files.readString(TOP.resolve(".ci/run")) + Files.readString(TOP.resolve(".ci/nightly"));
+        Files.readString(TOP.resolve(".ci/run")) + Files.readString(TOP.resolve(".ci/stage"));
     List<String> named = matches("\\b([A-Z]\\w+Test)\\b", scripts);
 
     assertThat(named).isNotEmpty().isSubsetOf(classesWith("class "));

@@ -96,7 +96,7 @@ final class Session implements Callable<Integer> {
 
   @Option(
       names = "--shards",
-      description = "shards per cluster; default: 1, in long modes 1, 1, 2 and 2 in turn")
+      description = "shards per cluster; default: 1, in long modes 1 and 2 in turn")
   private @Nullable Integer shards;
 
   @Option(
@@ -165,7 +165,9 @@ final class Session implements Callable<Integer> {
     long endNs = System.nanoTime() + duration.toNanos();
     Duration time = duration.compareTo(mode.run) < 0 ? duration : mode.run;
     long lastRunNs = changesMembers ? endNs - MEMBERS_RUN_END.toNanos() : endNs;
-    SplittableRandom seeds = new SplittableRandom();
+    SplittableRandom seeds = seed == null ? new SplittableRandom() : new SplittableRandom(seed);
+    // Two runs have both numbers of nodes and of shards; the seed decides how they are paired.
+    int pairing = seeds.nextInt(2);
     do {
       String name = "run" + (runs.size() + 1);
       long own = seed == null || runs.size() >= repeat ? seeds.nextLong() : seed;
@@ -196,7 +198,10 @@ final class Session implements Callable<Integer> {
         continue;
       }
       int size = nodes != null ? nodes : mode == Mode.QUICK || runs.size() % 2 == 1 ? 3 : 5;
-      int groups = shards != null ? shards : mode == Mode.QUICK || runs.size() % 4 < 2 ? 1 : 2;
+      int groups =
+          shards != null
+              ? shards
+              : mode == Mode.QUICK ? 1 : 1 + (pairing + (runs.size() + 1) / 2) % 2;
       Schedule planned = schedule(machine, size, own);
       run(
           name,
@@ -211,14 +216,10 @@ final class Session implements Callable<Integer> {
       Site site = new Site(machine, network, started);
       run("expiry", seeds.nextLong(), Expiry.NODES, 1, site, Expiry::execute);
     }
-    if (!isPlain) {
-      skipped.put(
-          "lying-disks",
-          "the control run is left to nightly sessions without --scale or --members");
-    } else if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
+    if (isPlain && machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
       Site site = new Site(machine, network, started.with(Machine.lyingDisk().orElseThrow()));
       run("lying-disks", seeds.nextLong(), LyingDisks.NODES, 1, site, LyingDisks::execute);
-    } else {
+    } else if (isPlain) {
       skipped.put("lying-disks", "needs root and libeatmydata");
     }
     skipped.forEach((fault, reason) -> print.println("skipped: " + fault + ": " + reason));
@@ -331,7 +332,8 @@ final class Session implements Callable<Integer> {
       if (lacking.isPresent()) {
         skipped.put(fault.name(), lacking.get());
       } else if (size < fault.nodesMin()) {
-        skipped.put(fault.name(), "in runs of " + size + " nodes, needs " + fault.nodesMin());
+        print.printf(
+            "not in the next run: %s, which needs %d nodes%n", fault.name(), fault.nodesMin());
       } else {
         possible.add(fault);
       }

@@ -94,7 +94,7 @@ final class MutantRun implements Callable<Integer> {
       print.printf(Locale.ROOT, ROW, "mutant", "what it does", "after", "seen by");
       for (Trial trial : trials) {
         if (trial.lacksHistory()) {
-          tell(trial.mutant, "skipped", Outcome.NO_HISTORY.words());
+          print.println("skipped: " + trial.mutant.name() + ": " + Outcome.NO_HISTORY.words());
           skipped++;
         } else if (tell(trial)) {
           caught++;
@@ -102,7 +102,7 @@ final class MutantRun implements Callable<Integer> {
       }
     }
     int failed = trials.size() - caught - skipped;
-    print.printf(Locale.ROOT, "%d passed, %d failed%n", caught, failed);
+    print.printf(Locale.ROOT, "%d passed, %d failed, %d skipped%n", caught, failed, skipped);
     return failed == 0 && !trials.isEmpty() ? 0 : 1;
   }
 

@@ -34,7 +34,7 @@ final class MembersSimulationTest {
     THREE_COPIES
   }
 
-  @SeededTest(value = 30, quick = 6, all = 1000, regressions = 714025028)
+  @SeededTest(value = 30, quick = 6, regressions = 714025028)
   void noEntryOrBlockLosesItsMajorityAndAllShardsEndWhole(long seed) {
     Cluster cluster = new Cluster(Layout.values()[Math.floorMod(seed, 3)], new Random(seed));
     for (int command = 0; command < 10; command++) {

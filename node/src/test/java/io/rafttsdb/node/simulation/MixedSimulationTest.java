@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,12 +52,12 @@ class MixedSimulationTest {
   @TestFactory
   Stream<DynamicTest> replicasAgreeAndKeepWhatWasAcknowledged() {
     Coverage coverage = new Coverage();
-    long[] numbers = Seeds.take(Scope.size(2, SEEDS_FOR_EVERYTHING, 1000)).toArray();
+    int count = Scope.FULL.isIncluded() ? SEEDS_FOR_EVERYTHING : 2;
     Stream<DynamicTest> seeds =
-        LongStream.of(numbers)
+        Seeds.takeOrFillTheTime(count)
             .mapToObj(
                 seed -> dynamicTest(Seeds.NAME_PREFIX + seed, () -> run(seed, STEPS, coverage)));
-    if (numbers[0] != 0 || numbers.length < SEEDS_FOR_EVERYTHING) {
+    if (Seeds.first() != 0 || Seeds.take(count).count() < SEEDS_FOR_EVERYTHING) {
       return seeds;
     }
     return Stream.concat(

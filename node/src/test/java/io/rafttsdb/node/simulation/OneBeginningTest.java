@@ -68,7 +68,7 @@ final class OneBeginningTest {
   private final UlidSource names =
       new UlidSource(() -> Instant.ofEpochMilli(2 * START_MS), new SplittableRandom(1), () -> true);
 
-  @SeededTest(value = 8, all = 500)
+  @SeededTest(8)
   void anAnswerHasAllSeriesOfATimeOrNone(long seed, @TempDir Path directory) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < SERIES_BY_SHARD.size(); i++) {

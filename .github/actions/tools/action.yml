@@ -1,0 +1,22 @@
+name: tools
+description: Installs what .ci/setup expects of a Debian machine.
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-java@v5
+      with:
+        distribution: temurin
+        java-version: 25
+    - uses: actions/setup-node@v5
+      with:
+        node-version: 22
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+    # JDK 17 is the oldest that the client supports. The checkout belongs to the runner's user, and not to root.
+    - shell: bash
+      run: |
+        apt-get -qq update
+        apt-get -qq -y --no-install-recommends install maven openjdk-17-jdk-headless
+        git config --global --add safe.directory "$GITHUB_WORKSPACE"
