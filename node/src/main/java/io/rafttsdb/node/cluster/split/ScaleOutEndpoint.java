@@ -35,7 +35,8 @@ public record ScaleOutEndpoint(ShardTable table, ClusterStore store, PeerClient 
   private static final String STATUS_PATH = "/api/v1/cluster/status";
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
 
-  // The estimate of a pause, from the measurements in docs/benchmarks.md.
+  // The estimate of a pause, fitted to the faster runs of `benchmarks/run split` on two cores.
+  // There, a million series of ten samples each paused writes for 41 s.
   private static final long PAUSE_BASE_SECONDS = 6;
   private static final long SERIES_PER_SECOND = 28_000;
 
