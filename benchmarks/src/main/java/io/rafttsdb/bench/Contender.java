@@ -1,14 +1,16 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.api.BlockEncoding;
-import java.io.File;
+import io.rafttsdb.testing.Executable;
+import io.rafttsdb.testing.PrometheusProcess;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** A system under test: how to start it, when it is ready, and where it keeps its log. */
@@ -19,7 +21,7 @@ sealed interface Contender {
   /** The number of copies it keeps. In production each would have its own disk. */
   int copies();
 
-  Program program();
+  Executable program();
 
   /** The command lines of its foreground processes, which are started together. */
   List<List<String>> commands(Path data, int port) throws IOException;
@@ -55,6 +57,16 @@ sealed interface Contender {
 
     static final Path LAUNCHER = Arguments.HOME.resolve("raft-tsdb");
 
+    private static final Duration COMMAND_MAX = Duration.ofHours(3);
+
+    /** Runs a command of the launcher against a node, and returns its output. */
+    static String run(URI node, String... arguments) throws IOException {
+      List<String> command = new ArrayList<>(List.of(arguments));
+      command.addFirst(LAUNCHER.toString());
+      command.add("--url=http://" + node.getAuthority());
+      return ServerProcess.outputOf(command, COMMAND_MAX);
+    }
+
     RaftTsdb(int copies, boolean isBaseline) {
       this(copies, isBaseline, BlockEncoding.PROMETHEUS, 1, false);
     }
@@ -84,12 +96,12 @@ sealed interface Contender {
     }
 
     @Override
-    public Program program() {
+    public Executable program() {
       if (!isBaseline) {
-        return new Program(List.of(LAUNCHER), "no launcher " + LAUNCHER);
+        return new Executable(List.of(LAUNCHER), "no launcher " + LAUNCHER);
       }
       String home = System.getenv("BASELINE_HOME");
-      return new Program(
+      return new Executable(
           home == null ? List.of() : List.of(Path.of(home, "raft-tsdb")),
           "no raft-tsdb in BASELINE_HOME");
     }
@@ -152,22 +164,20 @@ sealed interface Contender {
     }
 
     @Override
-    public Program program() {
-      return Program.named("prometheus", "PROMETHEUS_HOME");
+    public Executable program() {
+      return PrometheusProcess.PROGRAM;
     }
 
     @Override
     public List<List<String>> commands(Path data, int port) throws IOException {
       Files.createDirectories(data);
       Path config = Files.writeString(data.resolve("prometheus.yml"), "global: {}\n");
-      return List.of(
+      List<String> command =
           List.of(
               program().path().orElseThrow().toString(),
-              "--config.file=" + config,
               "--web.enable-remote-write-receiver",
-              "--web.enable-admin-api",
-              "--storage.tsdb.path=" + data.resolve("data"),
-              "--web.listen-address=127.0.0.1:" + port));
+              "--web.enable-admin-api");
+      return List.of(PrometheusProcess.command(command, config, data.resolve("data"), port));
     }
 
     @Override
@@ -188,8 +198,8 @@ sealed interface Contender {
     }
 
     @Override
-    public Program program() {
-      return Program.named("victoria-metrics", "VICTORIAMETRICS_HOME");
+    public Executable program() {
+      return Executable.named("victoria-metrics", "VICTORIAMETRICS_HOME");
     }
 
     @Override
@@ -234,7 +244,7 @@ sealed interface Contender {
     }
 
     @Override
-    public Program program() {
+    public Executable program() {
       return base.program();
     }
 
@@ -282,32 +292,5 @@ sealed interface Contender {
       System.out.println("skipped: " + name() + ": " + program().ifMissing());
     }
     return isInstalled;
-  }
-
-  /** The files that may be a system's program, in order, and what to say if none is. */
-  record Program(List<Path> candidates, String ifMissing) {
-
-    /**
-     * Looks in the directory that {@code homeVariable} names, in its {@code bin}, then on the PATH.
-     */
-    static Program named(String name, String homeVariable) {
-      List<Path> candidates = new ArrayList<>();
-      String home = System.getenv(homeVariable);
-      if (home != null) {
-        candidates.add(Path.of(home, name));
-        candidates.add(Path.of(home, "bin", name));
-      }
-      String path = System.getenv("PATH");
-      if (path != null) {
-        for (String place : path.split(File.pathSeparator, -1)) {
-          candidates.add(Path.of(place, name));
-        }
-      }
-      return new Program(candidates, "no " + name + " in " + homeVariable + " or on the PATH");
-    }
-
-    Optional<Path> path() {
-      return candidates.stream().filter(Files::isExecutable).findFirst();
-    }
   }
 }

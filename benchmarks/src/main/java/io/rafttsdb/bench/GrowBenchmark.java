@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.testing.Promtool;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
@@ -240,23 +241,15 @@ final class GrowBenchmark {
 
   private static void checkWithPromtool(Path backups, long samples)
       throws IOException, InterruptedException {
-    Contender.Program promtool = Contender.Program.named("promtool", "PROMETHEUS_HOME");
-    if (promtool.path().isEmpty()) {
-      System.out.println("skipped: opening the backup: " + promtool.ifMissing());
+    if (Promtool.find().isEmpty()) {
+      System.out.println("skipped: opening the backup: " + Promtool.PROGRAM.ifMissing());
       return;
     }
     Path backup;
     try (Stream<Path> all = Files.list(backups)) {
       backup = all.filter(Files::isDirectory).findFirst().orElseThrow();
     }
-    Process list =
-        new ProcessBuilder(promtool.path().get().toString(), "tsdb", "list", backup.toString())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    String table = new String(list.getInputStream().readAllBytes(), UTF_8);
-    if (list.waitFor() != 0) {
-      throw new IOException("promtool can't open " + backup);
-    }
+    String table = Promtool.find().orElseThrow().run("tsdb", "list", backup.toString());
     check(
         "promtool tsdb list",
         table.lines().skip(1).mapToLong(line -> Long.parseLong(line.split(" +", -1)[4])).sum(),

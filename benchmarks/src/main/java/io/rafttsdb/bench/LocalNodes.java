@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.bench.RunningContender.Scrape;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ final class LocalNodes implements AutoCloseable {
   private final Path home;
   private final int shards;
   private final int port = RunningContender.freePort();
-  private final List<Process> processes = new CopyOnWriteArrayList<>();
+  private final List<ServerProcess> processes = new CopyOnWriteArrayList<>();
   private int members;
   private String javaOptions = "";
   private String commonSettings = "";
@@ -40,7 +41,6 @@ final class LocalNodes implements AutoCloseable {
     DurableFiles.delete(home);
     this.home = Files.createDirectories(home).toAbsolutePath();
     this.shards = shards;
-    Runtime.getRuntime().addShutdownHook(new Thread(this::close)); // Ctrl-C does not reach them
   }
 
   /** For the nodes that start from now on. */
@@ -123,7 +123,7 @@ final class LocalNodes implements AutoCloseable {
 
   /** Kills a node, and starts it with an empty directory, to wait for {@code replace-node}. */
   void wipe(int node) throws IOException, InterruptedException {
-    processes.get(node).destroyForcibly().waitFor();
+    processes.get(node).kill();
     DurableFiles.delete(data(node));
     processes.set(node, launch(node, "join = true"));
     awaitStart(node);
@@ -137,7 +137,7 @@ final class LocalNodes implements AutoCloseable {
     }
   }
 
-  private Process launch(int node, String settings) throws IOException {
+  private ServerProcess launch(int node, String settings) throws IOException {
     // Linux divides the CPU among sessions, so a busy node can't take the others' share.
     List<String> command = new ArrayList<>(List.of("setsid"));
     command.addAll(
@@ -147,11 +147,10 @@ final class LocalNodes implements AutoCloseable {
             port + node,
             javaOptions,
             settings + "\n" + commonSettings));
-    return new ProcessBuilder(command)
-        .redirectErrorStream(true)
-        .redirectOutput(
-            ProcessBuilder.Redirect.appendTo(home.resolve(name(node) + ".log").toFile()))
-        .start();
+    ServerProcess process =
+        new ServerProcess(name(node), command, home.resolve(name(node) + ".log"));
+    process.killedAtExit().start(); // Ctrl-C does not reach another session
+    return process;
   }
 
   /**
@@ -224,7 +223,8 @@ final class LocalNodes implements AutoCloseable {
   void await(String what, Condition condition) throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + WAIT_MAX.toNanos();
     IOException last = null;
-    while (System.nanoTime() - deadlineNanos < 0 && processes.stream().allMatch(Process::isAlive)) {
+    while (System.nanoTime() - deadlineNanos < 0
+        && processes.stream().allMatch(ServerProcess::isRunning)) {
       try {
         if (condition.holds()) {
           return;
@@ -247,19 +247,9 @@ final class LocalNodes implements AutoCloseable {
   }
 
   /** Runs a command of the launcher against the first node. */
-  void command(String... arguments) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of(arguments));
-    command.addFirst(Contender.RaftTsdb.LAUNCHER.toString());
-    command.add("--url=http://" + http(0));
-    Path log = home.resolve(arguments[0] + ".log");
-    if (new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start()
-            .waitFor()
-        != 0) {
-      throw new IOException(command + " failed: " + Files.readString(log));
-    }
+  void command(String... arguments) throws IOException {
+    Files.writeString(
+        home.resolve(arguments[0] + ".log"), Contender.RaftTsdb.run(url(0), arguments));
   }
 
   /** For remote write. */
@@ -268,7 +258,7 @@ final class LocalNodes implements AutoCloseable {
   }
 
   ProcessTree tree() {
-    return new ProcessTree(processes.stream().map(Process::toHandle).toList());
+    return new ProcessTree(processes.stream().map(ServerProcess::handle).toList());
   }
 
   Path data(int node) {
@@ -289,7 +279,6 @@ final class LocalNodes implements AutoCloseable {
 
   @Override
   public void close() {
-    processes.forEach(Process::destroyForcibly);
-    processes.forEach(process -> process.onExit().join());
+    processes.forEach(ServerProcess::close);
   }
 }

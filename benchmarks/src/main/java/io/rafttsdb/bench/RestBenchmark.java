@@ -1,7 +1,9 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.bench.ThreadCpu.Kind;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,17 +46,22 @@ final class RestBenchmark {
 
   private RestBenchmark() {}
 
-  private record Demo(String name, Process process) {}
+  private record Demo(String name, ServerProcess process) {}
 
   /** What a demo's processes have used so far. */
   private record Usage(Demo demo, ThreadCpu threads, double nodesSeconds, double demoSeconds) {
     static Usage of(Demo demo) throws IOException {
-      ProcessTree nodes = new ProcessTree(demo.process.children().toList());
+      ProcessTree nodes = new ProcessTree(demo.process.handle().children().toList());
       if (nodes.roots().size() != NODES) {
         throw new IllegalStateException(
-            demo.name + ": expected " + NODES + " running nodes, found " + nodes.roots().size());
+            "expected "
+                + NODES
+                + " running nodes, found "
+                + nodes.roots().size()
+                + ": "
+                + demo.process.describe());
       }
-      Duration own = demo.process.info().totalCpuDuration().orElseThrow();
+      Duration own = demo.process.handle().info().totalCpuDuration().orElseThrow();
       return new Usage(demo, ThreadCpu.of(nodes), nodes.cpuSeconds(), own.toMillis() / 1e3);
     }
   }
@@ -75,21 +82,19 @@ final class RestBenchmark {
       Thread.sleep(WARM_UP.dividedBy(2));
       measure(demos);
     } finally {
-      demos.forEach(demo -> demo.process.destroy());
+      demos.forEach(demo -> demo.process.handle().destroy());
       for (Demo demo : demos) {
-        demo.process.waitFor();
+        demo.process.awaitExit();
       }
     }
   }
 
-  private static Demo start(String name, Path launcher, int port) throws IOException {
-
-    return new Demo(
-        name,
-        new ProcessBuilder(launcher.toString(), "demo", "--port", Integer.toString(port))
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start());
+  private static Demo start(String name, Path launcher, int port) {
+    List<String> command = List.of(launcher.toString(), "demo", "--port", Integer.toString(port));
+    Path log = Arguments.HOME.resolve("benchmarks/target/rest-" + port + ".log");
+    ServerProcess process = new ServerProcess(name, command, log);
+    process.start();
+    return new Demo(name, process);
   }
 
   /**
@@ -104,13 +109,7 @@ final class RestBenchmark {
             shipped.replace("interval: 15s", "interval: 5s\n    query_offset: 0s"));
     for (int demo = 0; demo < demos; demo++) {
       String url = "http://127.0.0.1:" + (PORT + demo * NODES);
-      if (new ProcessBuilder(launcher.toString(), "rules", "load", file.toString(), "--url", url)
-              .inheritIO()
-              .start()
-              .waitFor()
-          != 0) {
-        throw new IllegalStateException("the demo at " + url + " did not take the alerts");
-      }
+      System.out.print(Contender.RaftTsdb.run(URI.create(url), "rules", "load", file.toString()));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -19,14 +20,14 @@ import java.util.stream.IntStream;
 final class RunningContender implements AutoCloseable {
 
   private static final Duration READY_MAX = Duration.ofMinutes(2);
-  private static final long END_SECONDS_MAX = 30;
+  private static final Duration END_MAX = Duration.ofSeconds(30);
   private static final long POLL_MS = 20;
   private static final int FIRST_PORT = Integer.getInteger("raft-tsdb.port", 20_000);
 
   private final Contender contender;
   private final Path home;
   private final int port;
-  private final List<Process> processes = new ArrayList<>();
+  private final List<ServerProcess> processes = new ArrayList<>();
   private List<URI> urls = List.of();
 
   private RunningContender(Contender contender, Path home, int port) {
@@ -70,11 +71,9 @@ final class RunningContender implements AutoCloseable {
   void launch() throws IOException, InterruptedException {
     processes.clear();
     for (List<String> command : contender.commands(data(), port)) {
-      processes.add(
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(home.resolve("log").toFile()))
-              .start());
+      ServerProcess process = new ServerProcess(contender.name(), command, home.resolve("log"));
+      process.start();
+      processes.add(process);
     }
     awaitReady();
   }
@@ -94,22 +93,8 @@ final class RunningContender implements AutoCloseable {
     return (System.nanoTime() - start) / 1e9;
   }
 
-  /** Sends a signal, such as STOP, to the foreground processes. */
-  void signal(String name) throws IOException, InterruptedException {
-    for (Process each : processes) {
-      if (new ProcessBuilder("kill", "-" + name, Long.toString(each.pid()))
-              .inheritIO()
-              .start()
-              .waitFor()
-          != 0) {
-        throw new IOException(
-            "sending SIG" + name + " to " + contender.name() + " failed; see its log");
-      }
-    }
-  }
-
   boolean isAlive() {
-    return processes.stream().allMatch(Process::isAlive);
+    return processes.stream().allMatch(ServerProcess::isRunning);
   }
 
   Contender contender() {
@@ -144,27 +129,22 @@ final class RunningContender implements AutoCloseable {
         .toList();
   }
 
-  /** As the demo names the node that has this URL. */
-  String nodeName(URI node) {
-    return "node" + (node.getPort() - port + 1);
-  }
-
   /** The data directory. */
   Path data() {
     return home.resolve("data");
   }
 
   ProcessTree tree() {
-    return new ProcessTree(processes.stream().map(Process::toHandle).toList());
+    return new ProcessTree(processes.stream().map(ServerProcess::handle).toList());
   }
 
   private void awaitReady() throws InterruptedException {
     long start = System.nanoTime();
     while (System.nanoTime() - start < READY_MAX.toNanos()) {
-      for (Process process : processes) {
-        if (!process.isAlive()) {
+      for (ServerProcess process : processes) {
+        if (!process.isRunning()) {
           throw new IllegalStateException(
-              contender.name() + " exited with code " + process.exitValue() + "; see its log");
+              "exited with code " + process.awaitExit() + ": " + process.describe());
         }
       }
       urls = receivers().stream().map(server -> server.resolve("/api/v1/write")).toList();
@@ -212,13 +192,14 @@ final class RunningContender implements AutoCloseable {
 
   @Override
   public void close() {
-    List<ProcessHandle> below = processes.stream().flatMap(Process::descendants).toList();
-    processes.forEach(Process::destroy);
-    for (Process process : processes) {
-      process.onExit().completeOnTimeout(process, END_SECONDS_MAX, TimeUnit.SECONDS).join();
-      process.destroyForcibly().onExit().join();
+    List<ProcessHandle> all = tree().all().toList();
+    try {
+      processes.forEach(process -> process.handle().destroy());
+      processes.forEach(process -> process.endsWithin(END_MAX));
+    } finally {
+      processes.forEach(ServerProcess::close);
+      all.forEach(ProcessHandle::destroyForcibly);
     }
-    below.forEach(ProcessHandle::destroyForcibly);
   }
 
   /** The metrics of a node at one time. */

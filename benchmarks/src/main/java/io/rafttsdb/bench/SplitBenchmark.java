@@ -129,21 +129,9 @@ final class SplitBenchmark {
     }
   }
 
-  private void scaleOut(int shards) throws IOException, InterruptedException {
-    String url = "http://" + cluster.url().getAuthority();
-    int exitCode =
-        new ProcessBuilder(
-                Contender.RaftTsdb.LAUNCHER.toString(),
-                "scale-out",
-                "--shards=" + shards,
-                "--yes",
-                "--url=" + url)
-            .inheritIO()
-            .start()
-            .waitFor();
-    if (exitCode != 0) {
-      throw new IOException("scale-out exited with code " + exitCode);
-    }
+  private void scaleOut(int shards) throws IOException {
+    System.out.print(
+        Contender.RaftTsdb.run(cluster.url(), "scale-out", "--shards=" + shards, "--yes"));
   }
 
   /** One host's series, which fall into all shards. A write is retried until it is stored. */
