@@ -30,7 +30,6 @@
     <dependency>
       <groupId>io.rafttsdb</groupId>
       <artifactId>test-support</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 

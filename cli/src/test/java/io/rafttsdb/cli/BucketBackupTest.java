@@ -14,9 +14,11 @@ import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.JavaCommand;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Promtool;
+import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,7 +149,7 @@ final class BucketBackupTest {
         Program.run(s3.reach("backups", "download", url, "--latest", "--to=" + empty()));
     assertThat(Program.run("backups", "verify", download.out().strip()).out())
         .contains("is intact");
-    assertThat(Promtool.dump(Path.of(download.out().strip()))).hasLineCount(25);
+    assertThat(Promtool.version3OrSkip().dump(Path.of(download.out().strip()))).hasLineCount(25);
   }
 
   @Test
@@ -207,40 +209,29 @@ final class BucketBackupTest {
           cluster.nodes.configuration(0, cluster.nodes.dataOf(0), cluster.nodes.alone(0));
       Files.writeString(
           configuration, "\nraft-tsdb." + s3.schedule(url, "5m"), StandardOpenOption.APPEND);
-      Process node = withSmallHeap("server", "--config=" + configuration);
-      try {
+      try (ServerProcess node =
+          new ServerProcess(
+              "node",
+              withSmallHeap("server", "--config=" + configuration),
+              Path.of("target/small-heap-server.log"))) {
+        node.start();
         await()
             .atMost(Duration.ofMinutes(10))
             .pollInterval(Duration.ofSeconds(2))
-            .failFast(() -> !node.isAlive())
+            .failFast(() -> !node.isRunning())
             .until(() -> Program.run(s3.reach("backups", "list", url)).out().contains("complete"));
-      } finally {
-        node.destroyForcibly().waitFor();
       }
     }
     DurableFiles.delete(disks);
-    assertThat(
-            withSmallHeap(s3.reach("backups", "download", url, "--latest", "--to=" + empty()))
-                .waitFor())
-        .isZero();
+    ServerProcess.outputOf(
+        withSmallHeap(s3.reach("backups", "download", url, "--latest", "--to=" + empty())),
+        Duration.ofMinutes(30));
   }
 
-  private static Process withSmallHeap(String... arguments) throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                System.getProperty("java.home") + "/bin/java",
-                "-Xmx256m",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-cp",
-                System.getProperty("java.class.path")));
-    S3Server.PROPERTIES.forEach((name, value) -> command.add("-D" + name + "=" + value));
-    command.add(RaftTsdb.class.getName());
-    command.addAll(List.of(arguments));
-    return new ProcessBuilder(command)
-        .redirectErrorStream(true)
-        .redirectOutput(new File("target/small-heap-" + arguments[0] + ".log"))
-        .start();
+  private static List<String> withSmallHeap(String... arguments) {
+    List<String> options = new ArrayList<>(List.of("-Xmx256m", "-XX:+ExitOnOutOfMemoryError"));
+    S3Server.PROPERTIES.forEach((name, value) -> options.add("-D" + name + "=" + value));
+    return JavaCommand.raftTsdb(options, arguments);
   }
 
   private static void writeLargeBlock(Path blocks) throws IOException {

@@ -25,6 +25,7 @@ import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.Promtool;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -254,8 +255,10 @@ final class DenseBackupTest {
 
   @Test
   void promtoolReadsWhatWasConvertedAndRefusesTheSnapshot() throws Exception {
-    assertThat(dump(snapshot)).contains("invalid chunk format version 2");
-    String pulled = dump(pull(cluster, empty()));
+    Promtool promtool = Promtool.version3OrSkip();
+    assertThatThrownBy(() -> promtool.dump(copyOf(snapshot)))
+        .hasMessageContaining("invalid chunk format version 2");
+    String pulled = promtool.dump(copyOf(pull(cluster, empty())));
     assertThat(
             pulled
                 .lines()
@@ -263,12 +266,8 @@ final class DenseBackupTest {
                 .toList())
         .hasSize((3 * SERIES - 1) * SAMPLES + 1)
         .isEqualTo(cluster.values(ALL).stream().map(Double::valueOf).toList());
-    assertThat(dump(converted(converted(snapshot, DENSE), PROMETHEUS))).isEqualTo(pulled);
-  }
-
-  private String dump(Path backup) throws Exception {
-
-    return Promtool.dump(copyOf(backup));
+    assertThat(promtool.dump(copyOf(converted(converted(snapshot, DENSE), PROMETHEUS))))
+        .isEqualTo(pulled);
   }
 
   @Test

@@ -1,13 +1,13 @@
 package io.rafttsdb.cli;
 
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.config.BucketAddress;
+import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.FreePorts;
-import java.io.File;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -49,18 +49,11 @@ final class S3Server implements AutoCloseable {
       """;
 
   final URI endpoint;
-  private final Process process;
+  private final ServerProcess process;
 
   S3Server(Path directory) throws IOException {
     Path program =
-        Stream.concat(
-                Stream.ofNullable(System.getenv("SEAWEEDFS_HOME")),
-                Stream.of(System.getenv("PATH").split(File.pathSeparator, -1)))
-            .map(place -> Path.of(place, "weed"))
-            .filter(Files::isExecutable)
-            .findFirst()
-            .orElseGet(
-                () -> abort("no weed in SEAWEEDFS_HOME or on the PATH (conda-forge: seaweedfs)"));
+        Executable.named("weed", "SEAWEEDFS_HOME").from("conda-forge: seaweedfs").orSkip();
     PROPERTIES.forEach(System::setProperty);
     Files.writeString(
         Files.createDirectories(directory).resolve("s3.json"),
@@ -94,13 +87,8 @@ final class S3Server implements AutoCloseable {
             "s3.port.grpc")) {
       command.add("-" + port + "=" + FreePorts.next());
     }
-    process =
-        new ProcessBuilder(command)
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("log").toFile())
-            .start();
-    Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
+    process = new ServerProcess("SeaweedFS", command, directory.resolve("log")).in(directory);
+    process.killedAtExit().start();
     try (HttpClient http = HttpClient.newHttpClient()) {
       HttpRequest create =
           HttpRequest.newBuilder(endpoint.resolve("/tests")).PUT(BodyPublishers.noBody()).build();
@@ -130,6 +118,6 @@ final class S3Server implements AutoCloseable {
 
   @Override
   public void close() {
-    process.destroyForcibly().onExit().join();
+    process.close();
   }
 }

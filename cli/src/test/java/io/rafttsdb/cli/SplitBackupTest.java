@@ -13,6 +13,7 @@ import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -171,7 +172,8 @@ final class SplitBackupTest {
     awaitNothingStaged();
 
     ImportCluster.copy(backup, root.resolve("for-promtool"));
-    assertThat(Promtool.dump(root.resolve("for-promtool"))).hasLineCount(2 * SERIES + 1);
+    assertThat(Promtool.version3OrSkip().dump(root.resolve("for-promtool")))
+        .hasLineCount(2 * SERIES + 1);
   }
 
   @Test

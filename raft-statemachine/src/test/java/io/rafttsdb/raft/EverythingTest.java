@@ -382,7 +382,7 @@ class EverythingTest {
   private void checkByPromtool(int place) throws Exception {
     Optional<PromtoolDump> promtool = PromtoolDump.find();
     if (promtool.isEmpty()) {
-      System.out.println("no promtool in PROMETHEUS_HOME or /usr/bin: blocks not read by it");
+      System.out.println("no promtool in PROMETHEUS_HOME or on the PATH: blocks not read by it");
       return;
     }
     Path blocks = cluster.directory(place).resolve("blocks");

@@ -1,14 +1,10 @@
 package io.rafttsdb.raft;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.testing.Promtool;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -22,35 +18,28 @@ final class PromtoolDump {
   private static final Pattern LINE = Pattern.compile("\\{(.*)\\} (\\S+) (-?\\d+)");
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
 
-  private final Path promtool;
+  private final Promtool promtool;
 
-  private PromtoolDump(Path promtool) {
+  private PromtoolDump(Promtool promtool) {
     this.promtool = promtool;
   }
 
-  /** That of PROMETHEUS_HOME or /usr/bin, where there is one. */
+  /** That of PROMETHEUS_HOME or the PATH, where there is one. */
   static Optional<PromtoolDump> find() {
-    return Stream.of(
-            Optional.ofNullable(System.getenv("PROMETHEUS_HOME")).orElse("/usr/bin"), "/usr/bin")
-        .flatMap(home -> Stream.of(Path.of(home, "promtool"), Path.of(home, "bin", "promtool")))
-        .filter(Files::isExecutable)
-        .findFirst()
-        .map(PromtoolDump::new);
+    return Promtool.find().map(PromtoolDump::new);
   }
 
   /** Names of the blocks that it lists are in the text. */
-  String list(Path blocks) throws IOException, InterruptedException {
-    return run("list", blocks);
+  String list(Path blocks) throws IOException {
+    return promtool.run("tsdb", "list", blocks.toString());
   }
 
   /** The floats of one block, by series and time: bits of their values. */
-  Map<Labels, NavigableMap<Long, Long>> dump(Path block, Path scratch)
-      throws IOException, InterruptedException {
+  Map<Labels, NavigableMap<Long, Long>> dump(Path block, Path scratch) throws IOException {
     Path alone = Files.createTempDirectory(scratch, "block");
-    Files.createDirectory(alone.resolve("wal")); // which it insists on
     copy(block, alone.resolve(block.getFileName()));
     Map<Labels, NavigableMap<Long, Long>> samples = new TreeMap<>();
-    for (String line : run("dump", alone).split("\n", -1)) {
+    for (String line : promtool.dump(alone).split("\n", -1)) {
       Matcher sample = LINE.matcher(line);
       if (sample.matches()) {
         samples
@@ -77,14 +66,5 @@ final class PromtoolDump {
         Files.copy(file, to.resolve(from.relativize(file).toString()));
       }
     }
-  }
-
-  private String run(String command, Path directory) throws IOException, InterruptedException {
-    List<String> arguments = new ArrayList<>(List.of(promtool.toString(), "tsdb", command));
-    arguments.add(directory.toString());
-    Process process = new ProcessBuilder(arguments).redirectErrorStream(true).start();
-    String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(text).isZero();
-    return text;
   }
 }

@@ -31,6 +31,33 @@ final class TestSourcesTest {
     assertThat(classesWith("(\\s|Assumptions\\.)abort\\(\\);")).isEmpty();
   }
 
+  @Test
+  void noTestLooksForPrometheusOrPromtoolByItself() throws IOException {
+    assertThat(classesWith("get\\w*\\(\"PROMETHEUS_HOME\"|\"promtool\"\\)"))
+        .as("use PrometheusProcess or Promtool")
+        .isEmpty();
+  }
+
+  @Test
+  void noTestHasItsOwnStarterOfNodes() throws IOException {
+    assertThat(classesWith("new ProcessBuilder\\([^;]*\"(server|demo)\""))
+        .as("use ServerProcess, with JavaCommand or the launcher")
+        .isEmpty();
+  }
+
+  @Test
+  void theProductDoesNotDependOnThisModule() throws IOException {
+    List<String> users = new ArrayList<>();
+    for (String module : matches("<module>(.*)<", Files.readString(TOP.resolve("pom.xml")))) {
+      String pom = Files.readString(TOP.resolve(module).resolve("pom.xml"));
+      if (!matches("(test-support)</artifactId>(?!\\s*<scope>test<)", pom).isEmpty()) {
+        users.add(module);
+      }
+    }
+    assertThat(users)
+        .containsOnly("test-support", "jepsen-like-tests", "benchmarks", "examples/leader-kills");
+  }
+
   /** Maven passes over a name that matches nothing, so a renamed test would no longer run. */
   @Test
   void everyTestThatCiNamesExists() throws IOException {

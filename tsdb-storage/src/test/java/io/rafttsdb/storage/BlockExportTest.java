@@ -1,12 +1,10 @@
 package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockDirectory;
-import io.rafttsdb.storage.block.Promtool;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.LocalDisk;
@@ -21,6 +19,7 @@ import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.BlockExport;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -122,15 +121,9 @@ final class BlockExportTest {
     return export;
   }
 
-  private static List<Promtool> promtools() {
-    List<Promtool> all = Promtool.all();
-    assumeTrue(!all.isEmpty(), Promtool.NONE);
-    return all;
-  }
-
   @Test
   void promtoolDumpsExactlyWhatWasScraped() throws Exception {
-    List<Promtool> promtools = promtools();
+    List<Promtool> promtools = Promtool.allOrSkip();
     fill();
     Path export = export(Optional.of(new Ulid(++index, 3)));
     Files.createDirectory(export.resolve("wal")); // the dump of 2.42 wants one
@@ -141,7 +134,7 @@ final class BlockExportTest {
     for (Promtool promtool : promtools) {
       SortedMap<String, Double> dumped = new TreeMap<>();
       promtool
-          .run(directory, "tsdb", "dump", export.toString())
+          .run("tsdb", "dump", export.toString())
           .lines()
           .forEach(line -> {
             int time = line.lastIndexOf(' ');
@@ -157,7 +150,7 @@ final class BlockExportTest {
   @Test
   @Slow
   void aStockPrometheusAnswersFromTheExport() throws Exception {
-    List<Promtool> promtools = promtools();
+    List<Promtool> promtools = Promtool.allOrSkip();
     fill();
     Path export = export(Optional.of(new Ulid(++index, 3)));
     long newestMs = tsdb.stats().maxMs();

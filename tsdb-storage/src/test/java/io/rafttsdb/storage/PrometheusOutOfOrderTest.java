@@ -20,6 +20,7 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.StockPrometheus;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.PrometheusProcess;
 import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ class PrometheusOutOfOrderTest {
 
   @Test
   void aRealPrometheusAnswersTheSameFromOurBlocks() throws Exception {
-    Path program = LivePrometheus.programOrSkip();
+    Path program = PrometheusProcess.recentOrSkip();
     List<RecordedSeries> all = draw(new SplittableRandom(Seeds.first()));
     SortedMap<Labels, Map<?, ?>> expected = sendTo(program, all);
     assertThat(expected).hasSize(SERIES);

@@ -2,14 +2,13 @@ package io.rafttsdb.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.storage.api.Settings;
-import io.rafttsdb.storage.block.Promtool;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -59,8 +58,7 @@ final class RecordedSizeTest {
 
   @Test
   void recordedSamplesTakeNoMoreSpaceThanInPrometheus() throws Exception {
-    List<Promtool> promtools = Promtool.all();
-    assumeTrue(!promtools.isEmpty(), Promtool.NONE);
+    List<Promtool> promtools = Promtool.allOrSkip();
     SortedMap<Labels, SortedMap<Long, Long>> recorded = RecordedScrapes.read();
     long samples = recorded.values().stream().mapToLong(Map::size).sum();
     Size ours = Size.of(ours(recorded));
@@ -69,7 +67,7 @@ final class RecordedSizeTest {
       Size theirs = Size.of(theirs(recorded, promtool));
       System.out.printf("by %s: %s%n", promtool.program(), theirs.perSample(samples));
       assertThat(ours.indexBytes).as("%s", promtool).isLessThanOrEqualTo(theirs.indexBytes);
-      if (promtool.run(directory, "--version").contains("version 3")) { // 2.x cuts chunks elsewhere
+      if (promtool.isVersion3()) { // 2.x cuts chunks elsewhere
         assertThat(ours.chunkBytes).as("%s", promtool).isLessThanOrEqualTo(theirs.chunkBytes);
       }
     }
@@ -115,8 +113,7 @@ final class RecordedSizeTest {
     Path text = Files.createTempFile(directory, "recorded", ".txt");
     Files.writeString(text, String.join("\n", lines), UTF_8);
     Path blocks = Files.createTempDirectory(directory, "theirs");
-    promtool.run(
-        directory, "tsdb", "create-blocks-from", "openmetrics", text + "", blocks.toString());
+    promtool.createBlocks(text, blocks);
     return blocks;
   }
 

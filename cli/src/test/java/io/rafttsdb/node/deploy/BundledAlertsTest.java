@@ -1,6 +1,5 @@
 package io.rafttsdb.node.deploy;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.ClientOptions;
@@ -13,6 +12,7 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.rules.file.Rule;
 import io.rafttsdb.node.rules.file.RuleFile;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -180,7 +180,7 @@ final class BundledAlertsTest {
 
   @Test
   void prometheusFiresTheSame() throws Exception {
-    Path promtool = WatchFilesTest.promtoolOrSkip();
+    Promtool promtool = Promtool.orSkip();
     Files.writeString(directory.resolve("alerts.yaml"), DeployFiles.text(ALERTS));
     Map<String, Object> tests =
         Map.of(
@@ -189,14 +189,7 @@ final class BundledAlertsTest {
             "tests", histories().stream().map(BundledAlertsTest::forPromtool).toList());
     Path file = Files.writeString(directory.resolve("tests.yaml"), new Yaml().dump(tests));
 
-    Process test =
-        new ProcessBuilder(promtool.toString(), "test", "rules", file.toString())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(test.getInputStream().readAllBytes(), UTF_8);
-
-    assertThat(test.waitFor()).as(output).isZero();
-    assertThat(output).contains("SUCCESS");
+    assertThat(promtool.run("test", "rules", file.toString())).contains("SUCCESS");
   }
 
   private static Map<String, Object> forPromtool(History history) {

@@ -10,6 +10,7 @@ import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,12 +120,8 @@ final class ConfigSnippetsTest {
     } else if (keys.containsKey("groups")) {
       assertThat(RuleFile.parse(text)).isNotEmpty();
     } else if (PROMETHEUS_KEYS.stream().anyMatch(keys::containsKey)) {
-      run(
-          WatchFilesTest.promtoolOrSkip().toString(),
-          "check",
-          "config",
-          "--syntax-only",
-          file("prometheus.yml", text).toString());
+      Promtool.orSkip()
+          .run("check", "config", "--syntax-only", file("prometheus.yml", text).toString());
     }
   }
 

@@ -7,9 +7,7 @@ import static io.rafttsdb.node.deploy.DeployFiles.string;
 import static io.rafttsdb.node.deploy.DeployFiles.strings;
 import static io.rafttsdb.node.deploy.DeployFiles.text;
 import static io.rafttsdb.node.deploy.DeployFiles.yaml;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.rules.file.Rule;
@@ -17,10 +15,8 @@ import io.rafttsdb.node.rules.file.RuleFile;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.testing.Integration;
-import java.io.File;
-import java.nio.file.Files;
+import io.rafttsdb.testing.Promtool;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -155,37 +151,14 @@ final class WatchFilesTest {
 
   @Test
   void promtoolAcceptsTheFiles() throws Exception {
-    Process check =
-        new ProcessBuilder(
-                promtoolOrSkip().toString(),
+    String output =
+        Promtool.orSkip()
+            .run(
                 "check",
                 "config",
                 TOP.resolve("deploy").resolve(PROMETHEUS).toString(),
-                TOP.resolve("deploy").resolve(KUBERNETES).toString())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(check.getInputStream().readAllBytes(), UTF_8);
-
-    assertThat(check.waitFor()).as(output).isZero();
+                TOP.resolve("deploy").resolve(KUBERNETES).toString());
     assertThat(output).contains(alerts().count() + " rules found");
-  }
-
-  static Path promtoolOrSkip() {
-    Map<String, String> environment = System.getenv();
-    List<Path> places = new ArrayList<>();
-    String home = environment.get("PROMETHEUS_HOME");
-    if (home != null) {
-      places.add(Path.of(home));
-      places.add(Path.of(home, "bin"));
-    }
-    for (String place : environment.getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-      places.add(Path.of(place));
-    }
-    return places.stream()
-        .map(place -> place.resolve("promtool"))
-        .filter(Files::isExecutable)
-        .findFirst()
-        .orElseGet(() -> abort("no promtool in PROMETHEUS_HOME or on the PATH"));
   }
 
   private static Stream<?> alerts() {

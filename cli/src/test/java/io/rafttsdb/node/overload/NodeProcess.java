@@ -4,8 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.cli.RaftTsdb;
 import io.rafttsdb.testing.FreePorts;
+import io.rafttsdb.testing.JavaCommand;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,10 +20,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** A single node in a JVM of its own, which exits as soon as it runs out of memory. */
 final class NodeProcess implements AutoCloseable {
@@ -49,8 +48,7 @@ final class NodeProcess implements AutoCloseable {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Path log;
   private final int port;
-  private final Process process;
-  private final Thread killer;
+  private final ServerProcess process;
 
   record Reply(int status, String type, String text) {
 
@@ -84,31 +82,20 @@ final class NodeProcess implements AutoCloseable {
                 ports.getLast(),
                 setup.headMebibytes,
                 setup == Setup.CHURN ? SCHEDULED_BACKUPS : ""));
-    this.process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx" + setup.heapMebibytes + "m",
-                "-Xms" + setup.heapMebibytes + "m",
-                "-XX:+UseG1GC",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-XX:ActiveProcessorCount=2",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:ParallelGCThreads=1",
-                "--sun-misc-unsafe-memory-access=allow",
-                "--enable-native-access=ALL-UNNAMED",
-                "-Dlogback.configurationFile=logback.xml",
-                "-cp",
-                CLASS_PATH,
-                RaftTsdb.class.getName(),
-                "server",
-                "--config",
-                "node.conf")
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-    this.killer = new Thread(process::destroyForcibly);
-    Runtime.getRuntime().addShutdownHook(killer);
+    List<String> options =
+        List.of(
+            "-Xmx" + setup.heapMebibytes + "m",
+            "-Xms" + setup.heapMebibytes + "m",
+            "-XX:+UseG1GC",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-XX:ActiveProcessorCount=2",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:ParallelGCThreads=1",
+            "-cp",
+            CLASS_PATH);
+    List<String> command = JavaCommand.raftTsdb(options, "server", "--config", "node.conf");
+    this.process = new ServerProcess("node", command, log).in(directory).killedAtExit();
+    process.start();
   }
 
   /** Waits until the node is ready, and asks it for its limits. */
@@ -129,7 +116,7 @@ final class NodeProcess implements AutoCloseable {
         .pollInterval(POLL_PERIOD)
         .pollInSameThread()
         .dontCatchUncaughtExceptions()
-        .failFast("the node has exited", () -> !process.isAlive())
+        .failFast("the node has exited", () -> !process.isRunning())
         .ignoreExceptionsInstanceOf(IOException.class)
         .until(condition);
   }
@@ -185,7 +172,7 @@ final class NodeProcess implements AutoCloseable {
   }
 
   Duration cpuTime() {
-    return cpuTime(process.toHandle());
+    return cpuTime(process.handle());
   }
 
   static Duration cpuTime(ProcessHandle process) {
@@ -193,20 +180,17 @@ final class NodeProcess implements AutoCloseable {
   }
 
   /** Why the node has exited, with the end of its log; empty if it still runs after a moment. */
-  String exitReason() throws IOException, InterruptedException {
-    if (!process.waitFor(1, TimeUnit.SECONDS)) {
+  String exitReason() {
+    if (!process.endsWithin(Duration.ofSeconds(1))) {
       return "";
     }
-    List<String> lines = Files.readAllLines(log, ISO_8859_1);
-    return lines.stream()
-        .skip(Math.max(0, lines.size() - 1))
-        .collect(Collectors.joining("", "the node exited with " + process.exitValue() + ": ", ""));
+    String lastLine = process.output().lines().reduce("", (_, line) -> line);
+    return "the node exited with " + process.awaitExit() + ": " + lastLine;
   }
 
   @Override
   public void close() {
-    process.destroyForcibly().onExit().join();
-    Runtime.getRuntime().removeShutdownHook(killer);
+    process.close();
     http.shutdownNow();
   }
 }

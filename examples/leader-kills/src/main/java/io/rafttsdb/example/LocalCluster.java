@@ -3,6 +3,7 @@ package io.rafttsdb.example;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Three nodes on loopback, each in its own subdirectory. */
 final class LocalCluster implements AutoCloseable {
@@ -25,7 +25,6 @@ final class LocalCluster implements AutoCloseable {
   private final Path launcher;
   private final RaftTsdbClient client;
   private final List<LocalNode> nodes = new ArrayList<>();
-  private final Thread atExit = new Thread(this::killAll, "kill-nodes");
 
   /**
    * Writes the configurations and starts the nodes.
@@ -43,14 +42,13 @@ final class LocalCluster implements AutoCloseable {
         new RaftTsdbClient(
             ClientOptions.of(
                 IntStream.rangeClosed(1, NODES).mapToObj(number -> uri(port, number)).toList()));
-    Runtime.getRuntime().addShutdownHook(atExit);
     for (int number = 1; number <= NODES; number++) {
       Path home = Files.createDirectories(directory.resolve("node" + number));
       Files.write(home.resolve("node.conf"), configuration(home, number, port));
       nodes.add(new LocalNode(home, uri(port, number)));
     }
     for (LocalNode node : nodes) {
-      node.start();
+      node.killedAtExit().start();
     }
   }
 
@@ -134,69 +132,29 @@ final class LocalCluster implements AutoCloseable {
     Thread.sleep(POLL);
   }
 
-  private void killAll() {
-    nodes.forEach(LocalNode::kill);
-  }
-
   @Override
   public void close() {
-    killAll();
-    Runtime.getRuntime().removeShutdownHook(atExit);
+    nodes.forEach(LocalNode::close);
     client.close();
   }
 
   /** A node of the cluster: a process on this machine. */
-  final class LocalNode {
+  final class LocalNode extends ServerProcess {
 
     private static final Duration ANSWER_MAX = Duration.ofSeconds(2);
 
-    private final Path home;
     private final URI address;
-    private @Nullable Process process;
 
     LocalNode(Path home, URI address) {
-      this.home = home;
+      super(
+          String.valueOf(home.getFileName()),
+          List.of(launcher.toString(), "server", "--config", home.resolve("node.conf").toString()),
+          home.resolve("node.log"));
       this.address = address;
-    }
-
-    String name() {
-      return String.valueOf(home.getFileName());
     }
 
     URI address() {
       return address;
-    }
-
-    Path log() {
-      return home.resolve("node.log");
-    }
-
-    synchronized void start() throws IOException {
-      String configuration = home.resolve("node.conf").toString();
-      process =
-          new ProcessBuilder(launcher.toString(), "server", "--config", configuration)
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
-              .start();
-    }
-
-    synchronized boolean isRunning() {
-      return process != null && process.isAlive();
-    }
-
-    /** Sends SIGKILL, so the process cannot flush or close anything. */
-    synchronized void kill() {
-      if (process != null) {
-        process.destroyForcibly().onExit().join();
-      }
-    }
-
-    /** Sends SIGSTOP or SIGCONT, to pause or resume the process. */
-    synchronized void signal(String name) throws IOException, InterruptedException {
-      if (process != null) {
-        String pid = Long.toString(process.pid());
-        int _ = new ProcessBuilder("kill", "-" + name, pid).inheritIO().start().waitFor();
-      }
     }
 
     boolean isReady() throws InterruptedException {

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.rules;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
@@ -12,13 +11,11 @@ import io.rafttsdb.node.rules.file.RuleFiles;
 import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.node.rules.template.AlertExample;
 import io.rafttsdb.node.rules.template.Template;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.Slow;
-import java.io.File;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -108,7 +105,8 @@ final class PromtoolRulesTest {
     for (String yaml : UnusualYamlTest.files().keySet()) {
       arguments.add(Files.writeString(directory.resolve(arguments.size() + ".yml"), yaml) + "");
     }
-    assertThat(run(promtoolOrSkip(), arguments.toArray(String[]::new))).doesNotContain("FAILED");
+    assertThat(Promtool.version3OrSkip().run(arguments.toArray(String[]::new)))
+        .doesNotContain("FAILED");
   }
 
   @Test
@@ -145,7 +143,7 @@ final class PromtoolRulesTest {
 
   @Test
   void aNodeGivesPublicMixinsBackAsTheyWereAndPromtoolAcceptsThem() throws Exception {
-    Path promtool = promtoolOrSkip();
+    Promtool promtool = Promtool.version3OrSkip();
     Map<String, List<RuleGroup>> mixins = mixinsOrSkip();
     String files = "rule_files = [\"" + System.getenv(MIXINS) + "\"]";
     try (NodesInProcess nodes = new NodesInProcess(directory, 1, files)) {
@@ -158,7 +156,7 @@ final class PromtoolRulesTest {
         String groups = "groups" + nodes.get(0, route).body().substring(namespace.length());
         Path file = Files.writeString(directory.resolve(namespace + ".yaml"), groups);
 
-        assertThat(run(promtool, "check", "rules", "--lint=none", file.toString()))
+        assertThat(promtool.run("check", "rules", "--lint=none", file.toString()))
             .contains("SUCCESS");
         assertThat(RuleFiles.read(List.of(file.toString())).get(namespace))
             .containsExactlyInAnyOrderElementsOf(mixins.get(namespace));
@@ -176,7 +174,7 @@ final class PromtoolRulesTest {
 
   private void assertExpandedAlike(List<String> templates, Map<String, String> ofSeries)
       throws Exception {
-    Path promtool = promtoolOrSkip();
+    Promtool promtool = Promtool.version3OrSkip();
     SortedMap<String, String> annotations = new TreeMap<>();
     for (String template : templates) {
       annotations.put("a" + annotations.size(), template);
@@ -217,7 +215,7 @@ final class PromtoolRulesTest {
         tests,
         new Yaml().dump(Map.of("rule_files", List.of("rules.yaml"), "tests", List.of(test))));
 
-    assertThat(run(promtool, "test", "rules", tests.toString())).contains("SUCCESS");
+    assertThat(promtool.run("test", "rules", tests.toString())).contains("SUCCESS");
   }
 
   private static Map<String, String> expanded(
@@ -240,37 +238,5 @@ final class PromtoolRulesTest {
     Map<String, String> left = new TreeMap<>(labels);
     left.remove("__name__");
     return left;
-  }
-
-  private static String run(Path program, String... arguments) throws Exception {
-    List<String> command = new ArrayList<>(List.of(program.toString()));
-    command.addAll(List.of(arguments));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertThat(process.waitFor()).as(output).isZero();
-    return output;
-  }
-
-  /** Of Prometheus 3: older ones know fewer functions. */
-  private static Path promtoolOrSkip() throws Exception {
-    String home = System.getenv().getOrDefault("PROMETHEUS_HOME", "");
-    List<String> places = new ArrayList<>(List.of(home, home + "/bin"));
-    places.addAll(
-        Arrays.asList(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)));
-    for (String place : places) {
-      Path program = Path.of(place, "promtool");
-      if (!place.isEmpty() && Files.isExecutable(program) && isOfVersion3(program)) {
-        return program;
-      }
-    }
-    return abort("no promtool 3 in PROMETHEUS_HOME or on the PATH");
-  }
-
-  private static boolean isOfVersion3(Path program) throws Exception {
-    try {
-      return run(program, "--version").contains("version 3");
-    } catch (IOException e) {
-      return false; // it is one for another kind of machine
-    }
   }
 }

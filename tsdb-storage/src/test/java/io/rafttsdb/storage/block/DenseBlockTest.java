@@ -23,6 +23,7 @@ import io.rafttsdb.storage.model.SeriesView.EncodedChunk;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
@@ -192,12 +193,10 @@ class DenseBlockTest {
 
   @Test
   void promtoolRefusesTheBlockWithAnError() throws Exception {
-    assumeFalse(Promtool.all().isEmpty(), Promtool.NONE);
     Path block = write(constants(1, 3), 3000);
     Files.createDirectory(block.resolveSibling("wal"));
-    for (Promtool promtool : Promtool.all()) {
-      assertThatThrownBy(
-              () -> promtool.run(scratch, "tsdb", "dump", String.valueOf(block.getParent())))
+    for (Promtool promtool : Promtool.allOrSkip()) {
+      assertThatThrownBy(() -> promtool.run("tsdb", "dump", String.valueOf(block.getParent())))
           .hasMessageContaining("invalid chunk format version 2");
     }
   }

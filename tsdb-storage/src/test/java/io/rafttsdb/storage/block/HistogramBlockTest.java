@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.block.Block.BlockSeries;
@@ -19,6 +18,7 @@ import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -162,10 +162,7 @@ class HistogramBlockTest {
 
   @Test
   void promtoolReadsThem() throws Exception {
-    List<Promtool> promtools = Promtool.all();
-    if (promtools.isEmpty()) {
-      abort(Promtool.NONE);
-    }
+    List<Promtool> promtools = Promtool.allOrSkip();
     SplittableRandom random = new SplittableRandom(5);
     SortedMap<Labels, List<Chunk>> series = new TreeMap<>();
     series.put(Labels.of("__name__", "a"), series(random, SampleKind.HISTOGRAM, false, true));
@@ -174,10 +171,9 @@ class HistogramBlockTest {
     final BlockMeta meta = write(series);
     Files.createDirectory(directory.resolve("wal"));
     for (Promtool promtool : promtools) {
-      String list = promtool.run(directory, "tsdb", "list", directory.toString());
+      String list = promtool.run("tsdb", "list", directory.toString());
       assertThat(list).containsPattern("\\b" + meta.stats().samples() + "\\b");
-      assertThat(promtool.run(directory, "tsdb", "analyze", directory.toString()))
-          .contains(ULID.toString());
+      assertThat(promtool.run("tsdb", "analyze", directory.toString())).contains(ULID.toString());
       // The dump leaves samples out where the kind of value changes; a server is asked elsewhere.
     }
   }

@@ -1,13 +1,13 @@
 package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,27 +32,18 @@ class PromtoolTest {
 
   @TempDir private Path directory;
 
-  private static List<Promtool> promtools() {
-    List<Promtool> all = Promtool.all();
-    if (all.isEmpty()) {
-      abort(Promtool.NONE);
-    }
-    return all;
-  }
-
   @Test
   void promtoolReadsOurBlock() throws Exception {
-    List<Promtool> promtools = promtools();
+    List<Promtool> promtools = Promtool.allOrSkip();
     SortedMap<Labels, List<Sample>> series = new RandomSeries(7).exactly(40);
     Files.createDirectory(directory.resolve("wal")); // the dump of 2.42 wants one
     RandomSeries.write(directory, ULID, series);
     for (Promtool promtool : promtools) {
-      assertThat(promtool.run(directory, "tsdb", "list", directory.toString()))
-          .contains(ULID.toString());
-      assertThat(promtool.run(directory, "tsdb", "analyze", directory.toString()))
+      assertThat(promtool.run("tsdb", "list", directory.toString())).contains(ULID.toString());
+      assertThat(promtool.run("tsdb", "analyze", directory.toString()))
           .contains(ULID.toString())
           .containsPattern("(?i)series:\\s+" + series.size() + "\\b");
-      String dump = promtool.run(directory, "tsdb", "dump", directory.toString());
+      String dump = promtool.run("tsdb", "dump", directory.toString());
       assertThat(dumped(dump)).as("dump of %s", promtool).isEqualTo(lines(series));
     }
   }
@@ -95,18 +86,12 @@ class PromtoolTest {
 
   @Test
   void blocksWrittenByPromtoolAreReadable() throws Exception {
-    for (Promtool promtool : promtools()) {
+    for (Promtool promtool : Promtool.allOrSkip()) {
       SortedMap<Labels, List<Sample>> series = openMetricsSeries();
       Path text = Files.createTempFile(directory, "series", ".txt");
       Files.writeString(text, openMetrics(series));
       Path blocks = Files.createTempDirectory(directory, "blocks");
-      promtool.run(
-          directory,
-          "tsdb",
-          "create-blocks-from",
-          "openmetrics",
-          text.toString(),
-          blocks.toString());
+      promtool.createBlocks(text, blocks);
       List<Path> created;
       try (Stream<Path> files = Files.list(blocks)) {
         created =

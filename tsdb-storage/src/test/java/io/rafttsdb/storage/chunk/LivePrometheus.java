@@ -1,19 +1,14 @@
 package io.rafttsdb.storage.chunk;
 
-import static org.junit.jupiter.api.Assumptions.abort;
-
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.testing.FreePorts;
-import java.io.BufferedReader;
+import io.rafttsdb.testing.PrometheusProcess;
 import java.io.ByteArrayOutputStream;
-import java.io.File;
 import java.io.IOException;
-import java.io.Writer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,8 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -40,55 +33,15 @@ public final class LivePrometheus implements AutoCloseable {
   private static final int SEGMENT_HEADER_BYTES = 8;
   private static final int CRC_BYTES = 4;
 
-  private final Process process;
-  private final BufferedReader output;
+  private final PrometheusProcess process;
   private final Path data;
   private final URI http;
   private final HttpClient client = HttpClient.newHttpClient();
 
-  private LivePrometheus(Process process, Path data, URI http) {
+  private LivePrometheus(PrometheusProcess process, Path data) {
     this.process = process;
-    this.output = process.inputReader(StandardCharsets.UTF_8);
     this.data = data;
-    this.http = http;
-  }
-
-  /**
-   * A program of version 3.5 or later, in PROMETHEUS_HOME or else on the PATH; where there is none,
-   * the test is skipped.
-   */
-  public static Path programOrSkip() throws IOException {
-    Path program =
-        program().orElseGet(() -> abort("no prometheus in PROMETHEUS_HOME or on the PATH"));
-    String version = version(program);
-    if (!version.matches("prometheus, version 3\\.([5-9]|[1-9][0-9])\\..*")) {
-      abort("expected Prometheus 3.5 or later, found " + version);
-    }
-    return program;
-  }
-
-  private static Optional<Path> program() {
-    Map<String, String> environment = System.getenv();
-    List<Path> places = new ArrayList<>();
-    if (environment.containsKey("PROMETHEUS_HOME")) {
-      places.add(Path.of(environment.get("PROMETHEUS_HOME")));
-    }
-    for (String place : environment.getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-      places.add(Path.of(place));
-    }
-    return places.stream()
-        .map(place -> place.resolve("prometheus"))
-        .filter(Files::isExecutable)
-        .findFirst();
-  }
-
-  /** What it says of its version. */
-  private static String version(Path program) throws IOException {
-    Process process =
-        new ProcessBuilder(program.toString(), "--version").redirectErrorStream(true).start();
-    try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
-      return String.valueOf(lines.readLine());
-    }
+    this.http = process.http();
   }
 
   public static LivePrometheus start(Path program, Path directory) throws IOException {
@@ -102,45 +55,13 @@ public final class LivePrometheus implements AutoCloseable {
    */
   public static LivePrometheus start(Path program, Path directory, String config)
       throws IOException {
-    int port = FreePorts.next();
-    Path file = Files.writeString(directory.resolve("prometheus.yml"), config);
-    Process process =
-        new ProcessBuilder(
-                program.toString(),
-                "--config.file=" + file,
-                "--storage.tsdb.path=" + directory.resolve("data"),
-                "--web.listen-address=127.0.0.1:" + port,
-                "--web.enable-remote-write-receiver",
-                "--web.enable-admin-api",
-                "--enable-feature=native-histograms")
-            .redirectErrorStream(true)
-            .start();
-    LivePrometheus prometheus =
-        new LivePrometheus(
-            process, directory.resolve("data"), URI.create("http://127.0.0.1:" + port));
-    prometheus.awaitReady();
-    return prometheus;
-  }
-
-  private void awaitReady() throws IOException {
-    StringBuilder seen = new StringBuilder();
-    for (String line = output.readLine(); line != null; line = output.readLine()) {
-      if (line.contains("Server is ready to receive web requests")) {
-        Thread.ofVirtual().start(this::drain);
-        return;
-      }
-      seen.append(line).append('\n');
-    }
-    throw new IOException("expected Prometheus to become ready, found\n" + seen);
-  }
-
-  /** Takes what it prints, so that it never waits for a reader. */
-  private void drain() {
-    try {
-      output.transferTo(Writer.nullWriter());
-    } catch (IOException e) {
-      process.destroyForcibly(); // closed while it was read: the process ends
-    }
+    Path data = directory.resolve("data");
+    String[] flags = {
+      "--web.enable-remote-write-receiver",
+      "--web.enable-admin-api",
+      "--enable-feature=native-histograms"
+    };
+    return new LivePrometheus(PrometheusProcess.startOn(program, data, config, flags), data);
   }
 
   /**
@@ -331,7 +252,7 @@ public final class LivePrometheus implements AutoCloseable {
 
   @Override
   public void close() {
-    process.destroyForcibly();
+    process.close();
     client.shutdownNow();
   }
 

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.PrometheusProcess;
 import io.rafttsdb.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +63,7 @@ class PrometheusHistogramChunksTest {
 
   @SeededTest(1)
   void aLivePrometheusMakesTheSameChunks(long seed, @TempDir Path directory) throws Exception {
-    Path program = LivePrometheus.programOrSkip();
+    Path program = PrometheusProcess.recentOrSkip();
     List<RecordedSeries> all = draw(new SplittableRandom(seed));
     try (LivePrometheus prometheus = LivePrometheus.start(program, directory)) {
       prometheus.record(all, STEP_MS);

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.chunk.RecordedSeries.Sample;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.PrometheusProcess;
 import io.rafttsdb.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,7 +52,7 @@ class PrometheusKindsTest {
 
   @Test
   void aLivePrometheusMakesTheSameChunks(@TempDir Path directory) throws Exception {
-    Path program = LivePrometheus.programOrSkip();
+    Path program = PrometheusProcess.recentOrSkip();
     List<RecordedSeries> all = draw(new SplittableRandom(Seeds.first()));
     try (LivePrometheus prometheus = LivePrometheus.start(program, directory)) {
       prometheus.record(all, STEP_MS);

@@ -2,13 +2,13 @@ package io.rafttsdb.node.ingest.exposition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Entry;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,10 +16,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -82,27 +80,20 @@ final class PromtoolTextTest {
 
   @Test
   void promtoolFindsTheSameSamples() throws Exception {
-    Path promtool = promtoolOrSkip();
+    Promtool promtool = Promtool.version3OrSkip();
     String text = text(new SplittableRandom(20_261_125));
     Path file = Files.writeString(directory.resolve("text.om"), text);
     Path blocks = directory.resolve("blocks");
-    String made =
-        run(
-            promtool,
-            "tsdb",
-            "create-blocks-from",
-            "openmetrics",
-            file.toString(),
-            blocks.toString());
-    Files.createDirectories(blocks.resolve("wal"));
+    promtool.createBlocks(file, blocks);
     List<String> dumped =
-        run(promtool, "tsdb", "dump", blocks.toString())
+        promtool
+            .dump(blocks)
             .lines()
             .filter(line -> line.startsWith("{"))
             .map(PromtoolTextTest::withPlainValue)
             .sorted()
             .toList();
-    assertThat(dumped).as(made).hasSize(SERIES);
+    assertThat(dumped).hasSize(SERIES);
     assertThat(parsed(text)).containsExactlyElementsOf(dumped);
   }
 
@@ -179,28 +170,5 @@ final class PromtoolTextTest {
       text.append(',').append(name).append("=\"");
       text.append(values[random.nextInt(values.length)]).append('"');
     }
-  }
-
-  private static String run(Path program, String... arguments) throws Exception {
-    List<String> command = new ArrayList<>(List.of(program.toString()));
-    command.addAll(List.of(arguments));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertThat(process.waitFor()).as(output).isZero();
-    return output;
-  }
-
-  private static Path promtoolOrSkip() {
-    String home = System.getenv().getOrDefault("PROMETHEUS_HOME", "");
-    Optional<Path> found =
-        Stream.of(home, home + "/bin")
-            .filter(place -> !home.isEmpty())
-            .map(place -> Path.of(place, "promtool"))
-            .filter(Files::isExecutable)
-            .findFirst();
-    if (found.isEmpty()) {
-      abort("no promtool in PROMETHEUS_HOME");
-    }
-    return found.orElseThrow();
   }
 }

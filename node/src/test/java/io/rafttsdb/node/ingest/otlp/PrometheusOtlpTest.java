@@ -7,9 +7,10 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.testing.FreePorts;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.PrometheusProcess;
 import io.rafttsdb.testing.Seeds;
+import io.rafttsdb.testing.ServerProcess;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -17,12 +18,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,23 +44,12 @@ final class PrometheusOtlpTest {
   @Test
   void prometheusHasTheSameSeriesOfTheSameRequests() throws Exception {
     Path program = programOrSkip();
-    String peer = "http://127.0.0.1:" + FreePorts.take(1).getFirst();
-    Path config =
-        Files.writeString(
-            directory.resolve("prometheus.yml"),
-            "otlp: {promote_resource_attributes: [" + PROMOTED + "]}\n");
-    Process prometheus =
-        new ProcessBuilder(
-                program.toString(),
-                "--config.file=" + config,
-                "--storage.tsdb.path=" + directory.resolve("prometheus"),
-                "--web.listen-address=" + URI.create(peer).getAuthority(),
-                "--enable-feature=native-histograms",
-                "--web.enable-otlp-receiver")
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("prometheus.log").toFile())
-            .start();
-    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+    String config = "otlp: {promote_resource_attributes: [" + PROMOTED + "]}\n";
+    String[] flags = {"--enable-feature=native-histograms", "--web.enable-otlp-receiver"};
+    try (PrometheusProcess prometheus =
+            PrometheusProcess.startOn(program, directory.resolve("prometheus"), config, flags);
+        NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      String peer = prometheus.http().toString();
       nodes.startAll();
       String node = nodes.uri(0, "").toString();
       for (String server : List.of(peer, node)) {
@@ -85,8 +73,6 @@ final class PrometheusOtlpTest {
       assertThat(expected.values()).anyMatch(samples -> samples.contains("buckets="));
       assertThat(series(node)).containsExactlyEntriesOf(expected);
     } finally {
-      prometheus.destroyForcibly();
-      prometheus.waitFor();
       http.close();
     }
   }
@@ -119,21 +105,8 @@ final class PrometheusOtlpTest {
   }
 
   private static Path programOrSkip() throws Exception {
-    String home = System.getenv().getOrDefault("PROMETHEUS_HOME", "");
-    String reason = "no prometheus in PROMETHEUS_HOME";
-    for (Path program :
-        Stream.of(home, home + "/bin")
-            .filter(_ -> !home.isEmpty())
-            .map(place -> Path.of(place, "prometheus"))
-            .filter(Files::isExecutable)
-            .toList()) {
-      Process help =
-          new ProcessBuilder(program.toString(), "--help").redirectErrorStream(true).start();
-      if (new String(help.getInputStream().readAllBytes(), UTF_8).contains("otlp-receiver")) {
-        return program;
-      }
-      reason = "the prometheus in PROMETHEUS_HOME was built without OTLP";
-    }
-    return abort(reason);
+    Path program = PrometheusProcess.recentOrSkip();
+    String help = ServerProcess.outputOf(List.of(program.toString(), "--help"));
+    return help.contains("otlp-receiver") ? program : abort(program + " was built without OTLP");
   }
 }

@@ -2,10 +2,8 @@ package io.rafttsdb.storage.shard.compact;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.storage.block.BlockMeta;
-import io.rafttsdb.storage.block.Promtool;
 import io.rafttsdb.storage.block.merge.RandomParts;
 import io.rafttsdb.storage.block.merge.RandomParts.Part;
 import io.rafttsdb.storage.block.merge.Sample;
@@ -15,6 +13,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.testing.Integration;
+import io.rafttsdb.testing.Promtool;
 import io.rafttsdb.testing.SeededTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,12 +40,6 @@ class PrometheusReadsBlocksTest {
 
   private final List<Part> parts = new ArrayList<>();
 
-  private static List<Promtool> promtools() {
-    List<Promtool> all = Promtool.all();
-    assumeTrue(!all.isEmpty(), Promtool.NONE);
-    return all;
-  }
-
   /** Three blocks of the same time become one; another after them stays. */
   private ManifestBlocks compacted(RandomParts source) throws Exception {
     Files.createDirectory(directory.resolve("wal")); // the dump of 2.42 wants one
@@ -68,7 +61,7 @@ class PrometheusReadsBlocksTest {
 
   @SeededTest(3)
   void promtoolDumpsTheSamples(long seed) throws Exception {
-    List<Promtool> promtools = promtools();
+    List<Promtool> promtools = Promtool.allOrSkip();
     compacted(RandomParts.ofFloats(new SplittableRandom(seed)));
     SortedMap<String, Double> expected = new TreeMap<>();
     expected()
@@ -78,7 +71,7 @@ class PrometheusReadsBlocksTest {
     for (Promtool promtool : promtools) {
       SortedMap<String, Double> dumped = new TreeMap<>();
       promtool
-          .run(directory, "tsdb", "dump", directory.toString())
+          .run("tsdb", "dump", directory.toString())
           .lines()
           .forEach(line -> {
             int time = line.lastIndexOf(' ');
@@ -101,24 +94,22 @@ class PrometheusReadsBlocksTest {
 
   @Test
   void promtoolAnalyzesTheBlocks() throws Exception {
-    List<Promtool> promtools = promtools();
+    List<Promtool> promtools = Promtool.allOrSkip();
     ManifestBlocks blocks = compacted(new RandomParts(new SplittableRandom(3)));
     for (Promtool promtool : promtools) {
       for (BlockMeta meta : blocks.manifest()) {
-        assertThat(
-                promtool.run(
-                    directory, "tsdb", "analyze", directory.toString(), meta.ulid().toString()))
+        assertThat(promtool.run("tsdb", "analyze", directory.toString(), meta.ulid().toString()))
             .contains(meta.ulid().toString())
             .containsPattern("(?i)series:\\s+" + meta.stats().series() + "\\b");
       }
-      assertThat(promtool.run(directory, "tsdb", "list", directory.toString()))
+      assertThat(promtool.run("tsdb", "list", directory.toString()))
           .contains(blocks.manifest().stream().map(meta -> meta.ulid().toString()).toList());
     }
   }
 
   @Test
   void aServerAnswersWithTheSamples() throws Exception {
-    List<Promtool> promtools = promtools();
+    List<Promtool> promtools = Promtool.allOrSkip();
     compacted(RandomParts.ofFloats(new SplittableRandom(4)));
     for (Promtool promtool : promtools) {
       assertServerAnswers(promtool);
@@ -129,8 +120,8 @@ class PrometheusReadsBlocksTest {
   @Test
   void aServerAnswersWithTheHistograms() throws Exception {
     List<Promtool> promtools = new ArrayList<>();
-    for (Promtool promtool : promtools()) {
-      if (promtool.run(directory, "--version").startsWith("promtool, version 3")) {
+    for (Promtool promtool : Promtool.allOrSkip()) {
+      if (promtool.isVersion3()) {
         promtools.add(promtool);
       }
     }

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.rafttsdb.storage.model.Labels;
-import java.io.BufferedReader;
+import io.rafttsdb.testing.PrometheusProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -14,7 +14,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,57 +21,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** A Prometheus server that scrapes nothing, on a data directory of blocks. */
 public final class StockPrometheus implements AutoCloseable {
 
-  private static final Pattern LISTENING =
-      Pattern.compile("Listening on.*address=([0-9.]+:[0-9]+)");
+  private final PrometheusProcess process;
 
-  private final Process process;
-  private final URI http;
-
-  private StockPrometheus(Process process, URI http) {
+  private StockPrometheus(PrometheusProcess process) {
     this.process = process;
-    this.http = http;
   }
 
-  /** Starts it and waits until it says that it is ready. */
+  /** Starts it and waits until it is ready. */
   public static StockPrometheus start(Path program, Path data) throws IOException {
-    Path config = Files.writeString(data.resolve("prometheus.yml"), "scrape_configs: []\n");
-    Process process =
-        new ProcessBuilder(
-                program.toString(),
-                "--config.file=" + config,
-                "--storage.tsdb.path=" + data,
-                "--storage.tsdb.retention.time=100y",
-                "--web.listen-address=127.0.0.1:0")
-            .redirectErrorStream(true)
-            .start();
-    List<String> log = new ArrayList<>();
-    try {
-      URI http = null;
-      boolean isReady = false;
-      BufferedReader lines = process.inputReader(UTF_8);
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        log.add(line);
-        Matcher listening = LISTENING.matcher(line);
-        if (listening.find()) {
-          http = URI.create("http://" + listening.group(1));
-        }
-        isReady |= line.contains("Server is ready"); // the two lines come in either order
-        if (http != null && isReady) {
-          Thread.ofVirtual().start(() -> lines.lines().forEach(rest -> {}));
-          return new StockPrometheus(process, http);
-        }
-      }
-      throw new IOException(program + " ended before it was ready: " + String.join("\n", log));
-    } catch (IOException e) {
-      process.destroyForcibly();
-      throw e;
-    }
+    return new StockPrometheus(
+        PrometheusProcess.startOn(program, data, "", "--storage.tsdb.retention.time=100y"));
   }
 
   /**
@@ -82,7 +44,7 @@ public final class StockPrometheus implements AutoCloseable {
   public SortedMap<Labels, SortedMap<Long, String>> query(String selector, double timeSeconds)
       throws IOException, InterruptedException {
     SortedMap<Labels, SortedMap<Long, String>> found = new TreeMap<>();
-    answer(http, selector, timeSeconds)
+    answer(process.http(), selector, timeSeconds)
         .forEach((labels, series) -> found.put(labels, samples(series)));
     return found;
   }
@@ -90,7 +52,7 @@ public final class StockPrometheus implements AutoCloseable {
   /** What this server gives for a query, all of it. */
   public SortedMap<Labels, Map<?, ?>> answer(String query, double timeSeconds)
       throws IOException, InterruptedException {
-    return answer(http, query, timeSeconds);
+    return answer(process.http(), query, timeSeconds);
   }
 
   /** What a server gives for a query: series by series what stands in the answer. */
@@ -172,6 +134,6 @@ public final class StockPrometheus implements AutoCloseable {
 
   @Override
   public void close() {
-    process.destroyForcibly().onExit().join();
+    process.close();
   }
 }
