@@ -338,7 +338,7 @@
           <configuration>
             <oldVersion>
               <file>
-                <path>${project.basedir}/src/test/released/${project.artifactId}-0.2.0.jar</path>
+                <path>${project.basedir}/src/test/released/${project.artifactId}-0.3.0.jar</path>
               </file>
             </oldVersion>
             <newVersion>

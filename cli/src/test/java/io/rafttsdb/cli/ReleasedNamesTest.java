@@ -23,8 +23,7 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Everything that had a name for users in a released version still has it. The lists beside this
- * test have the names of all releases up to 0.2.0; lines are added with later releases, and none is
- * taken away.
+ * test have the names of all releases; lines are added with each, and none is taken away.
  */
 @Integration
 class ReleasedNamesTest {

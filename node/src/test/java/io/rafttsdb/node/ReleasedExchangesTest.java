@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Plays a node of release 0.2.0: sends its requests to a real node, and expects the replies that
- * the release gave. The head of {@value #SCRIPT} explains the notation.
+ * Plays a node of a release: sends its requests to a real node, and expects the replies that the
+ * release gave. The head of {@value #SCRIPT} explains the notation.
  */
 @Integration
 final class ReleasedExchangesTest {

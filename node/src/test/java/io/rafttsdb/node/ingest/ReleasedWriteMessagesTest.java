@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import static io.rafttsdb.node.ReleasedMessages.assertWritten;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.http.Access;
@@ -8,7 +9,9 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.PlainServer;
+import io.rafttsdb.node.http.RefusalReason;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.WriteReceipt;
 import io.rafttsdb.node.peer.JoinedReplies;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerReply;
@@ -20,6 +23,20 @@ import org.junit.jupiter.api.Test;
 
 /** How a forwarding node reads the released replies. ReleasedExchangesTest plays the other side. */
 final class ReleasedWriteMessagesTest {
+
+  @Test
+  void aReceipt() throws Exception {
+    WriteReceipt sent = new WriteReceipt();
+    sent.saw(99);
+    sent.introduce(7);
+    sent.refuse(RefusalReason.TOO_OLD, 2, "m{a=\"1,2:3\"}");
+    sent.refuse(RefusalReason.TENANT_LIMIT, 3, "größe");
+    byte[] released = assertWritten("write/receipt.txt", sent.toHeader().getBytes(UTF_8));
+
+    WriteReceipt read = new WriteReceipt();
+    read.addHeader(new String(released, UTF_8));
+    assertThat(read).usingRecursiveComparison().isEqualTo(sent);
+  }
 
   @Test
   void theRepliesToABundle() throws Exception {

@@ -52,6 +52,25 @@ final class ReleasedPlacementMessagesTest {
   }
 
   @Test
+  void aReportWithAReplicasConditionAndLog() throws IOException {
+    LabelSpread spread = new LabelSpread(List.of(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L), 19);
+    ReplicaReport replica =
+        new ReplicaReport(
+            1,
+            State.RUNNING,
+            "f1",
+            "",
+            new Group(true, true, false, 7, BOTH, false),
+            new Size(11, 12, 13, 14, 15, 16, 17, 18, spread),
+            new ReplicaCondition(20, 21, 22, List.of("b1"), 23, true),
+            new ReplicaReport.Log(24, 25, 26));
+    ReleasedMessages.assertRecord(
+        "placement/report-condition.json",
+        new NodeReport(
+            "node1-a1", REVISION, 1L << 40, 1L << 32, List.of(replica), "rack1", 1L << 33));
+  }
+
+  @Test
   void aTableAtRest() throws IOException {
     ScaleGoal reached = new ScaleGoal(0, 0, Duration.ofMinutes(5), "");
     assertTable(

@@ -113,8 +113,20 @@ final class ReleasedClusterMessagesTest {
   }
 
   @Test
-  void members() throws IOException {
+  void briefStatusAndBlocks() throws IOException {
+    ReleasedMessages.assertRecord(
+        "cluster/status-stopping.json",
+        new BriefStatus(LIFE, "leader", 17L, false, true, 3, "ok", "ok", 8192, 99L, null));
+    assertMessage(
+        "cluster/held-blocks.json",
+        new HeldBlocks(
+            List.of(ULID.toString(), new Ulid(3, 4).toString()), List.of(ULID.toString())),
+        JsonRecords::toBytes,
+        HeldBlocks::read);
+  }
 
+  @Test
+  void members() throws IOException {
     List<MembersReport.Line> lines =
         List.of(
             new MembersReport.Line(
@@ -126,7 +138,9 @@ final class ReleasedClusterMessagesTest {
         new MembersReport(CLUSTER.toString(), 5, true, "adding node2", lines));
   }
 
-  /** Only a running node writes a status or a digest: ReleasedExchangesTest checks that side. */
+  /**
+   * Only a running node writes a full status or a digest: ReleasedExchangesTest checks that side.
+   */
   @Test
   void statusAndDigestAreRead() throws IOException {
     ShardSummary view =
