@@ -5,6 +5,7 @@
                                         NAME: an archive in this directory (default: all)
 
 Exit code 0 only when every answer is equal. Python 3 and zstd, no packages. Ports: NAME.json has them ("ports"; Raft: + 1000).
+An archive of a bucket also needs SeaweedFS's weed, in SEAWEEDFS_HOME or on the PATH, and is skipped without it.
 Times are absolute, no cluster has a retention, and the nodes write nothing but the results of rules.
 CHECK_QUICK=1 leaves out the new sample and the restart after it, CHECK_KEEP=1 keeps the copy, CHECK_WAIT (180) is for slow machines.
 CHECK_SHARDS=N also splits the cluster into N shards after the first comparison, and compares again.
@@ -23,6 +24,8 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
+
+import bucket
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WAIT = float(os.environ.get("CHECK_WAIT", "180"))
@@ -215,17 +218,34 @@ def compare(spec, ports, record, title):
     return bad
 
 
-def command(launcher, port, *arguments):
-    r = subprocess.run([*shlex.split(launcher), *arguments, "--url", "http://127.0.0.1:%d" % port], capture_output=True, text=True)
+def command(launcher, *arguments):
+    r = subprocess.run([*shlex.split(launcher), *arguments], capture_output=True, text=True, env=bucket.environment())
     if r.returncode:
         raise Failed("%s ended with %d: %s%s" % (arguments[0], r.returncode, r.stdout, r.stderr))
+
+
+def restore_from_bucket(launcher, top, prefix, url):
+    """Restores the newest backup, and verifies the others."""
+    objects = os.path.join(top, "bucket")
+    source = "s3://%s/%s" % (bucket.NAME, prefix)
+    try:
+        with bucket.serving(objects, os.path.join(top, "seaweedfs"), WAIT):
+            for description in sorted(os.listdir(os.path.join(objects, prefix, "backups")))[:-1]:
+                command(launcher, "backups", "verify", source + "/" + os.path.splitext(description)[0], *bucket.OPTIONS)
+            command(launcher, "restore", "--from", source, "--latest", "--scratch", top, "--url", url, *bucket.OPTIONS)
+    except OSError as e:
+        raise Failed("the bucket: %s" % e)
 
 
 def check(launcher, scratch, name, record=False):
     with open(os.path.join(HERE, name + ".json")) as f:
         spec = json.load(f)
+    if spec.get("bucket") and not bucket.program():
+        say("%s: skipped: no weed in SEAWEEDFS_HOME or on the PATH (conda-forge: seaweedfs)" % name)
+        return 0
     top = os.path.join(os.path.abspath(scratch), name)
     ports = spec["ports"]
+    url = "http://127.0.0.1:%d" % ports[0]
     shutil.rmtree(top, ignore_errors=True)
     unpack(name, top)
     nodes = Nodes(launcher, top, ports)
@@ -234,10 +254,12 @@ def check(launcher, scratch, name, record=False):
         nodes.start()
         if spec.get("restore"):
             # a new cluster, and the backup brought into it by the command
-            command(launcher, ports[0], "restore", "--from", os.path.join(top, spec["restore"]))
+            command(launcher, "restore", "--from", os.path.join(top, spec["restore"]), "--url", url)
+        if spec.get("bucket"):
+            restore_from_bucket(launcher, top, spec["bucket"], url)
         bad += compare(spec, ports, record, "as it was")
         if not record and os.environ.get("CHECK_SHARDS"):
-            command(launcher, ports[0], "scale-out", "--yes", "--shards", os.environ["CHECK_SHARDS"])
+            command(launcher, "scale-out", "--yes", "--shards", os.environ["CHECK_SHARDS"], "--url", url)
             bad += compare(spec, ports, False, "after a split")
         if not record and not os.environ.get("CHECK_QUICK"):
             # it takes samples too, and the old ones stay what they were, also after a restart of all nodes
