@@ -85,6 +85,15 @@ class ApplicationsTest {
           .content()
           .contains("<raft-tsdb.version>" + version + "</");
     }
+    assertThat(Files.readAllLines(CHECKOUT.resolve("deploy/helm/raft-tsdb/Chart.yaml")))
+        .contains("version: " + version, "appVersion: \"" + version + "\"");
+  }
+
+  @Test
+  void theBuildFollowsTheLastRelease() throws IOException {
+    Path pom = CHECKOUT.resolve("pom.xml");
+    assertThat(version(pom).replace("-SNAPSHOT", "")).isNotIn(Releases.all());
+    assertThat(pom).content().as("japicmp's baseline").contains("}-" + Releases.last() + ".jar");
   }
 
   private static double value(RaftTsdbClient client, String query) throws Exception {

@@ -26,9 +26,11 @@ class EarlierProgramTest {
   @BeforeEach
   void makeARepositoryOfTwoCommits() throws IOException {
     assumeTrue(shell("command -v git").awaitExit() == 0, "git is not on the PATH");
-    Path script = workshop.directory().resolve("full").resolve(EarlierProgram.SCRIPT);
-    Files.createDirectories(script.resolveSibling(""));
-    Files.copy(Path.of(CommandLineTest.launcher()).resolveSibling(EarlierProgram.SCRIPT), script);
+    for (String file : List.of(EarlierProgram.SCRIPT, Releases.LIST)) {
+      Path copy = workshop.directory().resolve("full").resolve(file);
+      Files.createDirectories(copy.resolveSibling(""));
+      Files.copy(Path.of(CommandLineTest.launcher()).resolveSibling(file), copy);
+    }
     run(
         """
         mkdir bin
@@ -53,6 +55,12 @@ class EarlierProgramTest {
     assertThat(launcher.resolveSibling("version")).hasContent("first");
     run("echo 'exit 1' >>bin/mvn");
     assertThat(awaitLauncher(build("full", "HEAD~1"))).isEqualTo(launcher);
+  }
+
+  @Test
+  void theLastLineOfTheListIsTheLastRelease() {
+    run("cd full; echo 99.0.0 $(git rev-parse HEAD~1) >>" + Releases.LIST);
+    assertThat(awaitLauncher(build("full", "last")).resolveSibling("version")).hasContent("first");
   }
 
   @Test

@@ -29,6 +29,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Three nodes of one version hold a scaled-out cluster, and a newcomer of the other version joins
@@ -39,44 +41,70 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Slow
 class MixedVersionsTest {
 
-  private static final String RELEASE = "0.2.0";
   private static final String METRIC = "mixed";
   private static final String NEWCOMER = "node4";
   private static final int SERIES = 40;
   private static final long SCRAPE_MS = 15_000;
   private static final Duration LIMIT = Duration.ofSeconds(90);
 
+  private static final Predicate<String> FOUNDERS = Predicate.not(NEWCOMER::equals);
+
+  /** Without a founder of the release, the cluster version could rise above what that knows. */
+  private static final Predicate<String> NEWCOMER_AND_A_FOLLOWER =
+      Set.of(NEWCOMER, "node2")::contains;
+
   @RegisterExtension final Workshop workshop = new Workshop();
 
   private final long startMs = InstantSource.system().instant().getEpochSecond() * 1000 - 600_000;
   private int scrapes;
 
+  static List<String> lastRelease() throws Exception {
+    return List.of(Releases.last());
+  }
+
   @Test
   void underALeaderOfTheRelease() throws Exception {
-    run(name -> !name.equals(NEWCOMER));
+    run(Releases.last(), FOUNDERS);
   }
 
   @Test
   void underALeaderOfThisVersion() throws Exception {
-    // Without a founder of the release, the cluster version would rise above what that knows.
-    run(Set.of(NEWCOMER, "node2")::contains);
+    run(Releases.last(), NEWCOMER_AND_A_FOLLOWER);
   }
 
+  @ParameterizedTest
+  @MethodSource(Releases.OLDER)
+  @Nightly
+  void underALeaderOfAnOlderRelease(String release) throws Exception {
+    run(release, FOUNDERS);
+  }
+
+  @ParameterizedTest
+  @MethodSource(Releases.OLDER)
+  @Nightly
+  void withFollowersOfAnOlderRelease(String release) throws Exception {
+    run(release, NEWCOMER_AND_A_FOLLOWER);
+  }
+
+  @ParameterizedTest
+  @MethodSource({Releases.OLDER, "lastRelease"})
+  @Nightly
+  void replacesInADefaultClusterWithOneUpgradedNode(String release) throws Exception {
+    replaceInDefaultCluster(release, name -> !name.equals("node3"));
+  }
+
+  @ParameterizedTest
+  @MethodSource({Releases.OLDER, "lastRelease"})
+  @Nightly
+  void replacesInADefaultClusterWithOneNodeOfTheRelease(String release) throws Exception {
+    replaceInDefaultCluster(release, "node3"::equals);
+  }
+
+  /** Not with the last release, which may know every cluster version. */
   @Test
   @Nightly
-  void replacesInADefaultClusterWithOneUpgradedNode() throws Exception {
-    replaceInDefaultCluster(name -> !name.equals("node3"));
-  }
-
-  @Test
-  @Nightly
-  void replacesInADefaultClusterWithOneNodeOfTheRelease() throws Exception {
-    replaceInDefaultCluster("node3"::equals);
-  }
-
-  @Test
-  void aNodeOfTheReleaseJoinsANewerClusterOnlyOnceUpgraded() throws Exception {
-    Cluster cluster = workshop.cluster(ground("node2"::equals), 1, "admin-api = true");
+  void aNodeOfAnOlderReleaseJoinsANewerClusterOnlyOnceUpgraded() throws Exception {
+    Cluster cluster = workshop.cluster(ground("0.2.0", "node2"::equals), 1, "admin-api = true");
     NodeProcess newcomer = workshop.stranger(cluster);
     cluster.nodes().forEach(NodeProcess::start);
     String add = "members?" + newcomer.asParameters();
@@ -91,9 +119,10 @@ class MixedVersionsTest {
   }
 
   /** The only node of its version is replaced, and then leads while another one is. */
-  private void replaceInDefaultCluster(Predicate<String> runsRelease) throws Exception {
-    Cluster cluster = workshop.cluster(ground(runsRelease), 3, "admin-api = true").start();
-    assertVersions(cluster, runsRelease);
+  private void replaceInDefaultCluster(String release, Predicate<String> runsRelease)
+      throws Exception {
+    Cluster cluster = workshop.cluster(ground(release, runsRelease), 3, "admin-api = true").start();
+    assertVersions(cluster, release, runsRelease);
     writeAndRead(cluster);
     backUpAndImport(cluster, cluster.node(1));
 
@@ -101,13 +130,14 @@ class MixedVersionsTest {
     replace(cluster, cluster.node(2), cluster.node(3), List.of(0));
   }
 
-  private void run(Predicate<String> runsRelease) throws Exception {
+  private void run(String release, Predicate<String> runsRelease) throws Exception {
     Cluster cluster =
-        workshop.cluster(ground(runsRelease), 3, "admin-api = true", "shards = 1", "replicas = 3");
+        workshop.cluster(
+            ground(release, runsRelease), 3, "admin-api = true", "shards = 1", "replicas = 3");
     NodeProcess newcomer = workshop.stranger(cluster);
     cluster.nodes().forEach(NodeProcess::start);
     join(cluster, newcomer);
-    assertVersions(cluster, runsRelease);
+    assertVersions(cluster, release, runsRelease);
 
     readAcrossNodes(cluster, newcomer);
     backUpAndImport(cluster, newcomer);
@@ -127,18 +157,19 @@ class MixedVersionsTest {
     replace(cluster, newcomer, cluster.node(1), List.of(2, 3));
   }
 
-  private static void assertVersions(Cluster cluster, Predicate<String> runsRelease) {
+  private static void assertVersions(
+      Cluster cluster, String release, Predicate<String> runsRelease) {
     for (NodeProcess node : cluster.nodes()) {
       String version = ask(node, "status").getString("version");
-      assertThat(version.equals(RELEASE))
+      assertThat(version.equals(release))
           .as("%s runs %s", node.name(), version)
           .isEqualTo(runsRelease.test(node.name()));
     }
   }
 
-  private Ground ground(Predicate<String> runsRelease) {
+  private Ground ground(String release, Predicate<String> runsRelease) {
     return new MixedGround(
-        new LinkedGround(workshop.ports(), new EarlierProgram(workshop, RELEASE).launcher()),
+        new LinkedGround(workshop.ports(), new EarlierProgram(workshop, release).launcher()),
         new Ground.Loopback(workshop.ports()),
         runsRelease);
   }
@@ -236,7 +267,7 @@ class MixedVersionsTest {
                 .filter(member -> member.getString("name").equals(lost.name()))
                 .map(member -> member.getString("role") + " " + member.getString("incarnation")))
         .containsExactly("voter " + incarnation);
-    // A leader of the release does not always wait for the blocks.
+    // A leader of 0.2.0 does not always wait for the blocks.
     for (int shard : shards) {
       lost.await("it has the blocks of shard " + shard, LIMIT, () -> hasBlocks(lost, shard));
     }

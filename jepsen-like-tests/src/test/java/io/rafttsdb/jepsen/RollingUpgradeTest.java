@@ -23,6 +23,7 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.Seeds;
 import io.rafttsdb.testing.ServerProcess;
+import io.rafttsdb.testing.Slow;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -41,19 +42,19 @@ import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Three nodes of release 0.1.0 are upgraded one by one, by the steps in docs/upgrading.md, while
- * they are written to and queried without pause. They have a series limit per metric and an HA
- * pair, and start in a state in which a restart without those steps makes them diverge. As long as
- * one old node is left, all apply each entry as it does.
+ * Three nodes of a release are upgraded one by one, while they are written to and queried without
+ * pause.
  */
-@Nightly
+@Slow
 class RollingUpgradeTest {
 
-  private static final String EARLIER = "0.1.0";
+  private static final String OLDEST = "0.1.0";
 
-  private static final int EARLIER_VERSION = 5;
+  private static final int OLDEST_VERSION = 5;
   private static final long SEED = Seeds.first();
   private static final int STEP = 100;
 
@@ -76,8 +77,75 @@ class RollingUpgradeTest {
   private int fillers;
 
   @Test
+  void fromTheLastRelease() throws Exception {
+    upgrade(Releases.last());
+  }
+
+  @ParameterizedTest
+  @MethodSource(Releases.OLDER)
+  @Nightly
+  void fromAnOlderRelease(String release) throws Exception {
+    upgrade(release);
+  }
+
+  /** Each version leads the other once. */
+  private void upgrade(String release) throws Exception {
+    Path earlier = new EarlierProgram(workshop, release).launcher();
+    launcher.run(0, "--version"); // builds it, if need be, before anything waits for it
+    Cluster cluster =
+        workshop
+            .cluster(new LinkedGround(workshop.ports(), earlier), 3, "admin-api = true")
+            .start();
+    WriteLoad load = workshop.use(WriteLoad.start(cluster, 2, 5, SEED));
+    QueryLoad queries = workshop.use(new QueryLoad(cluster, load));
+    load.awaitAcknowledged(STEP);
+
+    for (NodeProcess node : cluster.nodes()) {
+      assertThat(program(node)).isEqualTo(release);
+      install(node, load);
+      assertThat(program(node)).isNotEqualTo(release);
+      if (!node.equals(cluster.nodes().getLast())) {
+        var moved = node.change("POST", "leader?to=node2");
+        assertThat(moved.statusCode()).as(moved.body()).isEqualTo(200);
+        change(cluster);
+      }
+    }
+    awaitVersion(cluster, ClusterVersions.KNOWN);
+
+    assertThat(queries.stop()).as("queries answered").isPositive();
+    Ledger ledger = load.stop();
+    assertThat(ledger.count(WriteOutcome.Refused.class)).isZero();
+    Stored.assertHolds(cluster.nodes(), ledger, Ledger.METRIC);
+    assertSameState(cluster);
+    for (NodeProcess node : cluster.nodes()) {
+      assertThat(samples(node, "steady")).isEqualTo(rounds * SCRAPES_OF_ROUND);
+      assertThat(samples(node, "counted")).as("a zero and a sample each").isEqualTo(2 * rounds);
+    }
+  }
+
+  /** Restarts a node with this version. Writes go on while it is down, and afterwards. */
+  private static void install(NodeProcess node, WriteLoad load) {
+    assertThat(node.terminate()).as(node.describe()).isZero();
+    load.awaitAcknowledged(STEP);
+    LinkedGround.install(node, Path.of(CommandLineTest.launcher()));
+    node.start();
+    node.awaitReady();
+    load.awaitAcknowledged(STEP);
+  }
+
+  private static String program(NodeProcess node) {
+    return Objects.requireNonNull(node.status(), node::describe).getString("version");
+  }
+
+  /**
+   * From 0.1.0, by its steps in docs/upgrading.md. The nodes have a series limit per metric and an
+   * HA pair, and start in a state in which a restart without those steps makes them diverge. As
+   * long as one old node is left, all apply each entry as it does.
+   */
+  @Test
+  @Nightly
   void anUpgradePreservesDataAndEnablesFeaturesAfterTheLastNode() throws Exception {
-    Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
+    Path earlier = new EarlierProgram(workshop, OLDEST).launcher();
     Path present = Path.of(CommandLineTest.launcher());
     launcher.run(0, "--version"); // builds it, if need be, before anything waits for it
     LinkedGround ground = new LinkedGround(workshop.ports(), earlier);
@@ -85,7 +153,7 @@ class RollingUpgradeTest {
         workshop
             .cluster(ground, 3, "admin-api = true", "storage.snapshot-log-bytes = 1MiB")
             .start();
-    awaitVersion(cluster, EARLIER_VERSION);
+    awaitVersion(cluster, OLDEST_VERSION);
     String window = leaveStateThatSnapshotsLack(cluster);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 2, 5, SEED));
     QueryLoad queries = workshop.use(new QueryLoad(cluster, load));
@@ -100,20 +168,15 @@ class RollingUpgradeTest {
 
     List<NodeProcess> upgraded = new ArrayList<>();
     for (NodeProcess node : cluster.nodes()) {
-      assertThat(node.terminate()).as(node.describe()).isZero();
-      load.awaitAcknowledged(STEP);
-      LinkedGround.install(node, present);
-      node.start();
-      node.awaitReady();
+      install(node, load);
       upgraded.add(node);
-      load.awaitAcknowledged(STEP);
       if (upgraded.size() < cluster.nodes().size()) {
-        assertActsAsEarlier(cluster, node);
-        assertActsAsEarlier(cluster, cluster.nodes().getLast());
+        assertActsAsOldest(cluster, node);
+        assertActsAsOldest(cluster, cluster.nodes().getLast());
       }
     }
     awaitVersion(cluster, ClusterVersions.KNOWN);
-    assertThat(ClusterVersions.KNOWN).isGreaterThan(EARLIER_VERSION);
+    assertThat(ClusterVersions.KNOWN).isGreaterThan(OLDEST_VERSION);
     settings(cluster, "max_global_series_per_metric=" + SERIES_OF_METRIC_MAX, window);
     assertThat(write(cluster, pods("new", SERIES_OF_METRIC_MAX, clock.millis())))
         .as("the limit holds again")
@@ -138,11 +201,12 @@ class RollingUpgradeTest {
   }
 
   @Test
+  @Nightly
   void applicationsMayBeUpgradedBeforeTheNodes() throws Exception {
-    Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
+    Path earlier = new EarlierProgram(workshop, OLDEST).launcher();
     LinkedGround ground = new LinkedGround(workshop.ports(), earlier);
     Cluster cluster = workshop.cluster(ground, 3, "admin-api = true").start();
-    awaitVersion(cluster, EARLIER_VERSION);
+    awaitVersion(cluster, OLDEST_VERSION);
     NodeProcess leader = cluster.awaitLeader();
     try (RaftTsdbClient client = leader.onlyClient()) {
       client.admin().changeSettings(RandomHistory.SETTINGS, LIMIT);
@@ -158,9 +222,10 @@ class RollingUpgradeTest {
   }
 
   @Test
+  @Nightly
   void applicationsMayBeUpgradedAfterTheNodes() throws Exception {
     Path libraries =
-        new EarlierProgram(workshop, EARLIER).launcher().resolveSibling("node/target/lib/*");
+        new EarlierProgram(workshop, OLDEST).launcher().resolveSibling("node/target/lib/*");
     Cluster cluster = workshop.cluster(3, "admin-api = true").start();
     awaitVersion(cluster, ClusterVersions.KNOWN);
     NodeProcess leader = cluster.awaitLeader();
@@ -265,13 +330,13 @@ class RollingUpgradeTest {
   }
 
   /** With this node as the leader, whatever version it has. */
-  private void assertActsAsEarlier(Cluster cluster, NodeProcess leader) throws Exception {
+  private void assertActsAsOldest(Cluster cluster, NodeProcess leader) throws Exception {
     launcher.run(0, "move-leader", leader.name(), "--url", leader.http().toString());
     store(cluster, pods("round" + rounds, 1, clock.millis()));
     assertThat(storedOfSlowScrapes(cluster)).isEqualTo(2 * SCRAPES_OF_ROUND);
     change(cluster);
     assertSameState(cluster);
-    awaitVersion(cluster, EARLIER_VERSION);
+    awaitVersion(cluster, OLDEST_VERSION);
   }
 
   /** The earlier program stores the samples of both replicas at such an interval. */
@@ -319,7 +384,9 @@ class RollingUpgradeTest {
     String deleted = URLEncoder.encode("{round=\"" + round + "\",a=\"2\"}", UTF_8);
     assertThat(node.post("/api/v1/admin/tsdb/delete_series?match[]=" + deleted).statusCode())
         .isEqualTo(204);
-    launcher.run(0, "settings", "--url", node.http().toString(), "retention_time=" + rounds + "y");
+    try (RaftTsdbClient client = node.onlyClient()) {
+      client.admin().changeSettings(Map.of("retention_time", rounds + "y"), LIMIT);
+    }
   }
 
   /** A new counter that says when it began. */
