@@ -241,7 +241,7 @@ def check(launcher, scratch, name, record=False):
     with open(os.path.join(HERE, name + ".json")) as f:
         spec = json.load(f)
     if spec.get("bucket") and not bucket.program():
-        say("%s: skipped: no weed in SEAWEEDFS_HOME or on the PATH (conda-forge: seaweedfs)" % name)
+        say("skipped: %s: no weed in SEAWEEDFS_HOME or on the PATH (conda-forge: seaweedfs)" % name)
         return 0
     top = os.path.join(os.path.abspath(scratch), name)
     ports = spec["ports"]

@@ -58,7 +58,7 @@ class ShardSimulationTest {
     }
   }
 
-  @SeededTest(value = SEEDS, quick = 2, all = 1000)
+  @SeededTest(value = SEEDS, quick = 2)
   void invariantsHoldAfterEachEvent(long seed, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     run(seed, directory, Mutant.NONE, TALLY);
