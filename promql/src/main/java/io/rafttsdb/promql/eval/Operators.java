@@ -106,6 +106,16 @@ final class Operators {
     return shorter.with(cells);
   }
 
+  /** Whether the comparison is defined for two cells, whatever its result. */
+  boolean canCompare(double one, double other) {
+    if (Column.isAbsent(one) || Column.isAbsent(other)) {
+      return false;
+    }
+    boolean isHistogram = HistogramTable.isHistogram(one);
+    return isHistogram == HistogramTable.isHistogram(other)
+        && (!isHistogram || binary.op() == BinaryOp.EQUAL || binary.op() == BinaryOp.NOT_EQUAL);
+  }
+
   private double ofCells(double left, double right) {
     if (Column.isAbsent(left) || Column.isAbsent(right)) {
       return Column.absent();

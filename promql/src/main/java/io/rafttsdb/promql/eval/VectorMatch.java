@@ -276,9 +276,7 @@ final class VectorMatch {
     for (int i = 0; i < result.size(); i++) {
       int step = result.step(i);
       boolean isMatch =
-          isComparison
-              ? !Column.isAbsent(many.at(step)) && !Column.isAbsent(one.at(step))
-              : result.has(i);
+          isComparison ? operators.canCompare(many.at(step), one.at(step)) : result.has(i);
       if (isMatch && !matched.add(step)) {
         problemAt(
             step,
