@@ -143,9 +143,20 @@ final class UnsplitShard {
     return !hasEvicted(child);
   }
 
+  /** A tenant may lack exemplars only if it has exactly the child's share of its limit. */
   private boolean hasEvicted(Shard child) {
-    return TenantSettings.in(child.settings()).exemplarsMax() < TenantSettings.NONE.exemplarsMax()
-        && count(exemplars(child)) < count(exemplarsOfPiece());
+    TenantSettings tenants = TenantSettings.in(child.settings());
+    Map<String, Integer> unlimited = countByTenant(exemplarsOfPiece(), tenants);
+    Map<String, Integer> kept = countByTenant(exemplars(child), tenants);
+    List<String> lacking =
+        unlimited.keySet().stream()
+            .filter(tenant -> kept.getOrDefault(tenant, 0) < unlimited.getOrDefault(tenant, 0))
+            .toList();
+    int share = Math.max(1, tenants.exemplarsMax() / piece.count());
+    for (String tenant : lacking) {
+      assertThat(kept).as("exemplars of child %s by tenant", piece).containsEntry(tenant, share);
+    }
+    return !lacking.isEmpty();
   }
 
   /** Compares the Heads. What has gone into blocks is left to the {@link Ledger}. */
@@ -183,8 +194,12 @@ final class UnsplitShard {
     return exemplars(shard).stream().filter(each -> piece.contains(each.labels())).toList();
   }
 
-  private static int count(List<SeriesExemplars> series) {
-    return series.stream().mapToInt(each -> each.exemplars().size()).sum();
+  private static Map<String, Integer> countByTenant(
+      List<SeriesExemplars> series, TenantSettings tenants) {
+    Map<String, Integer> counts = new HashMap<>();
+    series.forEach(each ->
+        counts.merge(tenants.tenantOf(each.labels()), each.exemplars().size(), Integer::sum));
+    return counts;
   }
 
   private static List<SeriesExemplars> exemplars(Shard of) {
