@@ -85,7 +85,7 @@ class PackageTest {
           "live data of all nodes",
           READY_MAX,
           () -> get(http, "/api/v1/query?query=count(up)").contains("\"3\""));
-      assertThat(demo.terminate()).as(demo.describe()).isNotNegative();
+      assertThat(demo.terminate()).as(demo.describe()).isZero();
     } finally {
       Workshop.delete(home);
     }

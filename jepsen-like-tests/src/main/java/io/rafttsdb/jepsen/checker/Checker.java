@@ -26,9 +26,9 @@ public interface Checker {
       violations = violations.stream().sorted(Comparator.comparingLong(Violation::atNs)).toList();
     }
 
-    /** Whether at least one item was checked and there were no violations. */
+    /** Whether at least one item was checked, all were decided, and there were no violations. */
     public boolean isKept() {
-      return violations.isEmpty() && checked > 0;
+      return violations.isEmpty() && checked > 0 && undecided == 0;
     }
 
     /**

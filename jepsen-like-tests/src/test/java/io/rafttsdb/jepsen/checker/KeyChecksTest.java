@@ -99,6 +99,12 @@ class KeyChecksTest {
     assertViolations(2, checker, told.add(6, 7, OK, deletable(both, Set.of()), ""));
   }
 
+  @Test
+  void aPromiseWithAnUndecidedKeyIsNotKept() {
+    assertThat(new Checker.Verdict("linearizable", 2, 0, List.of()).isKept()).isTrue();
+    assertThat(new Checker.Verdict("linearizable", 2, 1, List.of()).isKept()).isFalse();
+  }
+
   private static Action deletable(Set<Integer> keys, Set<Integer> present) {
     return new Action.ReadDeleted(keys, View.LINEARIZABLE, present);
   }

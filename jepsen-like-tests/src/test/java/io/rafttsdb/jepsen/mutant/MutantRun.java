@@ -76,6 +76,12 @@ final class MutantRun implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    List<String> unknown = new ArrayList<>(only);
+    unknown.removeAll(Mutants.ALL.stream().map(Mutant::name).toList());
+    if (!unknown.isEmpty()) {
+      print.println("no such mutants: " + unknown + "; Mutants.java has the names");
+      return CommandLine.ExitCode.USAGE;
+    }
     int caught = 0;
     int skipped = 0;
     List<Trial> trials = new ArrayList<>();

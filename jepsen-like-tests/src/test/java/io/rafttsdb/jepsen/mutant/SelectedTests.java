@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen.mutant;
 
 import io.rafttsdb.jepsen.EarlierProgram;
 import java.lang.reflect.Method;
+import java.net.BindException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -76,11 +77,19 @@ final class SelectedTests implements TestExecutionListener {
     return DiscoverySelectors.selectMethod(type, method);
   }
 
+  /** A class that does not load, or a port that is taken, says nothing about the mistake. */
+  private static boolean isAccident(Throwable failure) {
+    return failure instanceof LinkageError
+        || failure instanceof BindException
+        || (failure.getCause() != null && isAccident(failure.getCause()));
+  }
+
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
     if (result.getStatus() == TestExecutionResult.Status.FAILED) {
-      failed += test.isTest() ? 1 : 0;
-      surroundingsFailed |= !test.isTest();
+      boolean isDetection = test.isTest() && !isAccident(result.getThrowable().orElseThrow());
+      failed += isDetection ? 1 : 0;
+      surroundingsFailed |= !isDetection;
       System.out.println("FAILED: " + test.getDisplayName());
       result.getThrowable().ifPresent(Throwable::printStackTrace);
       rest.cancel();
