@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.cli.RaftTsdb;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.testing.Nightly;
 import java.io.InputStream;
@@ -12,17 +13,20 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import picocli.CommandLine;
 
-/**
- * Every command that ends by itself, once, by the launcher and on one cluster; {@link
- * CommandLineTest} has those that do not.
- */
+/** Every command of the command line, once, by the launcher and on one cluster. */
 @Nightly
 class EveryCommandTest {
 
   private static final int NOT_DONE = 5;
+
+  /** These run nodes themselves; {@link CommandLineTest} has them. */
+  private static final Set<String> ELSEWHERE = Set.of("demo", "server", "train");
 
   @RegisterExtension final Workshop workshop = new Workshop();
 
@@ -42,15 +46,47 @@ class EveryCommandTest {
     assertThat(launcher.run(0, "placement", "--url", url)).contains("Every shard has a leader");
     assertThat(launcher.run(0, "completion")).contains("replace-node");
     samplesComeAndGo(url);
+    diagnosis(url);
     Path backup = aBackupIsMade(node, url);
     members(cluster, node, url);
     cluster.nodes().forEach(each -> assertThat(each.terminate()).isZero());
     withoutTheCluster(node);
     aNewClusterHasTheBackup(backup);
+    initPointsClientsAtTheLoadBalancer();
+    withoutAnyNode();
+
+    Set<String> commands = new TreeSet<>();
+    new CommandLine(new RaftTsdb())
+        .getSubcommands()
+        .values()
+        .forEach(command -> commands.add(command.getCommandName()));
+    commands.removeAll(launcher.commandsRun());
+    assertThat(commands).as("commands that this test does not run").isEqualTo(ELSEWHERE);
   }
 
-  @Test
-  void initPointsClientsAtTheLoadBalancer() throws Exception {
+  private void withoutAnyNode() {
+    assertThat(launcher.run(0, "help", "query")).contains("--url");
+    assertThat(launcher.run(0, "version")).containsPattern("\\d+\\.\\d+\\.\\d+");
+    Path certificates = workshop.directory().resolve("certificates");
+    launcher.run(0, "certificates", "--out=" + certificates, "a=127.0.0.1");
+    assertThat(certificates.resolve("a.crt")).content().contains("BEGIN CERTIFICATE");
+    Path users = workshop.directory().resolve("users");
+    launcher.run(0, "user", "grafana", "--may=read", "--users=" + users);
+    assertThat(users).content().contains("grafana");
+  }
+
+  private void diagnosis(String url) {
+    assertThat(launcher.run(0, "overview", "--url", url)).contains("Metrics with the most series");
+    assertThat(launcher.run(0, "senders", "--url", url)).contains("127.0.0.1");
+    assertThat(launcher.run(0, "queries", "--url", url)).contains("room_celsius");
+    assertThat(launcher.run(0, "tenants", "--url", url)).contains("has no tenants");
+    assertThat(launcher.run(0, "ha", "--url", url)).contains("HA pair");
+    Path report = workshop.directory().resolve("report.zip");
+    assertThat(launcher.run(0, "report", "--to=" + report, "--url", url)).contains("wrote");
+    assertThat(report).isNotEmptyFile();
+  }
+
+  private void initPointsClientsAtTheLoadBalancer() throws Exception {
     Path out = workshop.directory().resolve("init");
     assertThat(
             launcher.run(
@@ -104,6 +140,8 @@ class EveryCommandTest {
     Path here = Files.createDirectory(workshop.directory().resolve("fetched"));
     String fetched = launcher.run(0, "backup", "--to", here.toString(), "--url", url);
     assertThat(fetched).contains(here + "/", " of new data copied");
+    assertThat(launcher.run(0, "backups", "verify", here.toString(), "--latest"))
+        .contains("intact");
     String name = launcher.run(0, "snapshot", "--url", url).strip();
     Path backup = node.data().resolve("backups").resolve(name);
     assertThat(backup.resolve("raft-tsdb.json")).exists();
@@ -133,6 +171,8 @@ class EveryCommandTest {
     assertThat(launcher.run(0, "replace-node", stranger.name(), "--url", url))
         .contains(stranger.name());
     stranger.awaitReady();
+    assertThat(launcher.run(NOT_DONE, "drain-node", stranger.name(), "--url", url))
+        .contains("every node has every shard");
     launcher.run(0, "remove-node", stranger.name(), "--url", url);
     launcher.run(NOT_DONE, "move-leader", stranger.name(), "--url", url);
   }
@@ -165,5 +205,10 @@ class EveryCommandTest {
             "rules rooms: added",
             "restored " + backup.getFileName());
     assertThat(Stored.read(node, "room_celsius", Consistency.LINEARIZABLE).series()).hasSize(2);
+    assertThat(launcher.run(0, "scale-out", "--shards=2", "--yes", "--url", url))
+        .contains("done: the cluster has 2 shards");
+    assertThat(launcher.run(0, "delete", "room_celsius{room=\"b\"}", "--yes", "--url", url))
+        .contains("Deleted.");
+    assertThat(Stored.read(node, "room_celsius", Consistency.LINEARIZABLE).series()).hasSize(1);
   }
 }

@@ -10,10 +10,14 @@ import java.util.List;
 final class Launcher {
 
   private final Workshop workshop;
-  private int runs;
+  private final List<String> commandsRun = new ArrayList<>();
 
   Launcher(Workshop workshop) {
     this.workshop = workshop;
+  }
+
+  List<String> commandsRun() {
+    return List.copyOf(commandsRun);
   }
 
   /**
@@ -25,8 +29,8 @@ final class Launcher {
   String run(int exitCode, String... arguments) {
     List<String> command = new ArrayList<>(List.of(CommandLineTest.launcher()));
     command.addAll(List.of(arguments));
-    runs++;
-    ServerProcess process = workshop.process(runs + "-" + arguments[0], command);
+    commandsRun.add(arguments[0]);
+    ServerProcess process = workshop.process(commandsRun.size() + "-" + arguments[0], command);
     process.start();
     assertThat(process.awaitExit()).as(process.describe()).isEqualTo(exitCode);
     return process.output();
