@@ -12,14 +12,17 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +36,9 @@ record ApiAnswer(int status, Map<String, Object> body) {
 
   /** Java's and Go's exp, log, pow, sin and so on differ in the last bits, and sums add them up. */
   private static final double RELATIVE_MAX = 1e-9;
+
+  private static final int DIGITS = 9;
+  private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?(e[-+]?\\d+)?");
 
   /** Sends parameters as a form. */
   static ApiAnswer of(HttpClient client, URI server, String path, Map<String, String> parameters)
@@ -153,7 +159,10 @@ record ApiAnswer(int status, Map<String, Object> body) {
               switch (String.valueOf(key)) {
                 case "anchored", "smoothed" -> Boolean.FALSE.equals(value);
                 case "offsetExpr", "rangeExpr", "stepExpr" -> value == null;
-                case "fillValues" -> true;
+                case "fillValues" ->
+                    value == null
+                        || (value instanceof Map<?, ?> sides
+                            && sides.values().stream().allMatch(Objects::isNull));
                 default -> false;
               };
           if (!isNew) {
@@ -169,22 +178,79 @@ record ApiAnswer(int status, Map<String, Object> body) {
   /** The series of a vector or matrix: each its labels and its points, a time and a value. */
   List<Map<?, ?>> series() {
     return body.get("data") instanceof Map<?, ?> data && data.get("result") instanceof List<?> list
-        ? list.stream().<Map<?, ?>>map(each -> (Map<?, ?>) each).toList()
+        ? list.stream()
+            .filter(Map.class::isInstance)
+            .<Map<?, ?>>map(each -> (Map<?, ?>) each)
+            .toList()
         : List.of();
+  }
+
+  /** When any series has a point. */
+  SortedSet<Long> timesMs() {
+    return series().stream()
+        .flatMap(series -> points(series).stream())
+        .map(ApiAnswer::timeMs)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** The points of one time, as a vector. */
+  ApiAnswer at(long timeMs) {
+    List<Object> vector = new ArrayList<>();
+    for (Map<?, ?> series : series()) {
+      for (List<?> point : points(series)) {
+        if (timeMs(point) == timeMs) {
+          String kind = point.get(1) instanceof String ? "value" : "histogram";
+          vector.add(Map.of("metric", Objects.requireNonNull(series.get("metric")), kind, point));
+        }
+      }
+    }
+    return new ApiAnswer(status, Map.of("data", Map.of("resultType", "vector", "result", vector)));
+  }
+
+  private static long timeMs(List<?> point) {
+    return Math.round(number(point.getFirst()) * 1000);
+  }
+
+  static double number(Object json) {
+    return Double.parseDouble(json.toString().replace("Inf", "Infinity"));
+  }
+
+  static List<List<?>> points(Map<?, ?> series) {
+    List<List<?>> points = new ArrayList<>();
+    for (String key : List.of("value", "histogram")) {
+      if (series.get(key) instanceof List<?> point) {
+        points.add(point);
+      }
+    }
+    for (String key : List.of("values", "histograms")) {
+      if (series.get(key) instanceof List<?> list) {
+        list.forEach(point -> points.add((List<?>) point));
+      }
+    }
+    return points;
+  }
+
+  /** A text with its numbers cut to the digits that Go and Java share. */
+  static String rounded(Object label) {
+    Matcher number = NUMBER.matcher(String.valueOf(label));
+    return number.replaceAll(
+        match -> String.format("%." + (DIGITS - 1) + "e", Double.parseDouble(match.group())));
   }
 
   private static @Nullable Object sorted(@Nullable Object data) {
     if (data instanceof Map<?, ?> map
         && map.get("result") instanceof List<?> result
         && result.stream().allMatch(Map.class::isInstance)) {
-      return result.stream()
-          .map(each -> (Map<?, ?>) each)
-          .collect(Collectors.groupingBy(each -> String.valueOf(each.get("metric"))))
-          .entrySet()
-          .stream()
-          .sorted(Map.Entry.comparingByKey())
-          .map(each -> List.of(each.getKey(), each.getValue()))
-          .toList();
+      List<?> series =
+          result.stream()
+              .map(each -> (Map<?, ?>) each)
+              .collect(Collectors.groupingBy(each -> String.valueOf(each.get("metric"))))
+              .entrySet()
+              .stream()
+              .sorted(Map.Entry.comparingByKey())
+              .map(each -> List.of(each.getKey(), each.getValue()))
+              .toList();
+      return List.of(String.valueOf(map.get("resultType")), series);
     }
     return data;
   }
@@ -208,7 +274,8 @@ record ApiAnswer(int status, Map<String, Object> body) {
     try {
       double left = Double.parseDouble(a);
       double right = Double.parseDouble(b);
-      return Math.abs(left - right) <= RELATIVE_MAX * Math.max(Math.abs(left), Math.abs(right));
+      return Double.isFinite(left - right)
+          && Math.abs(left - right) <= RELATIVE_MAX * Math.max(Math.abs(left), Math.abs(right));
     } catch (NumberFormatException _) {
       return false;
     }

@@ -179,6 +179,7 @@ class PrometheusQueriesTest {
   }
 
   private void compare(String storage, URI theirs, List<URI> ours, int queries) throws Exception {
+    Oracle oracle = Oracle.at(client, theirs);
     long first = Seeds.first();
     List<String> differences = new ArrayList<>();
     Map<Agreement.Known, Integer> known = new EnumMap<>(Agreement.Known.class);
@@ -195,9 +196,9 @@ class PrometheusQueriesTest {
               .as("seed %d on %s: %s", seed, other, each)
               .isEqualTo(actual);
         }
-        Agreement agreement = Agreement.of(question.query(), expected, actual);
+        Agreement agreement = Agreement.of(oracle, each.parameters(), expected, actual);
         for (int again = 0; !agreement.agrees() && again < ASKED_AGAIN; again++) {
-          agreement = Agreement.of(question.query(), each.ask(client, theirs), actual);
+          agreement = Agreement.of(oracle, each.parameters(), each.ask(client, theirs), actual);
           agreement.by().add(Agreement.Known.UNSTABLE);
         }
         if (agreement.agrees()) {

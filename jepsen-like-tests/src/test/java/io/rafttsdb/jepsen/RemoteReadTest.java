@@ -106,8 +106,7 @@ class RemoteReadTest {
               : List.of(byChunks, bySamples);
       for (URI prometheus : able) {
         ApiAnswer actual = ApiAnswer.of(client, prometheus, path, question);
-        String query = question.getOrDefault("query", "");
-        if (!Agreement.of(query, actual, expected).agrees()) {
+        if (!Agreement.of(Oracle.at(client, prometheus), question, actual, expected).agrees()) {
           differences.add(
               "%s %s %s%n  node        %s%n  by remote read %s"
                   .formatted(

@@ -1,0 +1,165 @@
+package io.rafttsdb.jepsen;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.jepsen.Agreement.Known;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** No known difference excuses a wrong answer beside it. */
+class AgreementTest {
+
+  private static final Map<String, String> A = Map.of("a", "1");
+  private static final Map<String, String> B = Map.of("a", "2");
+
+  /** What Prometheus answers to further questions, by query and, if it has one, time. */
+  private final Map<String, ApiAnswer> answers =
+      new HashMap<>(Map.of("vector(1)", matrix("1", "1")));
+
+  private final Oracle prometheus =
+      asked ->
+          answers.getOrDefault(
+              asked.get("query") + (asked.containsKey("time") ? " at " + asked.get("time") : ""),
+              vector());
+
+  @Test
+  void aHistogramsRateMayDifferOnlyAtStepsWhereItBeginsNearZero() {
+    answers.put("nh[1m] at 1.000", matrix(histogram("1"), histogram("50")));
+    answers.put("nh[1m] at 2.000", matrix(histogram("50"), histogram("60")));
+    assertOnlyTheFirstStepMayDiffer("histogram_count(rate(nh[1m]))", Known.HISTOGRAM_RATE);
+    assertOnlyTheFirstStepMayDiffer("histogram_sum(increase(nh[1m]))", Known.HISTOGRAM_RATE);
+    assertThat(range("histogram_sum(delta(nh[1m]))", matrix("1"), matrix("9")).agrees()).isFalse();
+  }
+
+  @Test
+  void aMedianMayDifferOnlyAtStepsThatReadNan() {
+    answers.put("g[1m] at 1.000", matrix("NaN", "1"));
+    answers.put("g[1m] at 2.000", matrix("1", "+Inf"));
+    assertOnlyTheFirstStepMayDiffer("mad_over_time(g[1m])", Known.MEDIAN_OF_NAN);
+  }
+
+  @Test
+  void aFractionMayDifferOnlyWithALimitInTheFirstBucket() {
+    answers.put("d at 1.000", vector(sample(Map.of("le", "1"), "4")));
+    answers.put(
+        "d at 2.000", vector(sample(Map.of("le", "0.1"), "2"), sample(Map.of("le", "1"), "4")));
+    assertOnlyTheFirstStepMayDiffer("histogram_fraction(0.7, 2, d)", Known.FIRST_BUCKET);
+    assertThat(range("histogram_fraction(-Inf, 2, d)", matrix("1"), matrix("9")).agrees())
+        .isFalse();
+  }
+
+  @Test
+  void otherCustomBucketsExcuseOnlyTheStepsThatMeetThem() {
+    String query = "histogram_count(sum(nc))";
+    answers.put(query + " at 1.000", warned(vector(), "incompatible custom buckets"));
+    assertOnlyTheFirstStepMayDiffer(query, Known.CUSTOM_BUCKETS);
+  }
+
+  @Test
+  void seriesThatBecomeEqualHaveTheValuesOfInstantQueries() {
+    ApiAnswer refusal = error("vector cannot contain metrics with the same labelset");
+    answers.put("-g at 1.000", vector(sample(A, "1")));
+    assertThat(range("-g", refusal, matrix("1")).agrees()).isTrue();
+    assertThat(range("-g", refusal, matrix("9")).agrees()).isFalse();
+    answers.put("-g at 2.000", refusal);
+    assertThat(range("-g", refusal, matrix("1")).agrees()).isFalse();
+  }
+
+  @Test
+  void aComparisonMayFailOnlyIfItFailsWithBool() {
+    ApiAnswer refusal = error("multiple matches for labels: many-to-one matching must be explicit");
+    assertThat(range("g > on (a) h", matrix("1"), refusal).agrees()).isFalse();
+    answers.put("g > bool on (a) h", refusal);
+    assertThat(range("g > on (a) h", matrix("1"), refusal).agrees()).isTrue();
+  }
+
+  @Test
+  void aTimestampWithAnOffsetIsThatOfTheEarlierTime() {
+    String query = "timestamp(g @ 30 offset 10s)";
+    answers.put("timestamp(g @ 20           )", matrix("15"));
+    assertThat(range(query, matrix("25"), matrix("15")).agrees()).isTrue();
+    assertThat(range(query, matrix("25"), matrix("16")).agrees()).isFalse();
+  }
+
+  @Test
+  void aChoiceIsAmongTheOperandsSeries() {
+    ApiAnswer theirs = vector(sample(A, "1"));
+    answers.put("g at 1.000", vector(sample(A, "1"), sample(B, "+Inf")));
+    assertThat(agreeAtOnce("limitk(1, g)", theirs, vector(sample(B, "+Inf")))).isTrue();
+    assertThat(agreeAtOnce("limitk(1, g)", theirs, vector(sample(B, "7")))).isFalse();
+    assertThat(agreeAtOnce("bottomk(1, g)", theirs, vector(sample(B, "1")))).isFalse();
+    assertThat(agreeAtOnce("bottomk(1, g)", theirs, vector(sample(B, "+Inf")))).isFalse();
+  }
+
+  @Test
+  void theOrderCountsWhereItWasAskedFor() {
+    ApiAnswer rising = vector(sample(A, "1"), sample(B, "2"));
+    ApiAnswer falling = vector(sample(B, "2"), sample(A, "1"));
+    assertThat(agreeAtOnce("abs(g)", rising, falling)).isTrue();
+    assertThat(agreeAtOnce("sort(g)", rising, falling)).isFalse();
+    assertThat(agreeAtOnce("sort_by_label(g, \"a\")", rising, falling)).isFalse();
+  }
+
+  @Test
+  void anErrorAnotherTypeOrALostWarningDisagrees() {
+    assertThat(agreeAtOnce("rate(nh[1m])", vector(), error("a defect"))).isFalse();
+    assertThat(agreeAtOnce("g", vector(), result("matrix", List.of()))).isFalse();
+    assertThat(agreeAtOnce("rate(g[1m:])", warned(vector(), "mixed"), vector())).isFalse();
+  }
+
+  private void assertOnlyTheFirstStepMayDiffer(String query, Known change) {
+    assertThat(range(query, matrix("1", "2"), matrix("9", "2")))
+        .isEqualTo(new Agreement(true, Set.of(change)));
+    assertThat(range(query, matrix("1", "2"), matrix("9", "2.001")).agrees()).isFalse();
+    assertThat(range(query, matrix("1", "2"), matrix("1")).agrees()).isFalse();
+  }
+
+  private Agreement range(String query, ApiAnswer theirs, ApiAnswer ours) {
+    return Agreement.of(
+        prometheus, Map.of("query", query, "start", "1", "end", "2", "step", "1"), theirs, ours);
+  }
+
+  private boolean agreeAtOnce(String query, ApiAnswer theirs, ApiAnswer ours) {
+    return Agreement.of(prometheus, Map.of("query", query, "time", "1.000"), theirs, ours).agrees();
+  }
+
+  private static Object histogram(String count) {
+    return Map.of("count", count, "buckets", List.of(List.of(0, "1", "2", count)));
+  }
+
+  private static Object sample(Map<String, String> labels, String value) {
+    return Map.of("metric", labels, "value", List.of(1, value));
+  }
+
+  private static ApiAnswer vector(Object... samples) {
+    return result("vector", List.of(samples));
+  }
+
+  /** One series, with a point each second from 1 on. */
+  private static ApiAnswer matrix(Object... values) {
+    List<?> points =
+        IntStream.range(0, values.length).mapToObj(i -> List.of(i + 1, values[i])).toList();
+    return result(
+        "matrix",
+        List.of(
+            Map.of("metric", A, values[0] instanceof String ? "values" : "histograms", points)));
+  }
+
+  private static ApiAnswer result(String type, List<?> series) {
+    return new ApiAnswer(200, Map.of("data", Map.of("resultType", type, "result", series)));
+  }
+
+  private static ApiAnswer warned(ApiAnswer answer, String warning) {
+    Map<String, Object> body = new HashMap<>(answer.body());
+    body.put("warnings", List.of(warning));
+    return new ApiAnswer(answer.status(), body);
+  }
+
+  private static ApiAnswer error(String message) {
+    return new ApiAnswer(422, Map.of("errorType", "execution", "error", message));
+  }
+}

@@ -1,0 +1,286 @@
+package io.rafttsdb.jepsen;
+
+import io.rafttsdb.jepsen.Agreement.Known;
+import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.ast.Printer;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Compares two answers to one question. Where they differ, further questions to Prometheus must
+ * show the reason, for each step by itself.
+ */
+final class Comparison {
+
+  private static final Pattern SAME_LABELS = Pattern.compile("with the same labelset");
+  private static final Pattern MATCHES = Pattern.compile("multiple matches for labels");
+  private static final Pattern CUSTOM_BUCKETS = Pattern.compile("incompatible (custom|bucket)");
+  private static final Pattern DUPLICATES = Pattern.compile("found duplicate series");
+  private static final Pattern LABELS =
+      Pattern.compile("\\{(\"[^\"]*\"|[^{}\"])*\\}(, \\{(\"[^\"]*\"|[^{}\"])*\\})*");
+  private static final Pattern FILTER = Pattern.compile(" ([<>]=?|[!=]=) (?!bool)");
+  private static final Pattern FIXED_TIMESTAMP =
+      Pattern.compile("(\\btimestamp\\(+[^()]*@ )([\\d.]+) offset (\\d+)s");
+
+  private final Oracle prometheus;
+  private final Map<String, String> question;
+  private final Set<Known> by = EnumSet.noneOf(Known.class);
+
+  Comparison(Oracle prometheus, Map<String, String> question) {
+    this.prometheus = prometheus;
+    this.question = new HashMap<>(question);
+  }
+
+  Agreement of(ApiAnswer theirs, ApiAnswer ours) {
+    boolean isEvaluated = question.containsKey("time") || question.containsKey("step");
+    boolean agrees =
+        theirs.equals(ours)
+            || (isEvaluated ? results(withoutQuirks(theirs), ours) : others(theirs, ours));
+    return new Agreement(agrees, by);
+  }
+
+  private String query() {
+    return question.getOrDefault("query", "");
+  }
+
+  private ApiAnswer askInstead(String query) {
+    Map<String, String> other = new HashMap<>(question);
+    other.put("query", query);
+    return prometheus.ask(other);
+  }
+
+  private SortedSet<Long> stepsMs() {
+    return askInstead("vector(1)").timesMs();
+  }
+
+  /** Counts a difference if it is what makes the answers agree. */
+  private boolean needs(Known difference, boolean agrees) {
+    if (agrees) {
+      by.add(difference);
+    }
+    return agrees;
+  }
+
+  /** Syntax trees and lists of series. */
+  private boolean others(ApiAnswer theirs, ApiAnswer ours) {
+    return theirs.isSuccess()
+        && ours.isSuccess()
+        && Remarks.agree(0, theirs, ours, by)
+        && (theirs.hasDataOf(ours)
+            || needs(Known.NEWER_TREE, theirs.hasDataOf(ours.withoutNewerKeys())));
+  }
+
+  /** Prometheus's answer to a question of the same meaning that avoids its quirks. */
+  private ApiAnswer withoutQuirks(ApiAnswer theirs) {
+    ApiAnswer answer = theirs;
+    Matcher fixed = FIXED_TIMESTAMP.matcher(query());
+    if (fixed.find()) {
+      answer =
+          askAgain(
+              Known.TIMESTAMP_OFFSET, answer, "query", fixed.replaceAll(Comparison::withoutOffset));
+    }
+    if (question.containsKey("step") && theirs.status() != 400 && subqueryDepth(expr()) > 0) {
+      answer =
+          askAgain(
+              Known.STEPS_OF_SUBQUERY,
+              answer,
+              "end",
+              BigDecimal.valueOf(stepsMs().last(), 3).toPlainString());
+    }
+    return answer;
+  }
+
+  private ApiAnswer askAgain(Known quirk, ApiAnswer before, String parameter, String value) {
+    question.put(parameter, value);
+    ApiAnswer answer = prometheus.ask(question);
+    if (!answer.equals(before)) {
+      by.add(quirk);
+    }
+    return answer;
+  }
+
+  /** Of the same length, since remarks name places in the query. */
+  private static String withoutOffset(MatchResult match) {
+    String text =
+        match.group(1) + new BigDecimal(match.group(2)).subtract(new BigDecimal(match.group(3)));
+    return Matcher.quoteReplacement(text + " ".repeat(match.group().length() - text.length()));
+  }
+
+  private Expr expr() {
+    return ChangedInputs.parse(query());
+  }
+
+  private static int subqueryDepth(Expr expr) {
+    return (expr instanceof Expr.Subquery ? 1 : 0)
+        + expr.children().stream().mapToInt(Comparison::subqueryDepth).max().orElse(0);
+  }
+
+  private boolean results(ApiAnswer theirs, ApiAnswer ours) {
+    if (!ours.isSuccess()) {
+      return errors(theirs, ours)
+          || needs(Known.MATCHES_COMPARED, ours.has(MATCHES) && failsUnfiltered(ours))
+          || needs(
+              Known.EQUAL_SERIES,
+              refusesEqualSeries(theirs)
+                  && stepsMs().stream()
+                      .anyMatch(stepMs -> errors(prometheus.ask(query(), stepMs), ours)));
+    }
+    if (!theirs.isSuccess()) {
+      return needs(Known.EQUAL_SERIES, refusesEqualSeries(theirs) && stepsAlone(ours));
+    }
+    return (theirs.hasDataOf(ours) ? order(theirs, ours) : steps(theirs, ours))
+        && (Remarks.agree(subqueryDepth(expr()), theirs, ours, by)
+            || needs(Known.CUSTOM_BUCKETS, theirs.has(CUSTOM_BUCKETS)));
+  }
+
+  private boolean errors(ApiAnswer theirs, ApiAnswer ours) {
+    return theirs.isOfType(ours)
+        && (theirs.message().equals(ours.message())
+            || needs(
+                Known.SERIES_IN_ERROR,
+                theirs.has(DUPLICATES) && withoutLabels(theirs).equals(withoutLabels(ours))));
+  }
+
+  private static String withoutLabels(ApiAnswer error) {
+    return LABELS.matcher(error.message()).replaceAll("{}");
+  }
+
+  /** Whether Prometheus has the same error once one of the comparisons leaves nothing out. */
+  private boolean failsUnfiltered(ApiAnswer ours) {
+    return FILTER
+        .matcher(query())
+        .results()
+        .map(filter -> new StringBuilder(query()).insert(filter.end(), "bool ").toString())
+        .anyMatch(unfiltered -> errors(askInstead(unfiltered), ours));
+  }
+
+  private boolean refusesEqualSeries(ApiAnswer theirs) {
+    return theirs.has(SAME_LABELS) && relabels(expr());
+  }
+
+  private static boolean relabels(Expr expr) {
+    return expr instanceof Expr.Unary
+        || (expr instanceof Expr.Call call && call.function().startsWith("label_"))
+        || expr.children().stream().anyMatch(Comparison::relabels);
+  }
+
+  /** Series without a common step are no error in instant queries. */
+  private boolean stepsAlone(ApiAnswer ours) {
+    SortedSet<Long> stepsMs = stepsMs();
+    return stepsMs.containsAll(ours.timesMs())
+        && stepsMs.stream()
+            .allMatch(stepMs -> {
+              ApiAnswer alone = prometheus.ask(query(), stepMs);
+              return alone.isSuccess()
+                  ? step(alone, ours.at(stepMs), stepMs)
+                  : alone.has(SAME_LABELS) && relabelsInSubquery(expr());
+            });
+  }
+
+  private static boolean relabelsInSubquery(Expr expr) {
+    return expr instanceof Expr.Subquery
+        ? relabels(expr)
+        : expr.children().stream().anyMatch(Comparison::relabelsInSubquery);
+  }
+
+  /** Only a sorted instant vector has an order, and equal values have none. */
+  private boolean order(ApiAnswer theirs, ApiAnswer ours) {
+    if (question.containsKey("step") || !(expr() instanceof Expr.Call call)) {
+      return true;
+    }
+    return switch (call.function()) {
+      case "sort", "sort_desc" -> ApiAnswer.isLike(values(theirs), values(ours));
+      case "sort_by_label", "sort_by_label_desc" ->
+          ApiAnswer.isLike(theirs.series(), ours.series());
+      default -> true;
+    };
+  }
+
+  private boolean steps(ApiAnswer theirs, ApiAnswer ours) {
+    SortedSet<Long> timesMs = theirs.timesMs();
+    timesMs.addAll(ours.timesMs());
+    timesMs.removeIf(timeMs -> theirs.at(timeMs).hasDataOf(ours.at(timeMs)));
+    // If no step differs, the form of the answer does.
+    return !timesMs.isEmpty()
+        && timesMs.stream().allMatch(timeMs -> step(theirs.at(timeMs), ours.at(timeMs), timeMs));
+  }
+
+  private boolean step(ApiAnswer theirs, ApiAnswer ours, long timeMs) {
+    if (theirs.hasDataOf(ours)
+        || needs(
+            Known.EMPTY_BUCKETS, theirs.withoutNanBuckets().hasDataOf(ours.withoutNanBuckets()))
+        || (expr() instanceof Expr.Aggregation outermost
+            && aggregates(outermost, theirs, ours, timeMs))) {
+      return true;
+    }
+    Optional<Known> change = new ChangedInputs(prometheus).find(expr(), timeMs);
+    change.ifPresent(by::add);
+    return change.isPresent()
+        || needs(Known.CUSTOM_BUCKETS, prometheus.ask(query(), timeMs).has(CUSTOM_BUCKETS));
+  }
+
+  private boolean aggregates(
+      Expr.Aggregation outermost, ApiAnswer theirs, ApiAnswer ours, long timeMs) {
+    return switch (outermost.op()) {
+      case TOPK, BOTTOMK ->
+          needs(
+              Known.CHOICE,
+              ApiAnswer.isLike(sortedValues(theirs), sortedValues(ours))
+                  && isChosenFrom(outermost.operand(), ours, timeMs));
+      case LIMITK ->
+          needs(
+              Known.CHOICE,
+              theirs.series().size() == ours.series().size()
+                  && isChosenFrom(outermost.operand(), ours, timeMs));
+      case COUNT_VALUES -> needs(Known.DIGITS_IN_LABELS, counts(theirs).equals(counts(ours)));
+      default -> false;
+    };
+  }
+
+  private boolean isChosenFrom(Expr operand, ApiAnswer ours, long timeMs) {
+    String query = Printer.print(operand);
+    ApiAnswer all = askInstead(query);
+    List<Map<?, ?>> left =
+        new ArrayList<>(
+            (all.isSuccess() ? all.at(timeMs) : prometheus.ask(query, timeMs))
+                .withoutNanBuckets()
+                .series());
+    return ours.withoutNanBuckets().series().stream()
+        .allMatch(chosen -> left.removeIf(each -> ApiAnswer.isLike(each, chosen)));
+  }
+
+  private static List<Object> values(ApiAnswer vector) {
+    return vector.series().stream()
+        .<Object>map(series -> ApiAnswer.points(series).getFirst().get(1))
+        .toList();
+  }
+
+  private static List<String> sortedValues(ApiAnswer vector) {
+    return values(vector).stream().map(ApiAnswer::number).sorted().map(String::valueOf).toList();
+  }
+
+  /** How often each value was counted, where all but equal ones are one. */
+  private static Map<Map<String, String>, Double> counts(ApiAnswer vector) {
+    Map<Map<String, String>, Double> counts = new HashMap<>();
+    for (Map<?, ?> series : vector.series()) {
+      Map<String, String> labels = new TreeMap<>();
+      if (series.get("metric") instanceof Map<?, ?> metric) {
+        metric.forEach((name, value) -> labels.put(String.valueOf(name), ApiAnswer.rounded(value)));
+      }
+      counts.merge(
+          labels, ApiAnswer.number(ApiAnswer.points(series).getFirst().get(1)), Double::sum);
+    }
+    return counts;
+  }
+}
