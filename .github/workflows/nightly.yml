@@ -46,6 +46,13 @@ jobs:
           fetch-depth: 0 # earlier releases are built from the history
           persist-credentials: false
       - uses: ./.github/actions/tools
+      - if: matrix.stage == 'prometheus-otlp'
+        env:
+          VERSION: 3.5.0
+        run: |
+          name=prometheus-$VERSION.linux-amd64
+          curl -fsSL "https://github.com/prometheus/prometheus/releases/download/v$VERSION/$name.tar.gz" | tar -xz -C /opt
+          echo "PROMETHEUS_HOME=/opt/$name" >>"$GITHUB_ENV"
       - run: .ci/nightly "$STAGE"
       - if: always()
         uses: actions/upload-artifact@v4
