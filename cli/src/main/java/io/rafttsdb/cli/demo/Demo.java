@@ -69,7 +69,7 @@ public final class Demo {
   private final DemoScreen screen;
   private final List<NodeProcess> nodes = new ArrayList<>();
   private final CountDownLatch ended;
-  private boolean stopping;
+  private final CountDownLatch stopping = new CountDownLatch(1);
 
   /**
    * Set before the exit code is returned; if it is unset at shutdown, a signal is ending the JVM.
@@ -124,8 +124,8 @@ public final class Demo {
     }
   }
 
-  private synchronized boolean isStopping() {
-    return stopping;
+  private boolean isStopping() {
+    return stopping.getCount() == 0;
   }
 
   private void checkPorts() throws ConfigError {
@@ -154,7 +154,7 @@ public final class Demo {
   }
 
   private synchronized void startAll() throws IOException {
-    if (stopping) {
+    if (isStopping()) {
       return;
     }
     for (MemberAddress member : layout.members()) {
@@ -165,13 +165,13 @@ public final class Demo {
   }
 
   private synchronized void nodeEnded(NodeProcess node) {
-    if (!stopping) {
+    if (!isStopping()) {
       screen.nodeEnded(node);
     }
     ended.countDown();
   }
 
-  /** On a terminal, returns when all nodes have exited; otherwise as soon as they are ready. */
+  /** Returns when all nodes have exited, or the demo is stopping. */
   private void show() throws InterruptedException {
     try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
       if (!awaitReady(client)) {
@@ -183,8 +183,22 @@ public final class Demo {
       }
       if (screen.isLive()) {
         watch(client);
+      } else {
+        ended.await();
+        while (!isOver(ask(client))) {
+          pause();
+        }
       }
     }
+  }
+
+  /** A node that was restarted by hand is no child of the demo, but still needs its directory. */
+  private boolean isOver(List<DemoTable.Row> rows) {
+    return isStopping() || rows.stream().allMatch(DemoTable.Row::isDown);
+  }
+
+  private void pause() throws InterruptedException {
+    var _ = stopping.await(REDRAW.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** Waits until all live nodes are ready and one leads; returns false if all have exited. */
@@ -227,8 +241,8 @@ public final class Demo {
       boolean isLast;
       long redraws = 0;
       do {
-        isLast = ended.getCount() == 0; // draw once more, to show the final state
         List<DemoTable.Row> rows = ask(client);
+        isLast = isOver(rows); // draw once more, to show the final state
         boolean readsRate = redraws++ % REDRAWS_PER_RATE == 0 || rate.perSecond() == 0;
         StringBuilder metrics = new StringBuilder();
         for (DemoTable.Row row : rows) {
@@ -241,7 +255,7 @@ public final class Demo {
         pair.ifPresent(
             senders -> lines.addAll(List.of(Line.of(""), Line.of("  HA pair: " + senders))));
         screen.redraw(lines);
-        var _ = ended.await(REDRAW.toMillis(), TimeUnit.MILLISECONDS);
+        pause();
       } while (!isLast);
     }
   }
@@ -287,7 +301,7 @@ public final class Demo {
     pair.ifPresent(DemoPair::stop);
     List<NodeProcess> running;
     synchronized (this) {
-      stopping = true;
+      stopping.countDown();
       running = living();
     }
     if (!running.isEmpty()) {

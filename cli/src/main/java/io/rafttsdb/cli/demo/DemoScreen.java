@@ -364,7 +364,7 @@ public final class DemoScreen {
             .collect(Collectors.joining(" "));
       }
 
-      private boolean isDown() {
+      boolean isDown() {
         return status == null && !isAlive;
       }
 
