@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * with its own labels.
  */
 record CsvColumns(
-    List<String> titles,
+    List<String> header,
     List<Integer> times,
     List<Integer> names,
     Map<Integer, String> labels,
@@ -58,7 +58,7 @@ record CsvColumns(
   private static final String INFLUXDB_MEASUREMENT = "_measurement";
   private static final String INFLUXDB_FIELD = "_field";
 
-  static boolean areTitles(List<String> cells) {
+  static boolean isHeader(List<String> cells) {
     return cells.size() > 1
         && !cells.getFirst().startsWith("#") // a comment may contain the word "time"
         && cells.stream().anyMatch(cell -> isOf(TIME, cell))
@@ -70,23 +70,23 @@ record CsvColumns(
         || (CsvTimes.isNumber(cell) && EpochUnit.likely(Double.parseDouble(cell)).isPresent());
   }
 
-  static boolean areInfluxDbTitles(List<String> cells) {
+  static boolean isInfluxDbHeader(List<String> cells) {
     return cells.contains("_time") && cells.contains("_value");
   }
 
   /** The time column, or the date and time-of-day columns; empty if absent or ambiguous. */
-  static List<Integer> timesOf(List<String> titles) {
+  static List<Integer> timesOf(List<String> header) {
     List<Integer> times =
-        IntStream.range(0, titles.size()).filter(i -> isOf(TIME, titles.get(i))).boxed().toList();
+        IntStream.range(0, header.size()).filter(i -> isOf(TIME, header.get(i))).boxed().toList();
     if (times.size() < 2) {
       return times;
     }
-    boolean isDateFirst = isOf(DATE, titles.get(times.getFirst()));
+    boolean isDateFirst = isOf(DATE, header.get(times.getFirst()));
     List<Integer> both = isDateFirst ? times : times.reversed();
     boolean isApart =
         times.size() == 2
-            && isOf(DATE, titles.get(both.getFirst()))
-            && isOf(TIME_OF_DAY, titles.get(both.getLast()));
+            && isOf(DATE, header.get(both.getFirst()))
+            && isOf(TIME_OF_DAY, header.get(both.getLast()));
     return isApart ? both : List.of();
   }
 
@@ -98,23 +98,23 @@ record CsvColumns(
     return time(times, cells);
   }
 
-  private static boolean isOf(Set<String> titles, String cell) {
-    return titles.contains(cell.strip().toLowerCase(Locale.ROOT));
+  private static boolean isOf(Set<String> names, String cell) {
+    return names.contains(cell.strip().toLowerCase(Locale.ROOT));
   }
 
-  /** Infers the roles from the titles and the first records, or throws with the option to give. */
+  /** Infers the roles from the header and the first records, or throws with the option to give. */
   static CsvColumns of(
-      List<String> titles, List<List<String>> records, CsvSamples.Options options) {
-    if (isExport(titles, records, options)) {
-      return ofExport(titles);
+      List<String> header, List<List<String>> records, CsvSamples.Options options) {
+    if (isExport(header, records, options)) {
+      return ofExport(header);
     }
-    refuseTwice(titles);
-    boolean isInfluxDb = titles.contains(INFLUXDB_MEASUREMENT) && titles.contains(INFLUXDB_FIELD);
+    refuseTwice(header);
+    boolean isInfluxDb = header.contains(INFLUXDB_MEASUREMENT) && header.contains(INFLUXDB_FIELD);
     List<Integer> open = new ArrayList<>();
-    List<Integer> times = timesOf(titles);
+    List<Integer> times = timesOf(header);
     List<Integer> named = new ArrayList<>();
-    for (int i = 0; i < titles.size(); i++) {
-      String title = titles.get(i);
+    for (int i = 0; i < header.size(); i++) {
+      String title = header.get(i);
       if (isOf(VALUE, title)) {
         named.add(i);
       } else if (!title.isEmpty()
@@ -126,25 +126,25 @@ record CsvColumns(
     if (times.isEmpty() || named.size() > 1) {
       throw new IllegalArgumentException(
           "expected one column with times and one with values, got "
-              + CsvLine.of(titles)
+              + CsvLine.of(header)
               + ". Name the columns, as in --columns room,time,value; a column with an empty"
               + " name is skipped");
     }
-    if (named.isEmpty() && titles.contains(String.valueOf(options.seriesLabel()))) {
+    if (named.isEmpty() && header.contains(String.valueOf(options.seriesLabel()))) {
       throw new IllegalArgumentException(
           "--series-label must differ from the column names, got " + options.seriesLabel());
     }
     Map<Integer, Labels> values =
         named.isEmpty()
             ? series(
-                titles,
-                open.stream().filter(i -> isNumeric(titles.get(i), records, i)).toList(),
+                header,
+                open.stream().filter(i -> isNumeric(header.get(i), records, i)).toList(),
                 options)
             : Map.of(named.getFirst(), Labels.EMPTY);
     List<Integer> names = new ArrayList<>();
     Map<Integer, String> labels = new TreeMap<>();
     for (int i : open) {
-      String title = titles.get(i);
+      String title = header.get(i);
       if (title.equalsIgnoreCase(Labels.METRIC_NAME)
           || (isInfluxDb && (title.equals(INFLUXDB_MEASUREMENT) || title.equals(INFLUXDB_FIELD)))) {
         names.add(i);
@@ -154,9 +154,9 @@ record CsvColumns(
       }
     }
     if (isInfluxDb) {
-      names.sort(Comparator.comparing(i -> titles.get(i).equals(INFLUXDB_FIELD)));
+      names.sort(Comparator.comparing(i -> header.get(i).equals(INFLUXDB_FIELD)));
     }
-    return new CsvColumns(List.copyOf(titles), times, names, labels, values);
+    return new CsvColumns(List.copyOf(header), times, names, labels, values);
   }
 
   /**
@@ -164,18 +164,18 @@ record CsvColumns(
    * among them, a time as a number, and a value. A label may then have any name, even "date".
    */
   private static boolean isExport(
-      List<String> titles, List<List<String>> records, CsvSamples.Options options) {
-    int time = titles.size() - CsvSamples.TAIL.size();
+      List<String> header, List<List<String>> records, CsvSamples.Options options) {
+    int time = header.size() - CsvSamples.TAIL.size();
     if (time < 1 || records.isEmpty() || !options.columns().isEmpty()) {
       return false;
     }
-    Set<String> labels = new HashSet<>(titles.subList(0, time));
+    Set<String> labels = new HashSet<>(header.subList(0, time));
     String format = options.timeFormat();
     String first = records.getFirst().get(time);
     // Beside a column "date", a small number such as 0800 is a time of day.
     boolean isWholeTime =
         format != null || isTime(first) || labels.stream().noneMatch(each -> isOf(TIME, each));
-    return titles.subList(time, titles.size()).equals(CsvSamples.TAIL)
+    return header.subList(time, header.size()).equals(CsvSamples.TAIL)
         && labels.size() == time
         && labels.contains(Labels.METRIC_NAME)
         && !labels.contains("")
@@ -184,18 +184,18 @@ record CsvColumns(
         && isWholeTime;
   }
 
-  private static CsvColumns ofExport(List<String> titles) {
-    int time = titles.size() - CsvSamples.TAIL.size();
-    int name = titles.indexOf(Labels.METRIC_NAME);
+  private static CsvColumns ofExport(List<String> header) {
+    int time = header.size() - CsvSamples.TAIL.size();
+    int name = header.indexOf(Labels.METRIC_NAME);
     Map<Integer, String> labels = new TreeMap<>();
-    IntStream.range(0, time).filter(i -> i != name).forEach(i -> labels.put(i, titles.get(i)));
+    IntStream.range(0, time).filter(i -> i != name).forEach(i -> labels.put(i, header.get(i)));
     return new CsvColumns(
-        List.copyOf(titles), List.of(time), List.of(name), labels, Map.of(time + 1, Labels.EMPTY));
+        List.copyOf(header), List.of(time), List.of(name), labels, Map.of(time + 1, Labels.EMPTY));
   }
 
-  private static void refuseTwice(List<String> titles) {
+  private static void refuseTwice(List<String> header) {
     Set<String> seen = new HashSet<>();
-    for (String title : titles) {
+    for (String title : header) {
       boolean isName = title.equalsIgnoreCase(Labels.METRIC_NAME);
       if (!title.isEmpty() && !seen.add(isName ? Labels.METRIC_NAME : title)) {
         throw new IllegalArgumentException(
@@ -230,10 +230,10 @@ record CsvColumns(
   }
 
   private static Map<Integer, Labels> series(
-      List<String> titles, List<Integer> columns, CsvSamples.Options options) {
+      List<String> header, List<Integer> columns, CsvSamples.Options options) {
     Map<Integer, Labels> values = new TreeMap<>();
     for (int i : columns) {
-      String title = titles.get(i);
+      String title = header.get(i);
       String label = options.seriesLabel();
       if (isSeries(title)) {
         values.put(i, selected(title));
@@ -242,7 +242,7 @@ record CsvColumns(
       } else {
         throw new IllegalArgumentException(
             "expected a column \"value\", got "
-                + CsvLine.of(titles)
+                + CsvLine.of(header)
                 + ". If each column is a series, --series-label NAME stores its title in that"
                 + " label (--series-label __name__ for the metric name). Otherwise name the"
                 + " columns, as in --columns time,value");
@@ -250,7 +250,7 @@ record CsvColumns(
     }
     if (values.isEmpty()) {
       throw new IllegalArgumentException(
-          "expected a column with numbers, got " + CsvLine.of(titles));
+          "expected a column with numbers, got " + CsvLine.of(header));
     }
     return values;
   }
@@ -285,14 +285,14 @@ record CsvColumns(
   String text() {
     String of =
         Stream.concat(names.stream(), labels.keySet().stream())
-            .map(titles::get)
+            .map(header::get)
             .collect(Collectors.joining(", "));
     return "time in \""
-        + time(titles)
+        + time(header)
         + "\", "
         + (values.size() == 1 ? "value in " : "a series in each of ")
         + values.keySet().stream()
-            .map(i -> '"' + titles.get(i) + '"')
+            .map(i -> '"' + header.get(i) + '"')
             .collect(Collectors.joining(", "))
         + (of.isEmpty() ? "" : ", labels " + of);
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dialect of a CSV text, inferred from its first records and the user's options. {@code passed}
- * is the number of records to skip: the titles and anything above them. {@code firstTime} is that
+ * is the number of records to skip: the header and anything above them. {@code firstTime} is that
  * of the record after them, or empty.
  */
 record CsvDialect(
@@ -27,7 +27,7 @@ record CsvDialect(
     CsvNumbers numbers,
     String firstTime) {
 
-  /** The titles must be within this many records of the start. */
+  /** The header must be within this many records of the start. */
   static final int ABOVE_MAX = 32;
 
   private static final int SHOWN_RECORDS = 1000;
@@ -35,9 +35,9 @@ record CsvDialect(
   static final char[] SEPARATORS = {',', ';', '\t', '|'};
   private static final String PLAIN_TIME = "time";
 
-  private record Table(char separator, List<List<String>> records, int titles) {
+  private record Table(char separator, List<List<String>> records, int headerRow) {
     int columns() {
-      return titles < 0 ? 0 : records.get(titles).size();
+      return headerRow < 0 ? 0 : records.get(headerRow).size();
     }
   }
 
@@ -50,7 +50,7 @@ record CsvDialect(
     for (char separator : SEPARATORS) {
       if (!isStated || separator == said) {
         List<List<String>> records = CsvReader.first(start, separator, SHOWN_RECORDS);
-        Table other = new Table(separator, records, titlesOf(records, options));
+        Table other = new Table(separator, records, headerRowOf(records, options));
         table = other.columns() > table.columns() ? other : table;
       }
     }
@@ -64,13 +64,13 @@ record CsvDialect(
   }
 
   /** The index of the title record; -1 if none is recognized. */
-  private static int titlesOf(List<List<String>> records, CsvSamples.Options options) {
+  private static int headerRowOf(List<List<String>> records, CsvSamples.Options options) {
     int count = options.columns().size();
     for (int i = 0; i < Math.min(ABOVE_MAX, records.size()); i++) {
       List<String> cells = records.get(i);
       boolean isFound =
           count == 0
-              ? CsvColumns.areTitles(titles(cells))
+              ? CsvColumns.isHeader(header(cells))
                   || (i + 1 < records.size() && isDated(cells, records.get(i + 1)))
               : withoutEnd(cells).size() == count
                   || (cells.size() == count && hasTime(cells, options));
@@ -84,31 +84,31 @@ record CsvDialect(
   private static boolean isDated(List<String> cells, List<String> next) {
     return cells.size() == next.size()
         && cells.size() > 1
-        && dated(titles(cells), next).size() == 1;
+        && dated(header(cells), next).size() == 1;
   }
 
-  private static List<Integer> dated(List<String> titles, List<String> next) {
-    return IntStream.range(0, titles.size())
-        .filter(i -> CsvTimes.isDate(next.get(i)) && !titles.get(i).isEmpty())
-        .filter(i -> !CsvTimes.isDate(titles.get(i)))
+  private static List<Integer> dated(List<String> header, List<String> next) {
+    return IntStream.range(0, header.size())
+        .filter(i -> CsvTimes.isDate(next.get(i)) && !header.get(i).isEmpty())
+        .filter(i -> !CsvTimes.isDate(header.get(i)))
         .boxed()
         .toList();
   }
 
   private static CsvDialect of(Table table, CsvSamples.Options options) {
     List<List<String>> all = table.records;
-    int first = table.titles + 1;
-    List<String> titles = new ArrayList<>(titles(all.get(table.titles)));
+    int first = table.headerRow + 1;
+    List<String> header = new ArrayList<>(header(all.get(table.headerRow)));
     if (!options.columns().isEmpty()) {
-      titles = options.columns();
-      first -= hasTime(all.get(table.titles), options) ? 1 : 0;
-    } else if (!CsvColumns.areTitles(titles)) {
-      titles.set(dated(titles, all.get(first)).getFirst(), PLAIN_TIME);
+      header = options.columns();
+      first -= hasTime(all.get(table.headerRow), options) ? 1 : 0;
+    } else if (!CsvColumns.isHeader(header)) {
+      header.set(dated(header, all.get(first)).getFirst(), PLAIN_TIME);
     }
-    int count = titles.size();
+    int count = header.size();
     List<List<String>> records =
         all.subList(first, all.size()).stream().filter(cells -> cells.size() >= count).toList();
-    CsvColumns columns = CsvColumns.of(titles, records, options);
+    CsvColumns columns = CsvColumns.of(header, records, options);
     CsvNumbers numbers =
         CsvNumbers.of(
             columns.values().keySet().stream()
@@ -135,8 +135,8 @@ record CsvDialect(
     return CsvTimes.of(List.of(time), options).looksLikeTime(time);
   }
 
-  /** A record's cells as titles, stripped of white space even inside quotes. */
-  static List<String> titles(List<String> cells) {
+  /** A record's cells as a header, stripped of white space even inside quotes. */
+  static List<String> header(List<String> cells) {
     return withoutEnd(cells).stream().map(String::strip).toList();
   }
 
@@ -151,13 +151,13 @@ record CsvDialect(
 
   /** Whether this is what {@code export} writes, which needs no explanation. */
   private boolean isPlain() {
-    int count = columns.titles().size();
+    int count = columns.header().size();
     return separator == ','
         && passed == 1
         && numbers.mark() == '.'
         && !times.hasCompactDates()
         && times.unit() == EpochUnit.SECONDS
-        && columns.titles().subList(Math.max(0, count - 2), count).equals(CsvSamples.TAIL);
+        && columns.header().subList(Math.max(0, count - 2), count).equals(CsvSamples.TAIL);
   }
 
   /** Reports what was inferred. */

@@ -28,7 +28,7 @@ public record CsvSamples(LabelChanges changes, Options options) implements Sampl
   /** The value of a staleness marker. */
   public static final String STALE = "stale";
 
-  /** InfluxDB's annotation rows, above the titles of each table. */
+  /** InfluxDB's annotation rows, above the header of each table. */
   private static final List<String> ANNOTATIONS = List.of("#group", "#datatype", "#default");
 
   @Override
@@ -59,11 +59,11 @@ public record CsvSamples(LabelChanges changes, Options options) implements Sampl
         if (cells == null || record <= dialect.passed() || isNone(cells, dialect)) {
           continue;
         }
-        List<String> titles = CsvDialect.titles(cells);
-        if (titles.equals(dialect.columns().titles())) {
+        List<String> header = CsvDialect.header(cells);
+        if (header.equals(dialect.columns().header())) {
           columns = dialect.columns(); // concatenated files
-        } else if (CsvColumns.areInfluxDbTitles(titles) && !isSample(cells, dialect)) {
-          columns = newTable(titles);
+        } else if (CsvColumns.isInfluxDbHeader(header) && !isSample(cells, dialect)) {
+          columns = newTable(header);
         } else {
           take(cells, dialect, columns, sink, wrong);
         }
@@ -78,9 +78,9 @@ public record CsvSamples(LabelChanges changes, Options options) implements Sampl
         || (ANNOTATIONS.contains(cells.getFirst()) && !isSample(cells, dialect));
   }
 
-  private CsvColumns newTable(List<String> titles) throws IOException {
+  private CsvColumns newTable(List<String> header) throws IOException {
     try {
-      return CsvColumns.of(titles, List.of(), options);
+      return CsvColumns.of(header, List.of(), options);
     } catch (IllegalArgumentException e) {
       throw new UnreadableText("a second table begins in the text: " + e.getMessage(), e);
     }
@@ -88,7 +88,7 @@ public record CsvSamples(LabelChanges changes, Options options) implements Sampl
 
   private static boolean isSample(List<String> cells, CsvDialect dialect) {
     CsvColumns columns = dialect.columns();
-    if (CsvDialect.withoutEnd(cells).size() != columns.titles().size()) {
+    if (CsvDialect.withoutEnd(cells).size() != columns.header().size()) {
       return false;
     }
     try {
@@ -106,7 +106,7 @@ public record CsvSamples(LabelChanges changes, Options options) implements Sampl
       Sink sink,
       Consumer<Exception> wrong)
       throws IOException {
-    int count = columns.titles().size();
+    int count = columns.header().size();
     List<String> cells =
         record.size() > count && CsvReader.isEmpty(record.subList(count, record.size()))
             ? record.subList(0, count)
@@ -151,7 +151,7 @@ public record CsvSamples(LabelChanges changes, Options options) implements Sampl
 
   /**
    * The user's options for a CSV text; null or empty means inferred. With {@code seriesLabel}, the
-   * titles of value columns become values of that label. {@code timeFormat} is the word of an
+   * header of value columns become values of that label. {@code timeFormat} is the word of an
    * {@link io.rafttsdb.node.text.EpochUnit} or a date pattern; the zone defaults to UTC.
    */
   public record Options(

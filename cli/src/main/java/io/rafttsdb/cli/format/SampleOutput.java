@@ -83,7 +83,7 @@ public interface SampleOutput {
     private String quote = "";
 
     /**
-     * Writes the titles. Unless {@code exact}, labels go through {@link CsvLine#spreadsheetCell}.
+     * Writes the header. Unless {@code exact}, labels go through {@link CsvLine#spreadsheetCell}.
      */
     public Csv(Writer out, List<String> names, boolean exact) throws IOException {
       this.out = out;

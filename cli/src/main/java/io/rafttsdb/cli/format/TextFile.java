@@ -108,7 +108,7 @@ public final class TextFile {
   private static boolean isCsv(byte[] start) throws IOException {
     for (char separator : CsvDialect.SEPARATORS) {
       List<List<String>> records = CsvReader.first(start, separator, CsvDialect.ABOVE_MAX);
-      if (records.stream().anyMatch(CsvColumns::areTitles)) {
+      if (records.stream().anyMatch(CsvColumns::isHeader)) {
         return true;
       }
     }
