@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Methods that return a future work only on the leader. Their futures fail with a {@link
  * ReplicaFailure}, and repeating a call is harmless.
  */
-public final class ShardReplica implements AutoCloseable {
+public final class ShardReplica {
   /** A longer command is refused with {@link ReplicaFailure.TooLarge}. */
   public static final int COMMAND_BYTES_MAX = RatisProperties.PAYLOAD_BYTES_MAX;
 
@@ -667,8 +667,7 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   /** Stops the node that this replica belongs to, with all its shards; {@link RaftNode#close}. */
-  @Override
-  public void close() throws IOException {
+  public void stopNode() throws IOException {
     node.close();
   }
 

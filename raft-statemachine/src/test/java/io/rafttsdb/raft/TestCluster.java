@@ -186,7 +186,7 @@ final class TestCluster implements AutoCloseable {
   }
 
   void stop(int i) throws IOException {
-    replica(i).close();
+    replica(i).stopNode();
     replicas[i] = null;
   }
 
@@ -360,7 +360,7 @@ final class TestCluster implements AutoCloseable {
                 CompletableFuture.runAsync(
                     () -> {
                       try {
-                        replica.close();
+                        replica.stopNode();
                       } catch (IOException e) {
                         throw new UncheckedIOException(e);
                       }
