@@ -80,7 +80,7 @@ public final class Reads {
   private static final int QUICKLY_PARSED_BYTES = 16 << 10;
 
   /** Attempts of a read whose storage is replaced by a received snapshot each time. */
-  private static final int ENGINES_MAX = 3;
+  private static final int ATTEMPTS_MAX = 3;
 
   private final Gate gate;
   private final QueryCosts queries;
@@ -280,7 +280,7 @@ public final class Reads {
         };
     boolean hasFailed = true;
     try {
-      HttpReply reply = acrossEngines(request.tenant(), deadline, read);
+      HttpReply reply = retryIfStorageIsReplaced(request.tenant(), deadline, read);
       hasFailed = false;
       return kind == Kind.REMOTE_READ ? listedWhileSent(reply, request) : reply;
     } catch (ApiError | InterruptedException | RuntimeException e) {
@@ -319,13 +319,13 @@ public final class Reads {
         reply.afterwards());
   }
 
-  private HttpReply acrossEngines(String tenant, Deadline deadline, Task read)
+  private HttpReply retryIfStorageIsReplaced(String tenant, Deadline deadline, Task read)
       throws ApiError, InterruptedException {
     for (int tries = 1; ; tries++) {
       try {
         return withBudget(tenant, deadline, read);
       } catch (EngineClosed e) {
-        if (tries == ENGINES_MAX) {
+        if (tries == ATTEMPTS_MAX) {
           throw e;
         }
       }

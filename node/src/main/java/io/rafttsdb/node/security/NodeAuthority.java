@@ -88,7 +88,7 @@ public final class NodeAuthority {
     return Pem.certificates(certificate()).size() > 1;
   }
 
-  /** Ends it. */
+  /** Ends a change of the CA: {@link #certificate()} then has only the new one. */
   public void dropOld() throws IOException {
     write(certificate(), signerAsPem());
   }

@@ -28,7 +28,7 @@ public final class BlockPreparation {
 
   public static InspectedBlock inspect(Path directory) throws IOException {
     try (Block block = Block.openForeign(directory, Scratch.ofSystem())) {
-      return new SoundSeries(block).inspect();
+      return new SalvagedBlock(block).inspect();
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
@@ -56,7 +56,7 @@ public final class BlockPreparation {
         List<BlockReader> blocks = new ArrayList<>();
         for (InspectedBlock block : replica) {
           open.add(Block.openForeign(block.directory(), Scratch.ofSystem()));
-          blocks.add(new SoundSeries(open.getLast()));
+          blocks.add(new SalvagedBlock(open.getLast()));
           sources.append(ForeignBlock.idOf(block.directory(), BlockLabels.NONE));
         }
         readers.add(new SeriesMerge(blocks, minMs, endMs));

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * A foreign block without what can't be read of it, and with overlapping chunks merged. Not
  * thread-safe.
  */
-final class SoundSeries implements BlockReader {
+final class SalvagedBlock implements BlockReader {
 
   private final Block block;
   private final SeriesTally unreadable = new SeriesTally();
@@ -36,7 +36,7 @@ final class SoundSeries implements BlockReader {
   private long endMs;
   private @Nullable Labels previous;
 
-  SoundSeries(Block block) {
+  SalvagedBlock(Block block) {
     this.block = block;
     this.minMs = block.meta().minMs();
     this.endMs = block.meta().endMs();
