@@ -95,16 +95,17 @@ def plain(kind, data):
 
 
 def equal(a, b):
-    """Numbers may differ in the last places: a later version may add up in another order. Raw samples are hashes."""
+    """Computed values, which are strings, may differ in the last places: a later version may add up in another order.
+    Timestamps are numbers, and raw samples are hashes."""
     if isinstance(a, dict) and isinstance(b, dict):
         return a.keys() == b.keys() and all(equal(a[k], b[k]) for k in a)
     if isinstance(a, list) and isinstance(b, list):
         return len(a) == len(b) and all(map(equal, a, b))
-    if a == b:
-        return True
+    if a == b or not (isinstance(a, str) and isinstance(b, str)):
+        return a == b
     try:
         x, y = float(a), float(b)
-    except (TypeError, ValueError):
+    except ValueError:
         return False
     return math.isclose(x, y, rel_tol=1e-9) or (math.isnan(x) and math.isnan(y))
 
@@ -117,8 +118,8 @@ def answer(port, q):
         if st == 200:
             j = json.loads(body)
             return plain(q["kind"], j.get("data", j))
-        if st not in (0, 500, 503) or time.monotonic() > end:
-            return "HTTP %d: %s" % (st, body[:300].decode("utf-8", "replace"))
+        if st not in (0, 503) or time.monotonic() > end:
+            raise Failed("%s %s at %d: HTTP %d: %s" % (q["path"], q["params"], port, st, body[:300].decode("utf-8", "replace")))
         time.sleep(0.5)
 
 
@@ -309,7 +310,7 @@ def main():
         sys.exit("--record needs exactly one NAME, so that it overwrites no other archive's answers")
     names = args[2:] or sorted(x[:-len(".tar.zst")] for x in os.listdir(HERE) if x.endswith(".tar.zst"))
     bad = sum(check(args[0], args[1], n, "--record" in sys.argv) for n in names)
-    sys.exit(1 if bad else 0)
+    sys.exit(1 if bad or not names else 0)
 
 
 if __name__ == "__main__":
