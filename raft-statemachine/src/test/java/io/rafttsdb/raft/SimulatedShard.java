@@ -256,15 +256,20 @@ final class SimulatedShard implements AutoCloseable {
           node.damageSnapshot();
         }
       }
-      default -> {
-        List<Ulid> had = node.process().store.names();
-        node.work();
-        List<Ulid> added = new ArrayList<>(node.process().store.names());
-        added.removeAll(had);
-        if (!added.isEmpty() && !node.isDead() && random.nextInt(6) == 0) {
-          node.losePowerAfterBuilding(added.getFirst());
-        }
-      }
+      default -> build(node);
+    }
+  }
+
+  /** Several steps, or few blocks would be certified and merged while there are faults. */
+  private void build(SimulatedNode node) throws IOException {
+    List<Ulid> had = node.process().store.names();
+    for (int steps = random.nextInt(1, 6); steps > 0 && !node.isDead(); steps--) {
+      node.work();
+    }
+    List<Ulid> added = new ArrayList<>(node.process().store.names());
+    added.removeAll(had);
+    if (!added.isEmpty() && !node.isDead() && random.nextInt(6) == 0) {
+      node.losePowerAfterBuilding(added.getLast());
     }
   }
 
