@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * {@code benchmarks/run rest}: the cost of {@code ./raft-tsdb demo} while nobody uses it. Its nodes
- * still store their own metrics and evaluate the shipped alerts. The version in {@code
+ * {@code benchmarks/run rest}: the cost of {@code ./raft-tsdb demo --no-shop} while nobody uses it.
+ * Its nodes still store their own metrics and evaluate the shipped alerts. The version in {@code
  * BASELINE_HOME}, if any, runs twice at the same time, which shows the noise, and evaluates the
  * same alerts.
  */
@@ -89,8 +89,16 @@ final class RestBenchmark {
     }
   }
 
-  private static Demo start(String name, Path launcher, int port) {
-    List<String> command = List.of(launcher.toString(), "demo", "--port", Integer.toString(port));
+  private static Demo start(String name, Path launcher, int port) throws IOException {
+    List<String> command =
+        new ArrayList<>(List.of(launcher.toString(), "demo", "--port", Integer.toString(port)));
+    // Releases up to 0.3.0 have no shop, and refuse the option.
+    try (var help =
+        new ProcessBuilder(launcher.toString(), "demo", "--help").start().inputReader()) {
+      if (help.readAllAsString().contains("--no-shop")) {
+        command.add("--no-shop");
+      }
+    }
     Path log = Arguments.HOME.resolve("benchmarks/target/rest-" + port + ".log");
     ServerProcess process = new ServerProcess(name, command, log);
     process.start();

@@ -74,9 +74,9 @@ class CommandLineTest {
             .filter(line -> line.contains("- alert:"))
             .count();
     demo.await(
-        "all " + shipped + " shipped alerts are evaluated",
+        "all " + shipped + " shipped alerts and the shop's are evaluated",
         START_MAX,
-        () -> healthyRules(third) == shipped);
+        () -> healthyRules(third) == shipped + 1);
     assertThat(data.resolve("node2").resolve("node.conf")).exists();
     List<ProcessHandle> nodes = ProcessHandle.of(demo.pid()).orElseThrow().descendants().toList();
     assertThat(nodes).hasSizeGreaterThanOrEqualTo(3);

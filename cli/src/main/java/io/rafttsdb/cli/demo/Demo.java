@@ -22,7 +22,6 @@ import java.net.ServerSocket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -64,7 +63,8 @@ public final class Demo {
   /** Whether the cluster is new, and has yet to make its shards. */
   private final boolean splits;
 
-  private final boolean selfMonitoring;
+  private final DemoContent wanted;
+  private final DemoShop shop;
   private final Optional<DemoPair> pair;
   private final DemoScreen screen;
   private final List<NodeProcess> nodes = new ArrayList<>();
@@ -79,16 +79,15 @@ public final class Demo {
   Demo(
       DemoLayout layout,
       boolean keepsData,
-      boolean selfMonitoring,
+      DemoContent wanted,
       boolean hasPair,
       InstantSource clock,
       PrintWriter out) {
     this.layout = layout;
     this.keepsData = keepsData;
-    this.splits =
-        !layout.counts().isOnAllNodes()
-            && Files.notExists(layout.configuration(layout.members().getFirst()));
-    this.selfMonitoring = selfMonitoring;
+    this.splits = !layout.counts().isOnAllNodes() && layout.isNew();
+    this.wanted = wanted;
+    this.shop = new DemoShop(layout.urls(), clock);
     this.screen = new DemoScreen(layout, out);
     this.pair =
         hasPair
@@ -109,11 +108,11 @@ public final class Demo {
               + layout.counts().replicas()
               + " copies each.");
     }
-    layout.writeConfigurations(selfMonitoring);
+    DemoContent content = layout.prepare(wanted);
     Runtime.getRuntime().addShutdownHook(new Thread(this::stopAll, "stop"));
     try {
       startAll();
-      show();
+      show(content);
       ended.await();
       if (!isStopping()) {
         screen.say("All nodes have exited.");
@@ -172,10 +171,13 @@ public final class Demo {
   }
 
   /** Returns when all nodes have exited, or the demo is stopping. */
-  private void show() throws InterruptedException {
+  private void show(DemoContent content) throws InterruptedException {
     try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
-      if (!awaitReady(client)) {
+      if (!awaitReady(client, content)) {
         return;
+      }
+      if (content == DemoContent.SHOP) {
+        shop.start();
       }
       if (pair.isPresent()) {
         screen.howToSeeThePair();
@@ -202,7 +204,8 @@ public final class Demo {
   }
 
   /** Waits until all live nodes are ready and one leads; returns false if all have exited. */
-  private boolean awaitReady(RaftTsdbClient client) throws InterruptedException {
+  private boolean awaitReady(RaftTsdbClient client, DemoContent content)
+      throws InterruptedException {
     long start = System.nanoTime();
     long nextReasons = start + WAITING_REPORT_INTERVAL.toNanos();
     while (true) {
@@ -216,8 +219,7 @@ public final class Demo {
           && answering.stream().allMatch(DemoTable.Row::isReady)
           && answering.stream().anyMatch(DemoTable.Row::leads)
           && (!splits || living < rows.size() || new DemoTable(rows).isSpread(layout.counts()))) {
-        screen.ready(
-            new DemoTable(rows), Duration.ofNanos(System.nanoTime() - start), selfMonitoring);
+        screen.ready(new DemoTable(rows), Duration.ofNanos(System.nanoTime() - start), content);
         return true;
       }
       if (screen.isLive()) {
@@ -298,6 +300,7 @@ public final class Demo {
 
   /** Runs in the shutdown hook. */
   private void stopAll() {
+    shop.stop();
     pair.ifPresent(DemoPair::stop);
     List<NodeProcess> running;
     synchronized (this) {

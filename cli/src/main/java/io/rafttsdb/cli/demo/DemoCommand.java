@@ -67,8 +67,12 @@ public final class DemoCommand implements Callable<Integer> {
 
   @Option(
       names = "--no-self-monitoring",
-      description = "Do not write the nodes' and the host's metrics into the cluster.")
+      description =
+          "Store nothing of the demo's own: no metrics of the nodes or the host, and no shop.")
   private boolean noSelfMonitoring;
+
+  @Option(names = "--no-shop", description = "Do not run the simulated shop.")
+  private boolean noShop;
 
   @Option(
       names = "--ha-pair",
@@ -88,8 +92,7 @@ public final class DemoCommand implements Callable<Integer> {
             : data.toAbsolutePath().normalize();
     try {
       DemoLayout layout = layout(directory);
-      return new Demo(layout, data != null, !noSelfMonitoring, haPair, InstantSource.system(), out)
-          .run();
+      return new Demo(layout, data != null, content(), haPair, InstantSource.system(), out).run();
     } catch (ConfigError e) {
       out.println("raft-tsdb demo: " + e.getMessage());
       out.flush();
@@ -98,6 +101,13 @@ public final class DemoCommand implements Callable<Integer> {
       }
       return ExitCode.USAGE;
     }
+  }
+
+  DemoContent content() {
+    if (noSelfMonitoring) {
+      return DemoContent.NOTHING;
+    }
+    return noShop ? DemoContent.OWN_METRICS : DemoContent.SHOP;
   }
 
   private DemoLayout layout(Path directory) throws ConfigError {

@@ -112,6 +112,29 @@ public record DemoLayout(Path directory, List<MemberAddress> members, ShardCount
     return nodeDirectory(member).resolve("node.log");
   }
 
+  boolean isNew() {
+    return Files.notExists(configuration(members.getFirst()));
+  }
+
+  /**
+   * Writes all files, and returns what the demo is to store. A cluster that began without the shop
+   * never gets it, since it may hold somebody's own data.
+   */
+  DemoContent prepare(DemoContent wanted) throws IOException {
+    if (wanted == DemoContent.SHOP && isNew()) {
+      Files.createDirectories(directory);
+      Files.writeString(shopRules(), DemoShop.RULES);
+    }
+    writeConfigurations(wanted != DemoContent.NOTHING);
+    return wanted == DemoContent.SHOP && Files.notExists(shopRules())
+        ? DemoContent.OWN_METRICS
+        : wanted;
+  }
+
+  private Path shopRules() {
+    return directory.resolve("shop.yaml");
+  }
+
   /** Writes each node's configuration file atomically. */
   public void writeConfigurations(boolean selfMonitoring) throws IOException {
     for (MemberAddress member : members) {
@@ -167,7 +190,11 @@ public record DemoLayout(Path directory, List<MemberAddress> members, ShardCount
     text.append("  storage.path = ").append(quoted(nodeDirectory(self).resolve("data")));
     text.append("\n  admin-api = true\n  self-monitoring.enabled = ").append(selfMonitoring);
     if (selfMonitoring) {
-      text.append("\n  rule_files = [").append(quoted(alerts(self))).append(']');
+      text.append("\n  rule_files = [").append(quoted(alerts(self)));
+      if (Files.exists(shopRules())) {
+        text.append(", ").append(quoted(shopRules()));
+      }
+      text.append(']');
     }
     text.append("\n}\n");
     return text.toString();

@@ -111,14 +111,14 @@ public final class DemoScreen {
             + (keepsData ? "" : ", removed at the end (keep it with --data DIR)"));
   }
 
-  synchronized void ready(DemoTable nodes, Duration after, boolean selfMonitoring) {
+  synchronized void ready(DemoTable nodes, Duration after, DemoContent content) {
     makeRoom();
     say(String.format(Locale.ROOT, "Ready after %.1f s.", after.toMillis() / 1e3));
     if (!isLive) {
       say("");
       table(nodes);
     }
-    howToUse(selfMonitoring);
+    howToUse(content);
   }
 
   /** Shown when the start takes long: why each node is not ready. */
@@ -132,15 +132,24 @@ public final class DemoScreen {
     nodes.table(Row::plain).forEach(line -> say(line.styled()));
   }
 
-  private void howToUse(boolean selfMonitoring) {
+  private void howToUse(DemoContent content) {
     URI first = layout.urls().getFirst();
     URI last = layout.urls().getLast();
     Path node = layout.directory().resolve("nodeI");
-    String query = selfMonitoring ? "sum by (instance) (jvm_memory_used_bytes)" : "1 + 1";
+    String query =
+        switch (content) {
+          case NOTHING -> "1 + 1";
+          case OWN_METRICS -> "sum by (instance) (jvm_memory_used_bytes)";
+          case SHOP -> DemoShop.QUERY;
+        };
     say("");
     styled(
         "@|bold Look|@: " + first + " in a browser has queries, alerts, the nodes and the blocks");
     say("");
+    if (content == DemoContent.SHOP) {
+      styled("@|bold Shop|@: a simulated shop writes every second, through the Java client.");
+      say("Its alert " + DemoShop.ALERT + " fires in the second minute: " + first + "/#rules", "");
+    }
     styled("@|bold Write|@: a section for prometheus.yml; any node accepts writes");
     say(
         "",
@@ -151,7 +160,9 @@ public final class DemoScreen {
         "");
     styled(
         "@|bold Query|@: any node answers"
-            + (selfMonitoring ? "; the nodes' and the host's own metrics are already stored" : ""));
+            + (content != DemoContent.NOTHING
+                ? "; the nodes' and the host's own metrics are already stored"
+                : ""));
     say("", "  curl -s " + last + "/api/v1/query --data-urlencode 'query=" + query + "'", "");
     if (isLive) { // the table says what to try
       say("Logs are in " + node.resolve("node.log"), "");
