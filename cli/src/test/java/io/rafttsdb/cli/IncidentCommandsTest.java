@@ -178,7 +178,13 @@ final class IncidentCommandsTest {
     assertThat(cluster.ran("report", "--to=" + directory.resolve("all.zip")))
         .doesNotContain("Missing");
     cluster.nodes.stop(1);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(() ->
+            assertThat(cluster.failed("overview"))
+                .contains("n1 does not answer. The other nodes are a majority"));
     cluster.nodes.stop(2);
+    assertThat(cluster.failed("overview")).doesNotContain("are a majority", "earlier release");
     await()
         .atMost(NodesInProcess.LIMIT)
         .until(() -> cluster.nodes.get(0, "/-/ready").statusCode() != 200);

@@ -18,6 +18,7 @@ import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.node.usage.SenderReport;
 import io.rafttsdb.node.usage.Senders;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -146,7 +147,21 @@ public final class DiagnosisEndpoints {
       return own;
     }
     var all = nodes.gather(OVERVIEW + "?" + LOCAL + "=true", NodeVitals.class, own);
-    return Overview.of(all.byNode(), all.silent());
+    return Overview.of(all.byNode(), all.silent(), meaningOfSilence(all.byNode()));
+  }
+
+  /** What follows the name of a node that gave no report. */
+  private String meaningOfSilence(Map<String, NodeVitals> answers) {
+    if (nodes.table().clusterVersion() < ClusterVersions.LONG_HISTORY) {
+      return "does not answer, or runs an earlier release"; // 0.2.0 has no such report
+    }
+    boolean areOthersWell =
+        answers.values().stream()
+            .flatMap(node -> node.problems().stream())
+            .noneMatch(Overview.Problem::critical);
+    return areOthersWell && nodes.areMajority(answers.keySet())
+        ? "does not answer. The other nodes are a majority, so writes and queries go on"
+        : "does not answer";
   }
 
   private HttpReply cancel(HttpRequest request) throws InterruptedException {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Asks the members that this node knows of, whether or not they have a majority. */
@@ -45,6 +46,30 @@ public record OtherNodes(String self, ShardTable table, PeerTransport transport)
     answers.put(self, own);
     return new Answers<>(
         answers, others.stream().filter(name -> !answers.containsKey(name)).toList());
+  }
+
+  /** Whether these nodes are a majority of every shard, as far as this node knows its voters. */
+  boolean areMajority(Set<String> names) {
+    ShardMap shards = table.current();
+    if (shards.isEmpty() || !areMajority(names, shards.members().voters())) {
+      return false;
+    }
+    for (int shard : shards.routes().shards()) {
+      List<Member> voters =
+          shards
+              .replica(shard)
+              .map(replica -> replica.membership().present().voters())
+              .orElseGet(() -> shards.holders(shard));
+      if (!areMajority(names, voters)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean areMajority(Set<String> names, List<Member> voters) {
+    return voters.stream().map(Member::name).distinct().filter(names::contains).count()
+        > voters.size() / 2;
   }
 
   HttpReply relay(String node, String method, String target) throws InterruptedException {

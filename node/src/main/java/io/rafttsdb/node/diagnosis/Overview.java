@@ -52,7 +52,8 @@ public record Overview(
 
   public record Event(long timeMs, String text) {}
 
-  static Overview of(Map<String, NodeVitals> nodes, List<String> silentNodes) {
+  static Overview of(
+      Map<String, NodeVitals> nodes, List<String> silentNodes, String meaningOfSilence) {
     Map<String, Disk> disks = new TreeMap<>();
     nodes.forEach((name, node) -> disks.put(name, node.disk()));
     Stream<Problem> silent =
@@ -60,8 +61,8 @@ public record Overview(
             .map(name ->
                 new Problem(
                     true,
-                    name + " does not answer, or runs an earlier release",
-                    "Start it, or read its log: a node that is far short of CPU drops connections. If its machine is lost, use `raft-tsdb replace-node`.",
+                    name + " " + meaningOfSilence,
+                    "Start it, or read its log: a node that is far short of CPU drops connections. If its machine is lost, use `raft-tsdb replace-node`. This overview lacks the writes and queries that it served.",
                     "cluster"));
     List<Problem> problems =
         Stream.concat(silent, nodes.values().stream().flatMap(node -> node.problems().stream()))
