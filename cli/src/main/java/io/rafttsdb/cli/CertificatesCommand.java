@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "certificates",
+    header = "Creates or renews the nodes' TLS certificates.",
     description = {
       "Creates node certificates, valid for two years, and on the first run the CA that"
           + " signs them. Run it again with the same --out to add a node.",

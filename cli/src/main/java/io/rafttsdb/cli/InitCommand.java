@@ -36,6 +36,7 @@ import picocli.CommandLine.Spec;
 /** Writes the files of a new cluster and of its clients, either all of them or none. */
 @Command(
     name = "init",
+    header = "Writes the files for a new cluster with TLS and users.",
     description = {
       "Writes the files for a new cluster with TLS and users: a folder for each node, and the"
           + " configuration for Prometheus, Grafana and the command line."
@@ -296,7 +297,10 @@ final class InitCommand implements Callable<Integer> {
     }
     out.println("3. Add " + shown("prometheus/remote_write.yml") + " to prometheus.yml,");
     out.println("   and copy the folder's two other files beside prometheus.yml.");
-    out.println("4. Copy the contents of " + shown("grafana") + " to /etc/grafana/provisioning.");
+    out.println("4. Give Grafana the data source and the dashboard:");
+    out.println("     sudo cp -r " + shown("grafana/.") + " /etc/grafana/provisioning/");
+    out.println("     sudo chown grafana /etc/grafana/provisioning/datasources/raft-tsdb.yaml");
+    out.println("     sudo systemctl restart grafana-server");
     if (plan.members().size() > 1) {
       out.println(
           "5. For a load balancer, use "

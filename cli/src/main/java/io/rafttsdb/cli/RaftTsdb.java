@@ -41,12 +41,10 @@ import java.io.IOException;
 import java.net.JarURLConnection;
 import java.net.URL;
 import java.time.InstantSource;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
@@ -146,22 +144,8 @@ public final class RaftTsdb implements Runnable {
   }
 
   private static void addHelp(CommandLine command) {
-    UsageMessageSpec help =
-        command.getCommandSpec().mixinStandardHelpOptions(true).usageMessage().sortOptions(false);
-    command.getCommandSpec().versionProvider(new Version());
-    if (help.footer().length > 0) {
-      help.footerHeading("%nExamples:%n");
-      String[] examples = Stream.of(help.footer()).map(ProgramName::example).toArray(String[]::new);
-      // Not wrapped at 80 columns like the rest, so that examples can be copied.
-      command
-          .getHelpSectionMap()
-          .put(
-              UsageMessageSpec.SECTION_KEY_FOOTER,
-              _ -> String.join(System.lineSeparator(), examples) + System.lineSeparator());
-    }
-    if (!help.exitCodeList().isEmpty()) {
-      help.exitCodeListHeading("%nExit codes:%n");
-    }
+    HelpLayout.install(
+        command.getCommandSpec().mixinStandardHelpOptions(true).versionProvider(new Version()));
     command.getSubcommands().values().forEach(RaftTsdb::addHelp);
   }
 

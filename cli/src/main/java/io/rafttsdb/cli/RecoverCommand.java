@@ -31,6 +31,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "recover",
+    header = "Makes a new cluster from the survivors of a lost majority.",
     description = {
       "Creates a new single-node cluster from the survivors' data directories, after a"
           + " majority has been lost for good. The old directories are only read. Never use it"

@@ -24,6 +24,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "repair",
+    header = "Salvages the damaged data directory of a stopped node.",
     description = {
       "Shows what is damaged in the data directory of a stopped node, and which samples are"
           + " lost. With --accept-loss, keeps whatever is intact, so that the node starts again."

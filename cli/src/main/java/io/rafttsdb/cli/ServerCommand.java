@@ -46,6 +46,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "server",
+    header = "Runs one node.",
     description = {
       "Runs one node: a single-node cluster on loopback by default, or a member of the"
           + " cluster that the configuration lists."

@@ -52,6 +52,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "train",
+    header = "Speeds up later starts on this machine.",
     description = {
       "Speeds up later starts on this machine: runs a small cluster for about a minute,"
           + " and stores the JVM's ahead-of-time cache next to the program's jar."

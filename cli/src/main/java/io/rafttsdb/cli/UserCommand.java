@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "user",
+    header = "Adds a user, and prints the new secret.",
     description = {
       "Adds a user to the file that security.users names on each node, and prints the"
           + " new secret, which serves as a basic authentication password or a bearer token."

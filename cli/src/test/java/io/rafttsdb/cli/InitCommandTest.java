@@ -62,6 +62,8 @@ final class InitCommandTest {
     }
     Program.Run run = init(arguments.toArray(String[]::new));
     assertThat(run.exitCode()).as("%s", run).isZero();
+    assertThat(run.out())
+        .contains("chown grafana /etc/grafana/provisioning/datasources/raft-tsdb.yaml");
     onlyTheOwnerCanReadSecrets();
     for (String name : NAMES) {
       Files.move(output(name), moved(name));

@@ -38,6 +38,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "backup",
+    header = "Makes a backup, and copies it to this machine or to S3.",
     description = {
       "Copies a backup of the cluster to this machine or to S3. A node, if possible one that"
           + " leads no shard, makes the backup and deletes it afterwards. Blocks that the"

@@ -7,6 +7,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "backups",
+    header = "Lists, verifies and downloads existing backups.",
     description =
         "Lists, verifies and downloads the backups of a directory or bucket, without a cluster.",
     footer = {

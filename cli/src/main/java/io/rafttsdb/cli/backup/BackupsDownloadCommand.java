@@ -20,6 +20,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "download",
+    header = "Copies a backup to a directory that Prometheus can open.",
     description =
         "Copies a backup to a directory that Prometheus can open, and prints its path. Converts dense blocks, and verifies all. If interrupted, run it again to resume.",
     footer = "  raft-tsdb backups download s3://bucket/tsdb --latest --to /srv",

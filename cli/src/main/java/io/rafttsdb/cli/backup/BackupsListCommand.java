@@ -15,6 +15,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "list",
+    header = "Lists backups, newest first.",
     description = "Lists backups, newest first, and whether all their files are there.",
     footer = "  raft-tsdb backups list s3://bucket/tsdb",
     exitCodeList = {"0:there are backups", "5:there are none, or they can't be listed"})

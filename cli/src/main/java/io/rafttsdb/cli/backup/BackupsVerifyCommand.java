@@ -19,6 +19,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "verify",
+    header = "Compares a backup with its checksums.",
     description =
         "Reads every byte of a backup, and compares it with its checksums. Needs no disk space.",
     footer = "  raft-tsdb backups verify s3://bucket/tsdb --latest",

@@ -17,6 +17,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "convert",
+    header = "Converts blocks or a backup to another encoding.",
     description = {
       "Copies blocks or a backup into another encoding. Prometheus opens only its own; dense"
           + " blocks are several times smaller. No sample changes, deleted ones are left out, and a"

@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "drop-block",
+    header = "Drops a block that is damaged or missing on every node.",
     description = {
       "Drops a block that is damaged or missing on every node, so that queries of its time"
           + " range, snapshots and backups work again. If you have a backup, import it first:"

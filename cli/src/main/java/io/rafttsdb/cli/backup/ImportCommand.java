@@ -46,6 +46,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "import",
+    header = "Imports history from blocks, a bucket or a text file.",
     description = {
       "Imports samples of any age from this machine into a running cluster: Prometheus"
           + " blocks (a data directory or, to include the newest samples, a snapshot), a bucket of Thanos, Cortex or Mimir, or a"

@@ -40,6 +40,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "restore",
+    header = "Restores a backup into a new cluster.",
     description = {
       "Restores a backup into a new cluster of any size: first the settings, then the blocks,"
           + " then metric metadata and rules. Settings and rules that the new cluster was given"

@@ -14,6 +14,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "snapshot",
+    header = "Makes a backup that stays on a node's own disk.",
     description = {
       "Makes a backup of the cluster on the node given by --url and prints its name, a"
           + " directory under backups/ in that node's data directory. Needs a user with the"

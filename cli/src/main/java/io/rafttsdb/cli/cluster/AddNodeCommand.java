@@ -14,6 +14,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "add-node",
+    header = "Adds a running, empty node to the cluster.",
     description = {
       "Adds a node to the cluster. The node must be running with join = true and an"
           + " empty data directory. It receives the data first and then becomes a voter. Safe"

@@ -10,6 +10,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "drain-node",
+    header = "Moves a member's replicas to the other nodes.",
     description = {
       "Moves a member's replicas to the other nodes, and shows the time left. It stays a member"
           + " and serves requests. Needs 3 or 5 replicas (see scale-out). The cluster carries on"

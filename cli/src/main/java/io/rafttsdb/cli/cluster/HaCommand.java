@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
 /** {@code raft-tsdb ha}: lists the replicas of HA pairs, and lets an operator prefer one. */
 @Command(
     name = "ha",
+    header = "Shows which Prometheus of each HA pair writes.",
     description = {
       "Lists the senders of HA pairs (Prometheus servers that scrape the same targets"
           + " and write here), and how many series each one writes."

@@ -19,6 +19,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "prefer",
+    header = "Makes one sender the writer of all series that it sends.",
     description = {
       "Makes one sender the writer of all series that it sends, even if the others are"
           + " on time. Use it while another sender can't reach some targets, or before"

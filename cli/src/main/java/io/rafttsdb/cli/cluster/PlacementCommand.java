@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
 /** {@code raft-tsdb placement}. */
 @Command(
     name = "placement",
+    header = "Shows which nodes have which shards.",
     description = {
       "Shows which nodes have which shards, splits and moves in progress, and missing copies. Works without a majority.",
       "The exit code is 0 if every shard has a leader and all its copies, otherwise 5."

@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
 /** {@code raft-tsdb recover-shard}. The cluster does the work; this asks for it, and watches. */
 @Command(
     name = "recover-shard",
+    header = "Rebuilds one shard that has lost its majority for good.",
     description = {
       "Rebuilds a shard that has lost its majority for good, or elects no leader, from a surviving replica.",
       "Remove the lost nodes first, with remove-node --force. The cluster carries on if this command is"

@@ -10,6 +10,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "remove-node",
+    header = "Permanently removes a member.",
     description = {
       "Permanently removes a member, running or not. A running node stops taking part"
           + " and reports that; its data directory is kept. After a scale-out, its replicas"

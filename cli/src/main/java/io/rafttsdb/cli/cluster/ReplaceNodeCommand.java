@@ -11,6 +11,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "replace-node",
+    header = "Replaces a member whose data is lost.",
     description = {
       "Replaces a member whose data is lost. The new node must be running under the"
           + " same name with an empty data directory, at the same or another address. Safe to"

@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
 /** {@code raft-tsdb scale-out}. The cluster does the work; this asks for it, and watches. */
 @Command(
     name = "scale-out",
+    header = "Splits the shards, to spread the data over more nodes.",
     description = {
       "Splits the shards of a running cluster. Writes pause while a shard is split; queries and"
           + " alerts continue. Shards can't be merged again. See docs/scaling.md.",

@@ -31,6 +31,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "settings",
+    header = "Shows or changes cluster-wide settings, such as retention.",
     description = {
       "Shows the cluster-wide settings, or changes some of them on all nodes. See docs/settings.md.",
       "A lower retention_time or retention_size deletes samples within seconds. 6m is six minutes, not months.",

@@ -37,6 +37,7 @@ import picocli.CommandLine.Spec;
 /** {@code raft-tsdb status}. */
 @Command(
     name = "status",
+    header = "Shows each node's health, and which nodes may be stopped.",
     description = {
       "Shows the status that each node reports, one line per node, and which nodes may be stopped now.",
       "The exit code is 0 if all nodes are ready and their copies healthy, otherwise 5."

@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "verify",
+    header = "Checks that all copies of the data are intact and equal.",
     description = {
       "Makes every node read all its blocks and hash its state at the same log entry,"
           + " then compares the hashes. Nodes also do this on their own: blocks once a day,"

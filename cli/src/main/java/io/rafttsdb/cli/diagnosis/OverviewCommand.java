@@ -23,6 +23,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "overview",
+    header = "Says whether the cluster is well and, if not, what to do.",
     description = "Says whether the cluster is well and, if not, what to do. Needs no majority.",
     footer = "  raft-tsdb overview",
     exitCodeList = {"0:no problem is critical", "5:one is, or the node does not answer"})

@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "queries",
+    header = "Shows running and costly queries, or cancels one.",
     description =
         "Shows the queries that run now, and the costliest of the last three hours. Only an admin sees those of other users, and may cancel one.",
     footer = {"  raft-tsdb queries", "  raft-tsdb queries --cancel node1/mjq3x0a1"})

@@ -35,6 +35,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "report",
+    header = "Writes an archive for a bug report.",
     description = {
       "Writes an archive for a bug report, with each node's version, status, settings, metrics, threads and recent log lines. Needs no majority.",
       "Threads and logs need an admin without a label or, without users, admin-api = true."

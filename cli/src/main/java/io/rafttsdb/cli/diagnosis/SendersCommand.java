@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "senders",
+    header = "Shows who writes, and whose samples are refused.",
     description = "Shows who writes to the cluster, and whose samples are refused and why.",
     footer = "  raft-tsdb senders --search Telegraf")
 public final class SendersCommand implements Callable<Integer> {

@@ -32,6 +32,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "backfill",
+    header = "Evaluates new recording rules over the past.",
     description = {
       "Backfills new recording rules: evaluates a group's rules at each past evaluation"
           + " time since --start, and imports the results, with stale markers where series end.",

@@ -25,6 +25,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "check",
+    header = "Checks rule files, without a cluster.",
     description = {
       "Checks rule files, and prints each one's number of rules or all its errors."
           + " Needs no running node."

@@ -20,6 +20,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "rules",
+    header = "Manages recording and alerting rules.",
     description = "Manages the recording and alerting rules that the cluster evaluates.",
     footer = {
       "  raft-tsdb rules check node.yml       validate a file, without a node",

@@ -25,6 +25,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "export",
+    header = "Writes the rules of the cluster or a backup to files.",
     description =
         "Writes the rules of the cluster, or of a backup, as one Prometheus rule file per"
             + " namespace. `rules sync` loads them again.",

@@ -4,6 +4,7 @@ import picocli.CommandLine.Command;
 
 @Command(
     name = "load",
+    header = "Loads rule files, and keeps all other namespaces.",
     description =
         "Loads rule files. Each file replaces all groups of its namespace at once; other"
             + " namespaces are kept.",

@@ -4,6 +4,7 @@ import picocli.CommandLine.Command;
 
 @Command(
     name = "sync",
+    header = "Makes the cluster's rules match the files, deleting all others.",
     description =
         "Makes the cluster's rules match the files, deleting all others, and prints the"
             + " changes.",

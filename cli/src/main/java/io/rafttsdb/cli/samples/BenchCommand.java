@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "bench",
+    header = "Generates a load of writes and queries.",
     description = {
       "Puts load on a server that accepts remote write and PromQL: a cluster, or"
           + " Prometheus with --web.enable-remote-write-receiver. It writes the metric "

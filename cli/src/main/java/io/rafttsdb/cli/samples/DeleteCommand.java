@@ -29,6 +29,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "delete",
+    header = "Deletes the samples of the series that match a selector.",
     description =
         "Deletes the samples of the series that match a selector, after showing them and asking. All nodes need admin-api = true (--web.enable-admin-api).",
     footer = {

@@ -45,6 +45,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "export",
+    header = "Exports raw samples as text or as Prometheus blocks.",
     description = {
       "Exports raw samples as text or as Prometheus blocks, from one consistent state"
           + " of each shard. raft-tsdb import reads all of these formats. To copy everything,"

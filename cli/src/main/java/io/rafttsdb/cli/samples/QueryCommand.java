@@ -28,6 +28,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "query",
+    header = "Evaluates a PromQL expression.",
     description = {
       "Evaluates a PromQL expression: now, at a time, or over a range.",
       "A range query prints one line per series: a sparkline, and the minimum, maximum"

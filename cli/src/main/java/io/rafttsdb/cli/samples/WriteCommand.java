@@ -44,6 +44,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "write",
+    header = "Writes a few samples in the Prometheus text format.",
     description = {
       "Writes samples in the Prometheus text format, NAME{LABEL=\"VALUE\"} NUMBER with"
           + " an optional timestamp in milliseconds, and reports the outcome. Without"
