@@ -3,10 +3,10 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.testing.ServerProcess;
 import io.rafttsdb.testing.Slow;
 import java.io.IOException;
 import java.net.URI;
