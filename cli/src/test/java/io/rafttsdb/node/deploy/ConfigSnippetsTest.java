@@ -19,7 +19,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DynamicTest;
@@ -45,7 +44,7 @@ final class ConfigSnippetsTest {
   List<DynamicTest> everySnippetIsAccepted() throws IOException {
     List<DynamicTest> tests = new ArrayList<>();
     Set<String> languages = new HashSet<>();
-    for (Path page : pages()) {
+    for (Path page : DocLinksTest.pages()) {
       for (Snippet snippet : Snippet.in(Files.readString(page))) {
         languages.add(snippet.language());
         String name =
@@ -144,14 +143,5 @@ final class ConfigSnippetsTest {
 
   private Path file(String name, String text) throws IOException {
     return Files.writeString(directory.resolve(name), text);
-  }
-
-  private static List<Path> pages() throws IOException {
-    try (Stream<Path> files = Files.walk(DeployFiles.TOP)) {
-      return files
-          .filter(path -> path.toString().endsWith(".md"))
-          .filter(path -> !path.toString().matches(".*/(target|node_modules)/.*"))
-          .toList();
-    }
   }
 }

@@ -135,30 +135,6 @@ final class DocsTest {
     return client.send(request, BodyHandlers.ofString()).body();
   }
 
-  /** The README leads to classes, too, which move. */
-  @Test
-  void everyLinkLeadsToAFile() throws IOException {
-    Set<String> broken = new TreeSet<>();
-    Pattern link = Pattern.compile("]\\((?!https?:)([^)#\\s]+)");
-    try (Stream<Path> files = Files.walk(DeployFiles.TOP)) {
-      List<Path> pages =
-          files
-              .filter(path -> path.toString().endsWith(".md"))
-              .filter(path -> !path.toString().matches(".*/(target|node_modules)/.*"))
-              .toList();
-      assertThat(pages).hasSizeGreaterThan(20);
-      for (Path page : pages) {
-        link.matcher(Files.readString(page))
-            .results()
-            .map(match -> match.group(1))
-            .filter(target -> !Files.exists(page.resolveSibling(target)))
-            .forEach(target -> broken.add(DeployFiles.TOP.relativize(page) + ": " + target));
-      }
-    }
-
-    assertThat(broken).isEmpty();
-  }
-
   @Test
   void everyRouteIsDescribed() throws IOException {
     Set<String> routes = new TreeSet<>();
