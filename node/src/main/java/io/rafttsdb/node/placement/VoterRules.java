@@ -81,8 +81,20 @@ public final class VoterRules {
         .or(() -> ofLastCopies(group, node, staying, isGivenUp))
         .or(() ->
             group.following().stream()
-                .flatMap(other -> ofLeaving(other, node, staying, isGivenUp).stream())
+                .flatMap(other ->
+                    ofLeaving(other, node, staying, isGivenUp)
+                        .or(() -> ofFormerVoters(group, other, node))
+                        .stream())
                 .findFirst());
+  }
+
+  /** They would count towards the majorities of the rest, and may be switched off at any time. */
+  private static Optional<Wait> ofFormerVoters(GroupView home, GroupView other, String leaving) {
+    List<String> former = only(other.voters(), node -> !home.contains(node));
+    return former.isEmpty() || !other.voters().contains(leaving)
+        ? Optional.empty()
+        : Optional.of(
+            new Wait("waiting for shard " + other.shard() + " to remove " + names(former)));
   }
 
   private static Optional<Wait> ofMajority(GroupView group, String change, List<String> voters) {

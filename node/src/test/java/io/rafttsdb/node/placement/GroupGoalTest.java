@@ -180,6 +180,15 @@ final class GroupGoalTest {
   }
 
   @Test
+  void aVoterLeavesOnlyOnceAllShardsHaveRemovedTheOneBefore() {
+    following = List.of(view("abcd"));
+    assertWaits(next("abd", "ab"), Obstacle.IN_PROGRESS, "shard 1 to remove [c]");
+    // That removal waits for the successor d, so a d that never arrives must be able to leave.
+    following = List.of(view("abc+d"));
+    assertThat(next("abd", "ab")).isEqualTo(change("ab"));
+  }
+
+  @Test
   void listenersThatLeaveTogetherDoNotCountOnEachOther() {
     set("abe", State.CAUGHT_UP);
     assertWaits(goal("ab+e", "cd").next(view("ab+cd")), Obstacle.IN_PROGRESS, BLOCK);
