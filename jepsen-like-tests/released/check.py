@@ -219,6 +219,13 @@ def compare(spec, ports, record, title):
     return bad
 
 
+def read_new_sample(ports):
+    q = {"kind": "query", "path": "/api/v1/query", "params": [["query", "count(last_over_time(released_check[1h]))"]]}
+    for port in ports:
+        if [series[0][1] for series in answer(port, q).values()] != ["1"]:
+            raise Failed("the node at %d lacks the new sample" % port)
+
+
 def command(launcher, *arguments):
     r = subprocess.run([*shlex.split(launcher), *arguments], capture_output=True, text=True, env=bucket.environment())
     if r.returncode:
@@ -276,12 +283,11 @@ def check(launcher, scratch, name, record=False):
                     if time.monotonic() > end:
                         raise Failed("takes no new sample: %s %s" % (e, getattr(e, "read", bytes)()[:300]))
                     time.sleep(1)
-            q = {"kind": "query", "path": "/api/v1/query", "params": [["query", "count(last_over_time(released_check[1h]))"]]}
-            if not list(answer(ports[0], q).values())[0][0][1] == "1":
-                raise Failed("the new sample can't be read")
+            read_new_sample(ports)
             for p in nodes.stop():
                 raise Failed(p)
             nodes.start()
+            read_new_sample(ports)
             bad += compare(spec, ports, False, "after a new sample and a restart")
         elif record:
             with open(os.path.join(HERE, name + ".json"), "w") as f:

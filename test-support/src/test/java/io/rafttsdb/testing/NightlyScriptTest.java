@@ -29,7 +29,7 @@ final class NightlyScriptTest {
         0,
         """
         mkdir .ci
-        cp "$TOP/.ci/nightly" .ci
+        cp "$TOP"/.ci/{nightly,limit} .ci
         cat >.ci/stage <<'END'
         #!/bin/sh
         [ "$1" != --list ] || exec printf 'first  one\\nsecond another\\n'
@@ -67,7 +67,8 @@ final class NightlyScriptTest {
 
   @Test
   void aSkippedCheckIsNoPass() throws Exception {
-    assertThat(run(1, "SECOND='echo skipped: no helm' .ci/nightly"))
+    run(0, ".ci/nightly");
+    assertThat(run(1, "SECOND='echo skipped: no helm' .ci/nightly first second"))
         .endsWith("SKIPPED\n    skipped: no helm\n1 passed, 0 failed, 1 skipped\n");
     run(0, ".ci/nightly");
   }
@@ -76,9 +77,10 @@ final class NightlyScriptTest {
   void onlyAnotherCommitMendsAFailure() throws Exception {
     run(1, "SECOND=false .ci/nightly --seed 7 second");
     assertThat(run(1, ".ci/nightly second")).endsWith("0 passed, 1 failed, 0 skipped\n");
-    assertThat(started()).containsExactly("second 7", "second 7");
+    run(1, ".ci/nightly --seed 8 second");
 
     run(0, COMMIT + "; .ci/nightly second");
+    assertThat(started()).containsExactly("second 7", "second 7", "second 8", "second 7");
   }
 
   @Test
@@ -86,5 +88,6 @@ final class NightlyScriptTest {
     run(0, "echo more >>.gitignore; .ci/nightly");
 
     assertThat(run(1, "git checkout -q .; .ci/nightly --table")).contains("on another commit");
+    assertThat(run(1, "SECOND='touch new' .ci/nightly")).contains("the checkout has changed");
   }
 }
