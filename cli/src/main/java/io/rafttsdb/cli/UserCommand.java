@@ -63,8 +63,7 @@ final class UserCommand implements Callable<Integer> {
 
   @Option(
       names = "--rotate",
-      description =
-          "Give an existing user a second secret. Upgrade all nodes first: release 0.2.0 refuses the file until the rotation has ended.")
+      description = "Give an existing user a second secret. Finish any upgrade of the nodes first.")
   private boolean rotates;
 
   @Option(names = "--end-rotation", description = "Remove the user's old secret.")
@@ -75,7 +74,7 @@ final class UserCommand implements Callable<Integer> {
       paramLabel = "NAME=VALUE",
       description = {
         "Restrict the user to series with this label, and add it to everything the user"
-            + " writes. Upgrade all nodes first: older ones refuse a file with labels."
+            + " writes. Finish any upgrade of the nodes first."
       })
   private @Nullable String label;
 
