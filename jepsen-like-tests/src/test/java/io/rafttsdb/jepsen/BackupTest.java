@@ -66,6 +66,7 @@ class BackupTest {
     for (int size : List.of(1, 3)) {
       restore(size, 1, atRest).close();
     }
+    skipIfChecksWereLeftOut();
   }
 
   /** Those of other numbers of shards, too; and what was restored can be backed up in its turn. */
@@ -86,6 +87,13 @@ class BackupTest {
         assertThat(bySeries(prometheus.samples())).isEqualTo(samples);
       }
     }
+    skipIfChecksWereLeftOut();
+  }
+
+  /** Comes last, so that the checks that need neither program can still fail. */
+  private static void skipIfChecksWereLeftOut() {
+    Path _ = PrometheusProcess.PROGRAM.orSkip();
+    Path _ = Promtool.PROGRAM.orSkip();
   }
 
   private static String[] settings(int shards) {
@@ -162,8 +170,6 @@ class BackupTest {
       throws Exception {
     Optional<Path> program = PrometheusProcess.PROGRAM.path();
     if (program.isEmpty()) {
-      System.out.println(
-          "no prometheus in PROMETHEUS_HOME or on the PATH: the backups are not opened by it");
       return;
     }
     if (Promtool.find().isPresent()) {
@@ -225,7 +231,6 @@ class BackupTest {
   /** Blocks of another Prometheus, of hours before. */
   private void importForeign(NodeProcess node, long newestMs) throws IOException {
     if (Promtool.find().isEmpty()) {
-      System.out.println("no promtool: no foreign blocks imported");
       return;
     }
     Path directory = Files.createTempDirectory(workshop.directory(), "foreign");

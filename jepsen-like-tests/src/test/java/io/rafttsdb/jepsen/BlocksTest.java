@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -71,9 +70,12 @@ class BlocksTest {
     String blocks = awaitSettled(cluster);
     Stored.assertHolds(cluster.nodes(), ledger);
     assertEqualFiles(cluster, blocks);
-    listByPromtool(cluster.node(1), blocks);
+    if (Promtool.find().isPresent()) {
+      listByPromtool(cluster.node(1), blocks);
+    }
 
     deleteAndClean(cluster, cluster.others(cluster.awaitLeader()).getFirst());
+    Path _ = Promtool.PROGRAM.orSkip(); // last, so that the other checks run without it
   }
 
   private static void awaitMerged(NodeProcess node) {
@@ -159,12 +161,7 @@ class BlocksTest {
   }
 
   private static void listByPromtool(NodeProcess node, String blocks) throws Exception {
-    Optional<Promtool> promtool = Promtool.find();
-    if (promtool.isEmpty()) {
-      System.out.println("no promtool on the PATH or in PROMETHEUS_HOME: blocks not listed by it");
-      return;
-    }
-    String output = promtool.get().run("tsdb", "list", directory(node).toString());
+    String output = Promtool.orSkip().run("tsdb", "list", directory(node).toString());
     assertThat(output).contains(names(blocks));
   }
 

@@ -22,7 +22,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -239,11 +238,9 @@ class ScheduledBackupTest {
 
   private void openInPrometheus(
       Path backup, Map<Map<String, String>, NavigableMap<Long, Long>> expected) throws Exception {
-    Optional<Path> program = PrometheusProcess.PROGRAM.path();
-    if (program.isPresent()) {
-      Prometheus prometheus = workshop.use(Prometheus.startOn(workshop, program.get(), backup));
-      assertThat(BackupTest.bySeries(prometheus.samples())).isEqualTo(expected);
-    }
+    Path program = PrometheusProcess.PROGRAM.orSkip();
+    Prometheus prometheus = workshop.use(Prometheus.startOn(workshop, program, backup));
+    assertThat(BackupTest.bySeries(prometheus.samples())).isEqualTo(expected);
   }
 
   private Path copy(Path from, String name) throws IOException {

@@ -31,7 +31,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -106,6 +105,7 @@ class EverythingTest {
     check();
     System.out.printf("everything: %d rounds, %d writes, %d installs%n", rounds, writes, installs);
     assertThat(installs).isGreaterThanOrEqualTo(rounds);
+    checkByPromtool(cluster.leaderIndex()); // last, since it may skip the test
   }
 
   @BeforeEach
@@ -336,7 +336,6 @@ class EverythingTest {
         blocks = here;
       }
     }
-    checkByPromtool(cluster.leaderIndex());
     assertThat(parts(cluster.leader())).anyMatch(part -> part.level() > 1);
   }
 
@@ -375,25 +374,19 @@ class EverythingTest {
   }
 
   /**
-   * A stock promtool, where there is one, finds in the blocks of a node what was acknowledged and
-   * nothing else; the other nodes have the same bytes. What came out of order may be in the Head
-   * still.
+   * A stock promtool finds in the blocks of a node what was acknowledged and nothing else; the
+   * other nodes have the same bytes. What came out of order may be in the Head still.
    */
   private void checkByPromtool(int place) throws Exception {
-    Optional<PromtoolDump> promtool = PromtoolDump.find();
-    if (promtool.isEmpty()) {
-      System.out.println("no promtool in PROMETHEUS_HOME or on the PATH: blocks not read by it");
-      return;
-    }
+    PromtoolDump promtool = PromtoolDump.orSkip();
     Path blocks = cluster.directory(place).resolve("blocks");
     Shard storage = cluster.replica(place).prepared().storage;
-    String listed = promtool.get().list(blocks);
+    String listed = promtool.list(blocks);
     Map<Labels, NavigableMap<Long, Long>> found = new TreeMap<>();
     for (ManifestPart part : storage.manifest().parts()) {
       assertThat(listed).contains(part.ulid().toString());
       Path block = blocks.resolve(part.ulid().toString());
       promtool
-          .get()
           .dump(block, root)
           .forEach((labels, samples) -> {
             assertThat(samples.firstKey()).isGreaterThanOrEqualTo(part.minMs());

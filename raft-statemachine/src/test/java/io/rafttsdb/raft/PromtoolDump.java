@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,9 +23,8 @@ final class PromtoolDump {
     this.promtool = promtool;
   }
 
-  /** That of PROMETHEUS_HOME or the PATH, where there is one. */
-  static Optional<PromtoolDump> find() {
-    return Promtool.find().map(PromtoolDump::new);
+  static PromtoolDump orSkip() {
+    return new PromtoolDump(Promtool.orSkip());
   }
 
   /** Names of the blocks that it lists are in the text. */
