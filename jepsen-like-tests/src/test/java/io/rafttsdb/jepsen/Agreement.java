@@ -15,8 +15,9 @@ record Agreement(boolean agrees, Set<Known> by) {
   /** Differences with a reason. */
   enum Known {
     /**
-     * Of equal values topk and bottomk may take any, and limitk any series: the values at each time
-     * must be the same, of limitk their number, and each series must be one of the operand's.
+     * Of equal values topk and bottomk may take any, and limitk any series: the values of each
+     * group and time must be the same, of limitk their number, and each series must be one of the
+     * operand's.
      */
     CHOICE,
     /**

@@ -30,8 +30,8 @@ class AgreementTest {
   void aHistogramsRateMayDifferOnlyAtStepsWhereItBeginsNearZero() {
     answers.put("nh[1m] at 1.000", matrix(histogram("1"), histogram("50")));
     answers.put("nh[1m] at 2.000", matrix(histogram("50"), histogram("60")));
-    assertOnlyTheFirstStepMayDiffer("histogram_count(rate(nh[1m]))", Known.HISTOGRAM_RATE);
-    assertOnlyTheFirstStepMayDiffer("histogram_sum(increase(nh[1m]))", Known.HISTOGRAM_RATE);
+    assertOnlyTheFirstPointMayDiffer("histogram_count(rate(nh[1m]))", Known.HISTOGRAM_RATE);
+    assertOnlyTheFirstPointMayDiffer("histogram_sum(increase(nh[1m]))", Known.HISTOGRAM_RATE);
     assertThat(range("histogram_sum(delta(nh[1m]))", matrix("1"), matrix("9")).agrees()).isFalse();
   }
 
@@ -39,24 +39,79 @@ class AgreementTest {
   void aMedianMayDifferOnlyAtStepsThatReadNan() {
     answers.put("g[1m] at 1.000", matrix("NaN", "1"));
     answers.put("g[1m] at 2.000", matrix("1", "+Inf"));
-    assertOnlyTheFirstStepMayDiffer("mad_over_time(g[1m])", Known.MEDIAN_OF_NAN);
+    assertOnlyTheFirstPointMayDiffer("mad_over_time(g[1m])", Known.MEDIAN_OF_NAN);
   }
 
   @Test
   void aFractionMayDifferOnlyWithALimitInTheFirstBucket() {
-    answers.put("d at 1.000", vector(sample(Map.of("le", "1"), "4")));
+    answers.put("d at 1.000", vector(sample(Map.of("a", "1", "le", "1"), "4")));
     answers.put(
         "d at 2.000", vector(sample(Map.of("le", "0.1"), "2"), sample(Map.of("le", "1"), "4")));
-    assertOnlyTheFirstStepMayDiffer("histogram_fraction(0.7, 2, d)", Known.FIRST_BUCKET);
+    assertOnlyTheFirstPointMayDiffer("histogram_fraction(0.7, 2, d)", Known.FIRST_BUCKET);
     assertThat(range("histogram_fraction(-Inf, 2, d)", matrix("1"), matrix("9")).agrees())
         .isFalse();
   }
 
   @Test
   void otherCustomBucketsExcuseOnlyTheStepsThatMeetThem() {
-    String query = "histogram_count(sum(nc))";
-    answers.put(query + " at 1.000", warned(vector(), "incompatible custom buckets"));
-    assertOnlyTheFirstStepMayDiffer(query, Known.CUSTOM_BUCKETS);
+    String query = "histogram_count(sum by (a) (nc))";
+    answers.put("nc at 1.000", vector(sample(A, histogram("1")), sample(B, histogram("2"))));
+    answers.put(
+        "sum by (a) (nc) at 1.000",
+        warned(vector(sample(B, histogram("2"))), "incompatible custom buckets"));
+    answers.put(query + " at 1.000", warned(vector(sample(B, "2")), "incompatible custom buckets"));
+    assertOnlyTheFirstPointMayDiffer(query, Known.CUSTOM_BUCKETS);
+  }
+
+  @Test
+  void aChangedInputReachesOnlyTheResultsThatDependOnIt() {
+    answers.put("g[1m] at 1.000", matrix("NaN", "1"));
+    Map.of(
+            "sum by (a) (%s)", false,
+            "topk by (a) (1, %s)", false,
+            "h * on (a) %s", false,
+            "label_join(%s, 'b', '', 'c')", false,
+            "topk(1, %s)", true,
+            "h and ignoring (a) %s", true,
+            "h * scalar(%s)", true,
+            "label_join(%s, 'a', '', 'c')", true)
+        .forEach((outer, reachesOthers) ->
+            assertThat(
+                    agreeAtOnce(
+                        outer.formatted("mad_over_time(g[1m])"),
+                        vector(sample(B, "1")),
+                        vector(sample(B, "9"))))
+                .as(outer)
+                .isEqualTo(reachesOthers));
+  }
+
+  @Test
+  void aChoiceIsMadeInEachGroup() {
+    Object first = sample(Map.of("a", "1", "i", "1"), "1");
+    Object second = sample(Map.of("a", "1", "i", "2"), "1");
+    Object other = sample(B, "1");
+    answers.put("g at 1.000", vector(first, second, other));
+    for (String choice : List.of("limitk by (a)", "topk by (a)", "bottomk without (i)")) {
+      String query = choice + " (1, g)";
+      assertThat(agreeAtOnce(query, vector(first, other), vector(second, other)))
+          .as(query)
+          .isTrue();
+      assertThat(agreeAtOnce(query, vector(first, other), vector(first, second)))
+          .as(query)
+          .isFalse();
+    }
+  }
+
+  @Test
+  void onlyPrometheusMayHaveExtraNanBuckets() {
+    ApiAnswer with = vector(sample(A, histogram("NaN")));
+    ApiAnswer without = vector(sample(A, Map.of("count", "NaN")));
+    for (String query : List.of("g", "limitk(1, g)")) {
+      answers.put("g at 1.000", with);
+      assertThat(agreeAtOnce(query, with, without)).as(query).isTrue();
+      answers.put("g at 1.000", without);
+      assertThat(agreeAtOnce(query, without, with)).as(query).isFalse();
+    }
   }
 
   @Test
@@ -111,11 +166,15 @@ class AgreementTest {
     assertThat(agreeAtOnce("rate(g[1m:])", warned(vector(), "mixed"), vector())).isFalse();
   }
 
-  private void assertOnlyTheFirstStepMayDiffer(String query, Known change) {
+  private void assertOnlyTheFirstPointMayDiffer(String query, Known change) {
     assertThat(range(query, matrix("1", "2"), matrix("9", "2")))
         .isEqualTo(new Agreement(true, Set.of(change)));
     assertThat(range(query, matrix("1", "2"), matrix("9", "2.001")).agrees()).isFalse();
     assertThat(range(query, matrix("1", "2"), matrix("1")).agrees()).isFalse();
+    ApiAnswer both = vector(sample(A, "1"), sample(B, "2"));
+    assertThat(agreeAtOnce(query, both, vector(sample(A, "9"), sample(B, "2")))).isTrue();
+    assertThat(agreeAtOnce(query, both, vector(sample(A, "1"), sample(B, "-999")))).isFalse();
+    assertThat(agreeAtOnce(query, both, vector())).isFalse();
   }
 
   private Agreement range(String query, ApiAnswer theirs, ApiAnswer ours) {
@@ -131,8 +190,9 @@ class AgreementTest {
     return Map.of("count", count, "buckets", List.of(List.of(0, "1", "2", count)));
   }
 
-  private static Object sample(Map<String, String> labels, String value) {
-    return Map.of("metric", labels, "value", List.of(1, value));
+  private static Object sample(Map<String, String> labels, Object value) {
+    return Map.of(
+        "metric", labels, value instanceof String ? "value" : "histogram", List.of(1, value));
   }
 
   private static ApiAnswer vector(Object... samples) {

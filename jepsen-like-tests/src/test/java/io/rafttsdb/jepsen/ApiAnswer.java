@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -115,31 +116,43 @@ record ApiAnswer(int status, Map<String, Object> body) {
     return isLike(sorted(body.get("data")), sorted(other.body.get("data")));
   }
 
-  /** The same, less the buckets of histograms that count NaN. */
-  ApiAnswer withoutNanBuckets() {
-    Map<String, Object> copy = new TreeMap<>();
-    body.forEach((key, value) -> copy.put(key, withoutNanBuckets(value)));
-    return new ApiAnswer(status, copy);
+  /** This vector, less the buckets that count NaN and that the other's series does not have. */
+  ApiAnswer withoutNanBucketsMissingFrom(ApiAnswer other) {
+    Map<Map<?, ?>, List<?>> others = new HashMap<>();
+    other.series().forEach(each -> others.put(labels(each), buckets(each)));
+    return vector(
+        series().stream()
+            .map(each -> withoutNanBuckets(each, others.getOrDefault(labels(each), List.of())))
+            .toList());
   }
 
-  private static Object withoutNanBuckets(Object json) {
-    return switch (json) {
-      case List<?> list -> list.stream().<Object>map(ApiAnswer::withoutNanBuckets).toList();
-      case Map<?, ?> map -> {
-        Map<Object, Object> copy = new HashMap<>();
-        map.forEach((key, value) -> copy.put(key, withoutNanBuckets(value)));
-        if (map.get("buckets") instanceof List<?> buckets) {
-          List<?> others =
-              buckets.stream().filter(each -> !((List<?>) each).get(3).equals("NaN")).toList();
-          copy.put("buckets", others);
-          if (others.isEmpty()) {
-            copy.remove("buckets");
-          }
-        }
-        yield copy;
-      }
-      default -> json;
-    };
+  private static Map<?, ?> withoutNanBuckets(Map<?, ?> sample, List<?> except) {
+    if (!(sample.get("histogram") instanceof List<?> point)) {
+      return sample;
+    }
+    List<?> kept = new ArrayList<>(buckets(sample));
+    kept.removeIf(bucket ->
+        ((List<?>) bucket).get(3).equals("NaN")
+            && except.stream().noneMatch(each -> isLike(each, bucket)));
+    Map<Object, Object> histogram = new HashMap<>((Map<?, ?>) point.get(1));
+    histogram.compute("buckets", (_, _) -> kept.isEmpty() ? null : kept);
+    return Map.of("metric", labels(sample), "histogram", List.of(point.getFirst(), histogram));
+  }
+
+  private static List<?> buckets(Map<?, ?> sample) {
+    return sample.get("histogram") instanceof List<?> point
+            && ((Map<?, ?>) point.get(1)).get("buckets") instanceof List<?> buckets
+        ? buckets
+        : List.of();
+  }
+
+  /** The series of this vector whose labels pass a test. */
+  ApiAnswer where(Predicate<Map<?, ?>> test) {
+    return vector(series().stream().filter(each -> test.test(labels(each))).toList());
+  }
+
+  static Map<?, ?> labels(Map<?, ?> series) {
+    return (Map<?, ?>) Objects.requireNonNull(series.get("metric"));
   }
 
   /** The same, less what only the syntax trees of later versions have, where it says nothing. */
@@ -200,11 +213,15 @@ record ApiAnswer(int status, Map<String, Object> body) {
       for (List<?> point : points(series)) {
         if (timeMs(point) == timeMs) {
           String kind = point.get(1) instanceof String ? "value" : "histogram";
-          vector.add(Map.of("metric", Objects.requireNonNull(series.get("metric")), kind, point));
+          vector.add(Map.of("metric", labels(series), kind, point));
         }
       }
     }
-    return new ApiAnswer(status, Map.of("data", Map.of("resultType", "vector", "result", vector)));
+    return vector(vector);
+  }
+
+  private ApiAnswer vector(List<?> series) {
+    return new ApiAnswer(status, Map.of("data", Map.of("resultType", "vector", "result", series)));
   }
 
   private static long timeMs(List<?> point) {

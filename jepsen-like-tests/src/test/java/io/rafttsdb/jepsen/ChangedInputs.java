@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.jepsen.Agreement.Known;
 import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.ast.Expr.VectorMatching.Cardinality;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
@@ -11,14 +12,23 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds out whether one step of a query gives a function an input whose meaning changed between
+ * Finds the results of one step of a query that depend on an input whose meaning changed between
  * Prometheus 3.5 and 3.14. The inputs come from Prometheus, so a node can't excuse itself.
  */
 record ChangedInputs(Oracle prometheus) {
+
+  /** Any result that has all these labels may differ. */
+  record Change(Known reason, Map<?, ?> labels) {
+    boolean reaches(Map<?, ?> result) {
+      return result.entrySet().containsAll(labels.entrySet());
+    }
+  }
+
+  static final Pattern CUSTOM_BUCKETS = Pattern.compile("incompatible (custom|bucket)");
 
   /** A rate is extrapolated by less than this many sample intervals. */
   private static final double INTERVALS_MAX = 1.1;
@@ -27,16 +37,80 @@ record ChangedInputs(Oracle prometheus) {
     return Parser.parse(query, EnumSet.allOf(Feature.class));
   }
 
-  Optional<Known> find(Expr expr, long timeMs) {
+  /** Lazy, since each step of a subquery takes questions of its own. */
+  Stream<Change> find(Expr expr, long timeMs) {
     if (expr instanceof Expr.Subquery subquery) {
-      return first(steps(subquery, timeMs).map(stepMs -> find(subquery.operand(), stepMs)));
+      return steps(subquery, timeMs).flatMap(stepMs -> find(subquery.operand(), stepMs));
     }
-    Optional<Known> own = expr instanceof Expr.Call call ? of(call, timeMs) : Optional.empty();
-    return own.or(() -> first(expr.children().stream().map(child -> find(child, timeMs))));
+    return Stream.of(
+            expr instanceof Expr.Call call ? of(call, timeMs) : Stream.<Change>empty(),
+            leftOut(expr, timeMs).map(labels -> new Change(Known.CUSTOM_BUCKETS, labels)),
+            expr.children().stream().flatMap(child -> find(child, timeMs)))
+        .flatMap(changes -> changes)
+        .map(change -> new Change(change.reason(), inherited(expr, change.labels())));
   }
 
-  private static Optional<Known> first(Stream<Optional<Known>> changes) {
-    return changes.flatMap(Optional::stream).findFirst();
+  /** The labels that an input shares with every result that it can affect, such as its group's. */
+  static Map<?, ?> inherited(Expr expr, Map<?, ?> input) {
+    Map<?, ?> labels = new HashMap<>(input);
+    labels.keySet().removeIf(name -> !keeps(expr, name.toString()));
+    return labels;
+  }
+
+  private static boolean keeps(Expr expr, String label) {
+    if (label.equals("__name__")) {
+      return expr instanceof Expr.Aggregation by && !by.without() && by.grouping().contains(label);
+    }
+    return switch (expr) {
+      case Expr.Aggregation aggregation ->
+          aggregation.without() != aggregation.grouping().contains(label)
+              && !(aggregation.parameter() instanceof Expr.StringLiteral target
+                  && target.value().equals(label));
+      case Expr.Binary(_, _, _, _, var matching, _) ->
+          matching.on() == matching.labels().contains(label);
+      case Expr.Call call ->
+          switch (call.function()) {
+            case "scalar", "absent", "absent_over_time" -> false;
+            case "label_replace", "label_join" ->
+                !Expr.string(call.arguments().get(1)).value().equals(label);
+            case "histogram_quantile", "histogram_fraction" -> !label.equals("le");
+            default -> true;
+          };
+      default -> true;
+    };
+  }
+
+  /** The labels of the histograms that give no result where Prometheus warns of their buckets. */
+  private Stream<Map<?, ?>> leftOut(Expr expr, long timeMs) {
+    boolean combines =
+        expr instanceof Expr.Aggregation
+            || expr instanceof Expr.Binary
+            || expr.children().stream().anyMatch(Expr.Range.class::isInstance);
+    if (!combines) {
+      return Stream.empty();
+    }
+    ApiAnswer answer = ask(expr, timeMs);
+    if (!answer.has(CUSTOM_BUCKETS)) {
+      return Stream.empty();
+    }
+    // Of many that match one, some may have a result and others none.
+    boolean matchesMany =
+        expr instanceof Expr.Binary(_, _, _, _, var matching, _)
+            && EnumSet.of(Cardinality.MANY_TO_ONE, Cardinality.ONE_TO_MANY)
+                .contains(matching.cardinality());
+    return expr.children().stream()
+        .flatMap(child -> ask(child, timeMs).series().stream())
+        .filter(series -> series.containsKey("histogram") || series.containsKey("histograms"))
+        .<Map<?, ?>>map(series -> inherited(expr, ApiAnswer.labels(series)))
+        .filter(group -> matchesMany || !inGroup(expr, group, answer).hasResult());
+  }
+
+  static ApiAnswer inGroup(Expr expr, Map<?, ?> group, ApiAnswer vector) {
+    return vector.where(labels -> inherited(expr, labels).equals(group));
+  }
+
+  private ApiAnswer ask(Expr expr, long timeMs) {
+    return prometheus.ask(Printer.print(expr), timeMs);
   }
 
   private Stream<Long> steps(Expr.Subquery of, long timeMs) {
@@ -49,33 +123,30 @@ record ChangedInputs(Oracle prometheus) {
             of.stepExpr(),
             of.modifiers(),
             of.span());
-    return prometheus.ask(Printer.print(everyStep), timeMs).timesMs().stream();
+    return ask(everyStep, timeMs).timesMs().stream();
   }
 
-  private Optional<Known> of(Expr.Call call, long timeMs) {
+  private Stream<Change> of(Expr.Call call, long timeMs) {
     return switch (call.function()) {
       case "rate", "increase" ->
           input(call, timeMs)
               .filter(ChangedInputs::beginsNearZero)
-              .findAny()
-              .map(_ -> Known.HISTOGRAM_RATE);
+              .map(series -> new Change(Known.HISTOGRAM_RATE, ApiAnswer.labels(series)));
       case "mad_over_time" ->
           input(call, timeMs)
-              .flatMap(series -> ApiAnswer.points(series).stream())
-              .filter(point -> point.get(1).equals("NaN"))
-              .findAny()
-              .map(_ -> Known.MEDIAN_OF_NAN);
+              .filter(series ->
+                  ApiAnswer.points(series).stream().anyMatch(point -> point.get(1).equals("NaN")))
+              .map(series -> new Change(Known.MEDIAN_OF_NAN, ApiAnswer.labels(series)));
       case "histogram_fraction" ->
-          firstBounds(input(call, timeMs))
-              .filter(bound -> hasLimitBelow(call, bound))
-              .findAny()
-              .map(_ -> Known.FIRST_BUCKET);
-      default -> Optional.empty();
+          firstBounds(input(call, timeMs)).entrySet().stream()
+              .filter(bound -> hasLimitBelow(call, bound.getValue()))
+              .map(bound -> new Change(Known.FIRST_BUCKET, bound.getKey()));
+      default -> Stream.empty();
     };
   }
 
   private Stream<Map<?, ?>> input(Expr.Call call, long timeMs) {
-    return prometheus.ask(Printer.print(call.arguments().getLast()), timeMs).series().stream();
+    return ask(call.arguments().getLast(), timeMs).series().stream();
   }
 
   /** Whether extrapolating these histograms backwards could take their count below zero. */
@@ -121,10 +192,10 @@ record ChangedInputs(Oracle prometheus) {
   }
 
   /** The upper bound of each bucket that has no lower one, in classic and native histograms. */
-  private static Stream<Double> firstBounds(Stream<Map<?, ?>> vector) {
+  private static Map<Map<?, ?>, Double> firstBounds(Stream<Map<?, ?>> vector) {
     Map<Map<?, ?>, Double> bounds = new HashMap<>();
     vector.forEach(series -> {
-      Map<?, ?> labels = new HashMap<>((Map<?, ?>) requireNonNull(series.get("metric")));
+      Map<?, ?> labels = new HashMap<>(ApiAnswer.labels(series));
       if (series.get("histogram") instanceof List<?> point) {
         buckets((Map<?, ?>) point.get(1)).keySet().stream()
             .filter(bucket -> bucket.getFirst().equals("-Inf"))
@@ -133,7 +204,7 @@ record ChangedInputs(Oracle prometheus) {
         bounds.merge(labels, ApiAnswer.number(bound), Math::min);
       }
     });
-    return bounds.values().stream();
+    return bounds;
   }
 
   private static boolean hasLimitBelow(Expr.Call fraction, double bound) {

@@ -7,25 +7,26 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Compares two answers to one question. Where they differ, further questions to Prometheus must
- * show the reason, for each step by itself.
+ * show the reason, for each step and series by itself.
  */
 final class Comparison {
 
   private static final Pattern SAME_LABELS = Pattern.compile("with the same labelset");
   private static final Pattern MATCHES = Pattern.compile("multiple matches for labels");
-  private static final Pattern CUSTOM_BUCKETS = Pattern.compile("incompatible (custom|bucket)");
   private static final Pattern DUPLICATES = Pattern.compile("found duplicate series");
   private static final Pattern LABELS =
       Pattern.compile("\\{(\"[^\"]*\"|[^{}\"])*\\}(, \\{(\"[^\"]*\"|[^{}\"])*\\})*");
@@ -141,7 +142,7 @@ final class Comparison {
     }
     return (theirs.hasDataOf(ours) ? order(theirs, ours) : steps(theirs, ours))
         && (Remarks.agree(subqueryDepth(expr()), theirs, ours, by)
-            || needs(Known.CUSTOM_BUCKETS, theirs.has(CUSTOM_BUCKETS)));
+            || needs(Known.CUSTOM_BUCKETS, theirs.has(ChangedInputs.CUSTOM_BUCKETS)));
   }
 
   private boolean errors(ApiAnswer theirs, ApiAnswer ours) {
@@ -217,17 +218,30 @@ final class Comparison {
   }
 
   private boolean step(ApiAnswer theirs, ApiAnswer ours, long timeMs) {
-    if (theirs.hasDataOf(ours)
-        || needs(
-            Known.EMPTY_BUCKETS, theirs.withoutNanBuckets().hasDataOf(ours.withoutNanBuckets()))
+    Set<Map<?, ?>> unexcused = labels(theirs, ours);
+    return vectors(theirs, ours, timeMs)
+        || new ChangedInputs(prometheus)
+            .find(expr(), timeMs)
+            .anyMatch(change ->
+                needs(change.reason(), unexcused.removeIf(change::reaches))
+                    && vectors(
+                        theirs.where(unexcused::contains),
+                        ours.where(unexcused::contains),
+                        timeMs));
+  }
+
+  private static Set<Map<?, ?>> labels(ApiAnswer theirs, ApiAnswer ours) {
+    Set<Map<?, ?>> labels = new HashSet<>();
+    Stream.concat(theirs.series().stream(), ours.series().stream())
+        .forEach(series -> labels.add(ApiAnswer.labels(series)));
+    return labels;
+  }
+
+  private boolean vectors(ApiAnswer theirs, ApiAnswer ours, long timeMs) {
+    return theirs.hasDataOf(ours)
+        || needs(Known.EMPTY_BUCKETS, theirs.withoutNanBucketsMissingFrom(ours).hasDataOf(ours))
         || (expr() instanceof Expr.Aggregation outermost
-            && aggregates(outermost, theirs, ours, timeMs))) {
-      return true;
-    }
-    Optional<Known> change = new ChangedInputs(prometheus).find(expr(), timeMs);
-    change.ifPresent(by::add);
-    return change.isPresent()
-        || needs(Known.CUSTOM_BUCKETS, prometheus.ask(query(), timeMs).has(CUSTOM_BUCKETS));
+            && aggregates(outermost, theirs, ours, timeMs));
   }
 
   private boolean aggregates(
@@ -236,16 +250,30 @@ final class Comparison {
       case TOPK, BOTTOMK ->
           needs(
               Known.CHOICE,
-              ApiAnswer.isLike(sortedValues(theirs), sortedValues(ours))
+              groups(outermost, theirs, ours, Comparison::sortedValues)
                   && isChosenFrom(outermost.operand(), ours, timeMs));
       case LIMITK ->
           needs(
               Known.CHOICE,
-              theirs.series().size() == ours.series().size()
+              groups(outermost, theirs, ours, group -> group.series().size())
                   && isChosenFrom(outermost.operand(), ours, timeMs));
       case COUNT_VALUES -> needs(Known.DIGITS_IN_LABELS, counts(theirs).equals(counts(ours)));
       default -> false;
     };
+  }
+
+  private static boolean groups(
+      Expr.Aggregation choice,
+      ApiAnswer theirs,
+      ApiAnswer ours,
+      Function<ApiAnswer, Object> compared) {
+    return labels(theirs, ours).stream()
+        .map(labels -> ChangedInputs.inherited(choice, labels))
+        .distinct()
+        .allMatch(group ->
+            ApiAnswer.isLike(
+                compared.apply(ChangedInputs.inGroup(choice, group, theirs)),
+                compared.apply(ChangedInputs.inGroup(choice, group, ours))));
   }
 
   private boolean isChosenFrom(Expr operand, ApiAnswer ours, long timeMs) {
@@ -254,9 +282,9 @@ final class Comparison {
     List<Map<?, ?>> left =
         new ArrayList<>(
             (all.isSuccess() ? all.at(timeMs) : prometheus.ask(query, timeMs))
-                .withoutNanBuckets()
+                .withoutNanBucketsMissingFrom(ours)
                 .series());
-    return ours.withoutNanBuckets().series().stream()
+    return ours.series().stream()
         .allMatch(chosen -> left.removeIf(each -> ApiAnswer.isLike(each, chosen)));
   }
 

@@ -38,6 +38,9 @@ class PrometheusQueriesTest {
   private static final int DIFFERENCES_SHOWN = 30;
   private static final int ASKED_AGAIN = 5;
 
+  /** An excuse that applies too often would leave the results untested. */
+  private static final int EXCUSED_PERCENT_MAX = 5;
+
   /** When the data begins: all of it lies within one block's range, so in the Head of both. */
   private static final long BEGIN_S = 1_700_000_000;
 
@@ -186,6 +189,7 @@ class PrometheusQueriesTest {
     int withResult = 0;
     int withRemarks = 0;
     int errors = 0;
+    int excused = 0;
     for (long seed = first; seed < first + queries; seed++) {
       Question question = question(seed);
       for (Question each : List.of(question.tree(), question)) {
@@ -203,6 +207,7 @@ class PrometheusQueriesTest {
         }
         if (agreement.agrees()) {
           agreement.by().forEach(reason -> known.merge(reason, 1, Integer::sum));
+          excused += each.equals(question) && !expected.hasDataOf(actual) ? 1 : 0;
         } else {
           differences.add(
               "-Dtest.seed=%d..%<d: %s%n  Prometheus %s%n  here       %s"
@@ -214,14 +219,18 @@ class PrometheusQueriesTest {
       }
     }
     System.out.printf(
-        "%s: %d queries, %d with a result, %d with remarks, %d errors, known differences %s, %d"
-            + " others%n",
-        storage, queries, withResult, withRemarks, errors, known, differences.size());
+        "%s: %d queries, %d with a result, %d with remarks, %d errors, %d results excused,"
+            + " known differences %s, %d others%n",
+        storage, queries, withResult, withRemarks, errors, excused, known, differences.size());
     assertThat(differences.stream().limit(DIFFERENCES_SHOWN))
         .as("%d differences in %d queries of %s", differences.size(), queries, storage)
         .isEmpty();
     // Most queries must have something to compare; of one that is replayed it need not be so.
     assertThat(withResult).isGreaterThanOrEqualTo(queries / 3);
+    // A few replayed queries may all be excused.
+    assertThat(excused)
+        .as("excused results in %d queries of %s: %s", queries, storage, known)
+        .isLessThanOrEqualTo(Math.max(queries, QUERIES) * EXCUSED_PERCENT_MAX / 100);
   }
 
   private record Question(String path, Map<String, String> parameters) {
