@@ -66,6 +66,8 @@ record Agreement(boolean agrees, Set<Known> by) {
     FIRST_BUCKET,
     /** The rate of a native histogram is not stretched beyond where it was empty. */
     HISTOGRAM_RATE,
+    /** A negated histogram is a gauge, which shows in the warnings about a subquery of it. */
+    NEGATED_HISTOGRAM,
     /** Series that become equal are one, where they were an error without a common step. */
     EQUAL_SERIES,
     /** Two that match one are an error even if a comparison leaves one of them out. */

@@ -36,6 +36,16 @@ class AgreementTest {
   }
 
   @Test
+  void aNegatedHistogramExcusesOnlyTheWarningAboutItsKind() {
+    answers.put("irate((-nh)[7m:])", matrix("1"));
+    answers.put("-irate(nh[7m:])", matrix("1"));
+    ApiAnswer ours = warned(matrix("1"), "this native histogram metric is not a counter");
+    assertThat(range("irate((-nh)[7m:])", matrix("1"), ours).agrees()).isTrue();
+    assertThat(range("irate((-nh)[7m:])", matrix("2"), ours).agrees()).isFalse();
+    assertThat(range("-irate(nh[7m:])", matrix("1"), ours).agrees()).isFalse();
+  }
+
+  @Test
   void aMedianMayDifferOnlyAtStepsThatReadNan() {
     answers.put("g[1m] at 1.000", matrix("NaN", "1"));
     answers.put("g[1m] at 2.000", matrix("1", "+Inf"));

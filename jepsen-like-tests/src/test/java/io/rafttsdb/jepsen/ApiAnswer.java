@@ -106,6 +106,13 @@ record ApiAnswer(int status, Map<String, Object> body) {
         : Set.of();
   }
 
+  ApiAnswer withoutWarnings(String text) {
+    Map<String, Object> rest = new TreeMap<>(body);
+    rest.put(
+        "warnings", remarks("warnings").stream().filter(each -> !each.contains(text)).toList());
+    return new ApiAnswer(status, rest);
+  }
+
   /** Whether a remark or the error has a text. */
   boolean has(Pattern text) {
     return text.matcher(body.toString()).find();

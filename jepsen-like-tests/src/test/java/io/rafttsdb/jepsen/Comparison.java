@@ -142,7 +142,22 @@ final class Comparison {
     }
     return (theirs.hasDataOf(ours) ? order(theirs, ours) : steps(theirs, ours))
         && (Remarks.agree(subqueryDepth(expr()), theirs, ours, by)
+            || needs(
+                Known.NEGATED_HISTOGRAM,
+                negatesInSubquery(expr(), false) && remarksAgreeForAGauge(theirs, ours))
             || needs(Known.CUSTOM_BUCKETS, theirs.has(ChangedInputs.CUSTOM_BUCKETS)));
+  }
+
+  private static boolean negatesInSubquery(Expr expr, boolean isInside) {
+    return (isInside && expr instanceof Expr.Unary unary && unary.minus())
+        || expr.children().stream()
+            .anyMatch(child -> negatesInSubquery(child, isInside || expr instanceof Expr.Subquery));
+  }
+
+  private boolean remarksAgreeForAGauge(ApiAnswer theirs, ApiAnswer ours) {
+    String kind = "this native histogram metric is not a ";
+    return Remarks.agree(
+        subqueryDepth(expr()), theirs.withoutWarnings(kind), ours.withoutWarnings(kind), by);
   }
 
   private boolean errors(ApiAnswer theirs, ApiAnswer ours) {
