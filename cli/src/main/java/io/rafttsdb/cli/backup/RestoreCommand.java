@@ -106,7 +106,7 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--scratch",
       paramLabel = "DIR",
       description =
-          "Where the blocks of a bucket are downloaded to; it needs room for the largest (default: the system's temporary directory).")
+          "Where the blocks of a bucket are downloaded to; it needs room for the largest block and those that overlap it (default: the system's temporary directory).")
   private Path scratch = TemporaryDirectory.defaultParent();
 
   @Mixin private BucketOptions buckets;
