@@ -39,9 +39,11 @@ class AgreementTest {
   void aNegatedHistogramExcusesOnlyTheWarningAboutItsKind() {
     answers.put("irate((-nh)[7m:])", matrix("1"));
     answers.put("-irate(nh[7m:])", matrix("1"));
-    ApiAnswer ours = warned(matrix("1"), "this native histogram metric is not a counter");
+    String warning = "this native histogram metric is not a counter";
+    ApiAnswer ours = warned(matrix("1"), warning);
     assertThat(range("irate((-nh)[7m:])", matrix("1"), ours).agrees()).isTrue();
-    assertThat(range("irate((-nh)[7m:])", matrix("2"), ours).agrees()).isFalse();
+    assertThat(range("irate((-nh)[7m:])", matrix("1"), warned(matrix("2"), warning)).agrees())
+        .isFalse();
     assertThat(range("-irate(nh[7m:])", matrix("1"), ours).agrees()).isFalse();
   }
 
