@@ -109,7 +109,8 @@ final class BucketBackupTest {
     DurableFiles.delete(disks);
 
     try (ImportCluster restored = new ImportCluster(empty(), 1, "")) {
-      restored.ran(s3.reach("restore", "--from", url, "--latest"));
+      // A relative directory would mean another one to the nodes.
+      restored.ran(s3.reach("restore", "--from", url, "--latest", "--scratch", "target"));
       assertThat(restored.ran("export", ALL).lines())
           .hasSize(91)
           .containsExactlyInAnyOrderElementsOf(samples);

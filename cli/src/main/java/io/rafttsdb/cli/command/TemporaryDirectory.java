@@ -13,7 +13,7 @@ public final class TemporaryDirectory implements AutoCloseable {
   private final ShutdownHook atExit;
 
   public TemporaryDirectory(Path parent) throws IOException {
-    directory = Files.createTempDirectory(parent, "raft-tsdb-");
+    directory = Files.createTempDirectory(parent.toAbsolutePath(), "raft-tsdb-");
     atExit = new ShutdownHook("scratch", this::delete);
   }
 
@@ -21,6 +21,7 @@ public final class TemporaryDirectory implements AutoCloseable {
     return Path.of(System.getProperty("java.io.tmpdir", "."));
   }
 
+  /** Absolute, since a node on this machine may be told to read it. */
   public Path path() {
     return directory;
   }
