@@ -58,7 +58,7 @@ function draw({ label, tenants, omitted }: Tenants): HTMLElement[] {
       Failed: ({ requests }) => count(requests.failedQueries),
       "Query time": ({ requests }) => elapsed(requests.querySeconds),
     },
-    "No tenant has series or has sent a request yet.",
+    "No tenant has active series or has sent a request yet. Series in blocks are not counted.",
   );
   const usage = h(
     "section",

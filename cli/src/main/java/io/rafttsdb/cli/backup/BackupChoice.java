@@ -131,7 +131,7 @@ record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean 
   }
 
   private String nameOne() {
-    return cluster == null ? ". Append the name of one" : ". Name one with --from";
+    return cluster == null ? ". Append the name of a backup" : ". Name one with --from";
   }
 
   private void say(String line) {

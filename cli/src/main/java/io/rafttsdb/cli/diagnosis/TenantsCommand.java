@@ -53,7 +53,7 @@ public final class TenantsCommand implements Callable<Integer> {
       cluster.say(
           report.label().isEmpty()
               ? "This cluster has no tenants. The setting tenant_label turns them on; see docs/tenants.md."
-              : "No tenant has series or has sent a request yet.");
+              : "No tenant has active series or has sent a request yet. Series in blocks are not counted.");
     } else {
       TextTable table =
           new TextTable(
