@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -30,20 +31,23 @@ final class DemoShop {
           + " / sum(rate(shop_requests_total{page=\"checkout\"}[30s])) > 0.1";
 
   static final String RULES =
-      """
-      # Written by `raft-tsdb demo`. Its simulated shop runs only if this file exists.
-      groups:
-        - name: shop
-          interval: 5s
-          query_offset: 0s
-          rules:
-            - alert: %s
-              expr: %s
-              for: 10s
-              annotations:
-                summary: "{{ $value | humanizePercentage }} of the simulated shop's checkouts fail"
-      """
-          .formatted(ALERT, ALERT_CONDITION);
+      String.format(
+          Locale.ROOT,
+          """
+          # Written by `raft-tsdb demo`. Its simulated shop runs only if this file exists.
+          groups:
+            - name: shop
+              interval: 5s
+              query_offset: 0s
+              rules:
+                - alert: %s
+                  expr: %s
+                  for: 10s
+                  annotations:
+                    summary: "{{ $value | humanizePercentage }} of the simulated shop's checkouts fail"
+          """,
+          ALERT,
+          ALERT_CONDITION);
 
   private static final int SERVERS = 3;
   private static final Duration INTERVAL = Duration.ofSeconds(1);
