@@ -3,13 +3,12 @@ package io.rafttsdb.node.schedule;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A thread for repeated work that knows when it is due next. A round that fails is logged, counted
- * and tried again.
+ * and tried again, unless it {@linkplain LoopFailures#vital ends the node}.
  */
 public final class Rounds implements AutoCloseable {
 
@@ -27,7 +26,7 @@ public final class Rounds implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
 
   // Set before the thread starts.
-  private LongAdder failures = new LongAdder();
+  private LoopFailures failures = new LoopFailures();
   private Duration firstPause = Duration.ZERO;
 
   public Rounds(String name, Round round) {
@@ -40,7 +39,8 @@ public final class Rounds implements AutoCloseable {
   }
 
   public void startAfter(Duration pause, LoopFailures counts) {
-    failures = counts.of(thread.getName());
+    failures = counts;
+    var _ = counts.of(thread.getName()); // so that its metric starts at 0
     firstPause = pause;
     thread.start();
   }
@@ -59,10 +59,14 @@ public final class Rounds implements AutoCloseable {
   private Duration attempt(Round round) throws InterruptedException {
     try {
       return round.run();
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       if (!isClosed()) {
-        failures.increment();
-        log.error("internal error in the background loop {}; retrying", thread.getName(), e);
+        failures.of(thread.getName()).increment();
+        if (failures.endNodeIfFatal(thread.getName(), e)) {
+          closed.countDown();
+        } else {
+          log.error("internal error in the background loop {}; retrying", thread.getName(), e);
+        }
       }
       return RETRY_PAUSE;
     }

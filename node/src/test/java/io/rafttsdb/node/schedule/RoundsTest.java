@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -29,5 +31,57 @@ final class RoundsTest {
     Map<String, Long> counts = new HashMap<>();
     failures.forEach(counts::put);
     assertThat(counts).isEqualTo(Map.of("example", 1L));
+  }
+
+  @Test
+  void anErrorInAVitalLoopEndsTheNode() {
+    List<String> reasons = new CopyOnWriteArrayList<>();
+    try (Rounds loop =
+        new Rounds(
+            "example",
+            () -> {
+              throw new LinkageError("broken");
+            })) {
+      loop.start(new LoopFailures().vital((reason, cause) -> reasons.add(reason + ": " + cause)));
+      await().until(loop::isClosed);
+    }
+    assertThat(reasons)
+        .containsExactly("the background loop example died: java.lang.LinkageError: broken");
+  }
+
+  @Test
+  void aVitalLoopSurvivesWhatInputCanCause() {
+    List<String> reasons = new CopyOnWriteArrayList<>();
+    LoopFailures vital = new LoopFailures().vital((reason, _) -> reasons.add(reason));
+    awaitRetry(
+        vital,
+        () -> {
+          throw new StackOverflowError();
+        });
+    awaitRetry(
+        vital,
+        () -> {
+          throw new IllegalArgumentException();
+        });
+    assertThat(reasons).isEmpty();
+  }
+
+  @Test
+  void anotherLoopSurvivesAnError() {
+    awaitRetry(
+        new LoopFailures(),
+        () -> {
+          throw new LinkageError();
+        });
+  }
+
+  private static void awaitRetry(LoopFailures failures, Rounds.Round first) {
+    AtomicInteger rounds = new AtomicInteger();
+    try (Rounds loop =
+        new Rounds(
+            "example", () -> rounds.incrementAndGet() == 1 ? first.run() : Duration.ofDays(1))) {
+      loop.start(failures);
+      await().untilAsserted(() -> assertThat(rounds).hasValue(2));
+    }
   }
 }
