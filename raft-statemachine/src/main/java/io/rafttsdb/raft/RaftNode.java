@@ -3,7 +3,9 @@ package io.rafttsdb.raft;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.raft.ratis.RatisLibrary;
 import io.rafttsdb.raft.ratis.RatisServer;
+import io.rafttsdb.raft.ratis.RatisThreads;
 import io.rafttsdb.raft.ratis.ReadRounds;
 import io.rafttsdb.storage.ForkedChild;
 import io.rafttsdb.storage.api.RetentionFilter;
@@ -52,6 +54,7 @@ public final class RaftNode implements AutoCloseable {
   final LongSupplier tlsGeneration;
   private final Map<RaftGroupId, TsdbStateMachine> starting = new ConcurrentHashMap<>();
   private final RatisServer.StartupInterceptor startup = new RatisServer.StartupInterceptor();
+  private final RatisThreads threads;
   private final RaftServer server;
   final ReadRounds readRounds;
   final FirstElections firstElections;
@@ -69,6 +72,7 @@ public final class RaftNode implements AutoCloseable {
       throws IOException {
     this.names = names;
     this.fatal = fatal;
+    this.threads = new RatisThreads(fatal::fatal);
     ReplicaConfig config = first.getFirst().config; // what concerns the server is the same in all
     RaftProperties properties = RatisProperties.of(config, config.directory());
     if (first.stream().allMatch(PreparedShard::isAlone)) {
@@ -84,9 +88,15 @@ public final class RaftNode implements AutoCloseable {
             () -> isShortOfCpu.getAsBoolean(),
             tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true),
             tls == null ? _ -> true : tls.isTrusted());
+    threads.watch(server);
     this.tlsGeneration = tls == null ? () -> 0 : tls.generation();
     this.firstElections = new FirstElections(server.getProperties());
     this.readRounds = new ReadRounds(server, tlsGeneration, () -> isShortOfCpu.getAsBoolean());
+  }
+
+  /** Refuses a version of Ratis that does not fit. Call it before changing the data directory. */
+  public static void checkRatis() throws IOException {
+    RatisLibrary.check();
   }
 
   /**
@@ -200,6 +210,7 @@ public final class RaftNode implements AutoCloseable {
         firstElections.prepare(shard.config.limits(), shard.config.members().size(), replicas);
       }
       RatisServer.addGroup(server, shard.group());
+      threads.watchLogWorker(server.getDivision(shard.groupId()));
     } finally {
       starting.remove(shard.groupId());
     }

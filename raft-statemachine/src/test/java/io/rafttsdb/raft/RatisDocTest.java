@@ -86,4 +86,11 @@ class RatisDocTest {
           assertThat(cells[2]).as(line).isNotBlank();
         });
   }
+
+  @Test
+  void everyBugOfRatisNamesATest() throws IOException {
+    assertThat(page().lines().filter(line -> line.startsWith("| **Bug.** ")))
+        .isNotEmpty()
+        .allSatisfy(line -> assertThat(line.split("\\|", -1)[3]).as(line).containsPattern(TEST));
+  }
 }

@@ -28,7 +28,8 @@ record ForcedReplies(Function<RaftGroupId, Optional<RaftServer.Division>> divisi
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     // TermCheck has the same kind of replies.
-    boolean appends = "appendEntries".equals(call.getMethodDescriptor().getBareMethodName());
+    boolean appends =
+        RatisInternals.APPEND_ENTRIES.equals(call.getMethodDescriptor().getFullMethodName());
     return next.startCall(appends ? new HeldCall<>(call) : call, headers);
   }
 

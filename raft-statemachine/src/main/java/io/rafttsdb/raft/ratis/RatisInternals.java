@@ -10,10 +10,12 @@ import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -31,16 +33,24 @@ import org.jspecify.annotations.Nullable;
  * is looked up at startup, by its exact signature.
  */
 final class RatisInternals {
-  private static final Class<?> DIVISION = type("RaftServerImpl");
-  private static final Class<?> SERVER_STATE = type("ServerState");
-  private static final Class<?> ROLE_INFO = type("RoleInfo");
-  private static final Class<?> FOLLOWER_STATE = type("FollowerState");
-  private static final Class<?> LEADER_ELECTION = type("LeaderElection");
+  /** The full name of the gRPC method that appends entries. */
+  static final String APPEND_ENTRIES =
+      RaftServerProtocolServiceGrpc.getAppendEntriesMethod().getFullMethodName();
+
+  private static final Class<?> DIVISION = type("impl.RaftServerImpl");
+  private static final Class<?> SERVER_STATE = type("impl.ServerState");
+  private static final Class<?> ROLE_INFO = type("impl.RoleInfo");
+  private static final Class<?> FOLLOWER_STATE = type("impl.FollowerState");
+  private static final Class<?> LEADER_ELECTION = type("impl.LeaderElection");
+  private static final Class<?> LOG_WORKER = type("raftlog.segmented.SegmentedRaftLogWorker");
 
   private static final Field STATE = field(DIVISION, SERVER_STATE, "state");
   private static final Field LOG = field(SERVER_STATE, MemoizedSupplier.class, "log");
   private static final Field LOG_STORAGE =
       field(SegmentedRaftLog.class, RaftStorage.class, "storage");
+  private static final Field WORKER = field(SegmentedRaftLog.class, LOG_WORKER, "fileLogWorker");
+  private static final Field WORKER_EXECUTOR =
+      field(LOG_WORKER, ExecutorService.class, "workerThreadExecutor");
   private static final Field ROLE = field(DIVISION, ROLE_INFO, "role");
   private static final Field TIMER = field(ROLE_INFO, AtomicReference.class, "followerState");
   private static final Field TIMER_END = field(FOLLOWER_STATE, CompletableFuture.class, "stopped");
@@ -67,8 +77,9 @@ final class RatisInternals {
           boolean.class,
           Object.class);
   private static final Method DROP_APPENDERS =
-      method(type("LeaderStateImpl"), void.class, "stopAndRemoveSenders", Predicate.class);
-  private static final Method CATCH_UP = method(type("FollowerInfoImpl"), void.class, "catchUp");
+      method(type("impl.LeaderStateImpl"), void.class, "stopAndRemoveSenders", Predicate.class);
+  private static final Method CATCH_UP =
+      method(type("impl.FollowerInfoImpl"), void.class, "catchUp");
 
   private RatisInternals() {}
 
@@ -137,6 +148,10 @@ final class RatisInternals {
     }
   }
 
+  static ExecutorService logExecutor(RaftServer.Division division) {
+    return (ExecutorService) read(WORKER_EXECUTOR, read(WORKER, division.getRaftLog()));
+  }
+
   static void dropAppenders(LeaderState leader, Predicate<LogAppender> which) {
     invokeInMemory(DROP_APPENDERS, leader, which);
   }
@@ -147,7 +162,7 @@ final class RatisInternals {
 
   private static Class<?> type(String name) {
     try {
-      return Class.forName(RaftServer.class.getPackageName() + ".impl." + name);
+      return Class.forName(RaftServer.class.getPackageName() + "." + name);
     } catch (ClassNotFoundException e) {
       throw missing(name);
     }
@@ -178,8 +193,7 @@ final class RatisInternals {
   }
 
   private static LinkageError missing(String what) {
-    return new LinkageError(
-        "this version of Ratis has no " + what + "; use the one that raft-tsdb was built with");
+    return new LinkageError("Ratis has no " + what);
   }
 
   private static Object read(Field field, Object owner) {
