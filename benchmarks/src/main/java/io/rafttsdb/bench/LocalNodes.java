@@ -84,7 +84,7 @@ final class LocalNodes implements AutoCloseable {
                     + raft(node)
                     + "\" }")
             .collect(Collectors.joining(", "));
-    start(nodes, "members = [" + list + "], " + settings);
+    start(nodes, nodes == 1 ? settings : "members = [" + list + "], " + settings);
     members = nodes;
   }
 

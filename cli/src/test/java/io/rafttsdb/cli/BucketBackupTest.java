@@ -207,7 +207,7 @@ final class BucketBackupTest {
       DurableFiles.delete(blocks);
       cluster.nodes.stop(0);
       Path configuration =
-          cluster.nodes.configuration(0, cluster.nodes.dataOf(0), cluster.nodes.alone(0));
+          cluster.nodes.configuration(0, cluster.nodes.dataOf(0), NodesInProcess.ALONE);
       Files.writeString(
           configuration, "\nraft-tsdb." + s3.schedule(url, "5m"), StandardOpenOption.APPEND);
       try (ServerProcess node =

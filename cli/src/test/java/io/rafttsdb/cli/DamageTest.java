@@ -276,7 +276,7 @@ final class DamageTest {
     for (Path directory : List.of(recovered, data)) {
       String said = directory.equals(data) ? repair(data) : recover(data, recovered);
       assertThat(said).contains("deleted samples", "retention turned off", "all rules");
-      assertThat(refusalOf(single, 0, directory, single.alone(0))).isEmpty();
+      assertThat(refusalOf(single, 0, directory, NodesInProcess.ALONE)).isEmpty();
       assertThat(history.query(0)).contains(inBlocks);
       assertThat(history.succeed(0, "settings")).containsPattern("retention_time +none");
       single.stop(0);
@@ -286,12 +286,12 @@ final class DamageTest {
   @Test
   void recoverKeepsARetentionThatTheConfigurationContradicts() throws Exception {
     Path recovered = root.resolve("same-retention");
-    String conf = single.configuration(0, recovered, single.alone(0)).toString();
+    String conf = single.configuration(0, recovered, NodesInProcess.ALONE).toString();
 
     Run run = Program.run("recover", "--from", fresh(Stop.CLEAN).toString(), "--config", conf);
 
     assertThat(run.out()).as(run.err()).contains("retention_time=100d", "not applied");
-    assertThat(refusalOf(single, 0, recovered, single.alone(0))).isEmpty();
+    assertThat(refusalOf(single, 0, recovered, NodesInProcess.ALONE)).isEmpty();
     await()
         .atMost(NodesInProcess.LIMIT)
         .during(Duration.ofSeconds(1)) // a node compares them five times a second
@@ -308,9 +308,9 @@ final class DamageTest {
   /** Brings the single node back, checks its samples, and returns those that it has lost. */
   private Set<Point> missingAfterTheSteps() throws Exception {
     Path data = single.dataOf(0);
-    Optional<String> refusal = refusalOf(single, 0, data, single.alone(0));
+    Optional<String> refusal = refusalOf(single, 0, data, NodesInProcess.ALONE);
     if (refusal.isPresent()) {
-      assertThat(refusalOf(single, 0, follow(refusal.get(), data), single.alone(0))).isEmpty();
+      assertThat(refusalOf(single, 0, follow(refusal.get(), data), NodesInProcess.ALONE)).isEmpty();
     }
     eventually(() -> {
       boolean answers = history.query(0).isPresent();
@@ -353,7 +353,7 @@ final class DamageTest {
 
   /** Returns what the command said beforehand. */
   private String repair(Path data) throws Exception {
-    String conf = single.configuration(0, data, single.alone(0)).toString();
+    String conf = single.configuration(0, data, NodesInProcess.ALONE).toString();
     Map<Path, Integer> before = DataFiles.contents(data);
     Run shown = Program.run("repair", "--config", conf);
     assertThat(shown.exitCode()).as(shown.out() + shown.err()).isEqualTo(ExitCode.START_REFUSED);
@@ -371,7 +371,7 @@ final class DamageTest {
   }
 
   private String recover(Path from, Path to) throws Exception {
-    String conf = single.configuration(0, to, single.alone(0)).toString();
+    String conf = single.configuration(0, to, NodesInProcess.ALONE).toString();
     Run first = Program.run("recover", "--from", from.toString(), "--config", conf);
     if (first.exitCode() != 0) {
       Run done =

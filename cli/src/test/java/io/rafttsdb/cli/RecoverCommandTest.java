@@ -50,7 +50,7 @@ final class RecoverCommandTest {
       long lastMs = write(nodes);
       Path survivor = nodes.dataOf(2);
       Path recovered = directory.resolve("recovered");
-      Path conf = nodes.configuration(2, recovered, nodes.alone(2));
+      Path conf = nodes.configuration(2, recovered, NodesInProcess.ALONE);
       assertThat(run("recover", "--from", survivor.toString(), "--config", conf.toString()))
           .satisfies(ended -> {
             assertThat(ended.code).isEqualTo(3);
@@ -77,7 +77,7 @@ final class RecoverCommandTest {
             assertThat(again.err).contains("already belongs to a node");
           });
 
-      nodes.start(2, recovered, nodes.alone(2));
+      nodes.start(2, recovered, NodesInProcess.ALONE);
       await().atMost(NodesInProcess.LIMIT).until(() -> nodes.leader() == 2);
       awaitCount(nodes, 2, SAMPLES);
       assertThat(nodes.write(2, "w", lastMs + 1, 1, NodesInProcess.LIMIT))
@@ -108,7 +108,8 @@ final class RecoverCommandTest {
           .isEqualTo(new WriteOutcome.Acknowledged());
       nodes.stop(0);
       String tls = "security { certificate = c, private-key = k, node-authorities = a, users = u }";
-      Path conf = nodes.configuration(0, directory.resolve("new"), nodes.alone(0) + "\n" + tls);
+      Path conf =
+          nodes.configuration(0, directory.resolve("new"), NodesInProcess.ALONE + "\n" + tls);
 
       Ended ended =
           run("recover", "--from", nodes.dataOf(0).toString(), "--config", conf.toString());
@@ -132,12 +133,12 @@ final class RecoverCommandTest {
         }
       }
       Path recovered = directory.resolve("recovered");
-      String conf = nodes.configuration(0, recovered, nodes.alone(0)).toString();
+      String conf = nodes.configuration(0, recovered, NodesInProcess.ALONE).toString();
 
       Ended refused = run("recover", "--from", survivor.toString(), "--config", conf);
       if (refused.code == 0) { // where the log still has what the blocks held, nothing may be lost
         System.out.println("no block was needed: the log gave all samples back");
-        nodes.start(0, recovered, nodes.alone(0));
+        nodes.start(0, recovered, NodesInProcess.ALONE);
         awaitCount(nodes, 0, SAMPLES);
         return;
       }
@@ -150,7 +151,7 @@ final class RecoverCommandTest {
           run("recover", "--from", survivor.toString(), "--config", conf, "--accept-loss");
       assertThat(accepted.code).as(accepted.err).isZero();
       assertThat(accepted.out).contains("Missing from this member", "samples from");
-      nodes.start(0, recovered, nodes.alone(0));
+      nodes.start(0, recovered, NodesInProcess.ALONE);
       await().atMost(NodesInProcess.LIMIT).until(() -> nodes.leader() == 0);
       String answer = nodes.get(0, "/api/v1/query?query=count_over_time(w[1h])").body();
       assertThat(answer).contains("success").doesNotContain("\"" + SAMPLES + "\"");
@@ -177,7 +178,7 @@ final class RecoverCommandTest {
       delete(survivor.resolve("shard-1/snapshots"));
       damageLastEntry(survivor.resolve("shard-1"));
 
-      String into = nodes.configuration(0, recovered, nodes.alone(0)).toString();
+      String into = nodes.configuration(0, recovered, NodesInProcess.ALONE).toString();
       Ended refused = run("recover", "--from", survivor.toString(), "--config", into);
       assertThat(refused.code).isEqualTo(3);
       assertThat(refused.err)
@@ -185,7 +186,7 @@ final class RecoverCommandTest {
       for (int shard = 0; shard < 3; shard++) {
         assertThat(recovered.resolve("shard-" + shard)).doesNotExist(); // all or none
       }
-      String conf = nodes.configuration(0, survivor, nodes.alone(0)).toString();
+      String conf = nodes.configuration(0, survivor, NodesInProcess.ALONE).toString();
       Ended shown = run("repair", "--config", conf);
       assertThat(shown.code).isEqualTo(3);
       assertThat(shown.out)
@@ -199,11 +200,11 @@ final class RecoverCommandTest {
       assertThat(cut.out).contains("the removed data is in " + survivor.resolve("shard-1"));
       assertThat(run("repair", "--config", conf).out).contains("nothing to do");
 
-      conf = nodes.configuration(0, recovered, nodes.alone(0)).toString();
+      conf = nodes.configuration(0, recovered, NodesInProcess.ALONE).toString();
       Ended ended = run("recover", "--from", survivor.toString(), "--config", conf);
       assertThat(ended.code).as(ended.err).isZero();
       assertThat(ended.out).contains("Shard 0:", "Shard 1:", "Shard 2:").doesNotContain("Shard 3:");
-      nodes.start(0, recovered, nodes.alone(0));
+      nodes.start(0, recovered, NodesInProcess.ALONE);
       String query = "/api/v1/query?query=count(%7B__name__=~%22w.*%22%7D)&time=1700000000";
       await()
           .atMost(NodesInProcess.LIMIT)
@@ -223,7 +224,7 @@ final class RecoverCommandTest {
             .isEqualTo(new WriteOutcome.Acknowledged());
       }
       nodes.stop(0);
-      String conf = nodes.configuration(0, nodes.dataOf(0), nodes.alone(0)).toString();
+      String conf = nodes.configuration(0, nodes.dataOf(0), NodesInProcess.ALONE).toString();
       assertThat(run("repair", "--config", conf).out).contains("nothing to do");
 
       Path snapshots = nodes.dataOf(0).resolve("shard-0/snapshots");

@@ -140,7 +140,7 @@ final class RepairCommandTest {
       Run run = Program.run("recover", "--from", "" + old, "--config", configuration(cluster));
       assertThat(run.exitCode()).as(run.err()).isZero();
 
-      nodes.start(0, nodes.dataOf(0), nodes.alone(0) + "\nstorage.retention-time = 15d");
+      nodes.start(0, nodes.dataOf(0), NodesInProcess.ALONE + "\nstorage.retention-time = 15d");
 
       awaitReady(cluster);
       assertSettingsStay(cluster, "retention_time +100d");
@@ -161,7 +161,7 @@ final class RepairCommandTest {
 
   private static String configuration(ImportCluster cluster) throws Exception {
     NodesInProcess nodes = cluster.nodes;
-    return nodes.configuration(0, nodes.dataOf(0), nodes.alone(0)).toString();
+    return nodes.configuration(0, nodes.dataOf(0), NodesInProcess.ALONE).toString();
   }
 
   private static String repair(ImportCluster cluster) throws Exception {

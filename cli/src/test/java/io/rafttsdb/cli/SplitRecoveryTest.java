@@ -112,7 +112,7 @@ final class SplitRecoveryTest {
   }
 
   private static void start(Path data) throws Exception {
-    nodes.start(0, data, nodes.alone(0));
+    nodes.start(0, data, NodesInProcess.ALONE);
     await().atMost(NodesInProcess.LIMIT).until(() -> nodes.get(0, "/-/ready").statusCode() == 200);
   }
 
@@ -147,7 +147,7 @@ final class SplitRecoveryTest {
 
   private static String run(int exitCode, String command, Path data, String... more)
       throws Exception {
-    String config = "--config=" + nodes.configuration(0, data, nodes.alone(0));
+    String config = "--config=" + nodes.configuration(0, data, NodesInProcess.ALONE);
     Program.Run run =
         Program.run(
             Stream.concat(Stream.of(command, config), Stream.of(more)).toArray(String[]::new));

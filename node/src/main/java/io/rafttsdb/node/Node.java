@@ -217,6 +217,7 @@ public final class Node implements AutoCloseable {
         new PeerMonitor(
             table,
             peers,
+            starts,
             diskMonitor(freeSpace, random),
             clockGauge,
             head,
@@ -496,6 +497,7 @@ public final class Node implements AutoCloseable {
     new HealthEndpoints(table, firstSplit::notReadyReason).register(router);
     new StatusEndpoint(
             bootstrap,
+            starts,
             table,
             disk,
             clockGauge,

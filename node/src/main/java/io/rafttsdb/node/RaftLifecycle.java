@@ -1,5 +1,6 @@
 package io.rafttsdb.node;
 
+import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.admission.HeapWatchdog;
 import io.rafttsdb.node.admission.HeapWatchdog.HeapUse;
 import io.rafttsdb.node.admission.HeapWatchdog.Progress;
@@ -7,6 +8,7 @@ import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap.Outcome;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.StartExchange;
+import io.rafttsdb.node.cluster.health.PeerMonitor;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.members.MembersWarnings;
@@ -52,6 +54,7 @@ final class RaftLifecycle implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RaftLifecycle.class);
   private static final Duration BOOTSTRAP_PAUSE = Duration.ofMillis(250);
+  private static final Duration THREE_POLLS = PeerMonitor.PERIOD.multipliedBy(3);
 
   private final NodeConfig config;
   private final DataDirectory directory;
@@ -109,7 +112,11 @@ final class RaftLifecycle implements AutoCloseable {
   }
 
   private void run() {
+    Deadline polled = Deadline.after(config.mayHavePeers() ? THREE_POLLS : Duration.ZERO);
     try {
+      if (bootstrap.wouldFoundAlone()) {
+        awaitPolls(polled);
+      }
       while (true) {
         Identity.Joined joined = awaitJoined();
         table.waiting("checking the log and the snapshots");
@@ -119,6 +126,9 @@ final class RaftLifecycle implements AutoCloseable {
                 config, limits(config), joined, transport, resources.disk, resources.background);
         List<CheckedShard> checked =
             CheckedShard.all(setups.atStart(directories, starts.hasSeenOthers()));
+        if (starts.isAlone(joined)) {
+          awaitPolls(polled);
+        }
         table.waiting("checking with the other members that this disk was not rolled back");
         Optional<Refusal> refusal = starts.awaitOthers(joined);
         if (refusal.isPresent()) {
@@ -161,6 +171,14 @@ final class RaftLifecycle implements AutoCloseable {
         log.error("starting the Raft replica failed", e);
         end.accept(new NodeEnd(NodeEnd.Kind.START_FAILED, FailureText.of(e)));
       }
+    }
+  }
+
+  /** The cluster may have grown since this disk was copied, or before it was lost. */
+  private void awaitPolls(Deadline polled) throws InterruptedException {
+    if (!polled.isOver()) {
+      table.waiting("listening for other members that remember a later state of this node");
+      Pause.of(polled.left());
     }
   }
 

@@ -18,6 +18,7 @@ import io.rafttsdb.node.read.ShardSet;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.testing.FreePorts;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -39,6 +40,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,9 @@ import org.jspecify.annotations.Nullable;
 public final class NodesInProcess implements AutoCloseable {
 
   public static final Duration LIMIT = Duration.ofSeconds(60);
+
+  /** What a single node says of members, so that it starts without listening for others. */
+  public static final String ALONE = "";
 
   private final String host;
   private final Path directory;
@@ -123,7 +128,10 @@ public final class NodesInProcess implements AutoCloseable {
     for (int i = 0; i < size; i++) {
       members.add(member(i));
     }
-    start(node, dataOf(node), "members = [" + String.join(", ", members) + "]\n" + own);
+    start(
+        node,
+        dataOf(node),
+        (size == 1 ? ALONE : "members = [" + String.join(", ", members) + "]\n") + own);
   }
 
   private String member(int node) {
@@ -178,9 +186,26 @@ public final class NodesInProcess implements AutoCloseable {
                 node, httpOf(node), raftOf(node), members, data, more.replace("NODE", "n" + node)));
   }
 
-  /** Says that a node is the only one. */
-  public String alone(int node) {
+  /** Says that a node is the only one so far. */
+  public String founder(int node) {
     return "members = [" + member(node) + "]";
+  }
+
+  public void awaitReady(int node) {
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(() -> assertThat(get(node, "/-/ready").body()).contains("is Ready"));
+  }
+
+  /** A copy of a stopped node's data directory. */
+  public Path imageOf(int node) throws IOException {
+    Path image = Files.createTempDirectory(directory, "image").resolve("data");
+    try (Stream<Path> files = Files.walk(dataOf(node))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, image.resolve(dataOf(node).relativize(file)));
+      }
+    }
+    return image;
   }
 
   public Path dataOf(int node) {

@@ -199,7 +199,7 @@ final class SecuredClusterTest {
     String admin = authority.add("admin", Role.ADMIN);
     try (NodesInProcess nodes =
         new NodesInProcess(directory, 2, security(2), authority.client(), admin)) {
-      nodes.start(0, nodes.dataOf(0), nodes.alone(0));
+      nodes.start(0, nodes.dataOf(0), NodesInProcess.ALONE);
       await().atMost(LIMIT).until(() -> nodes.leader() == 0);
       long nowMs = System.currentTimeMillis();
       nodes.write(0, "m", nowMs, 42, LIMIT);

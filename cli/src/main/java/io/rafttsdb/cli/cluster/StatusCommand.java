@@ -13,6 +13,8 @@ import io.rafttsdb.node.cluster.messages.MembersReport.Line;
 import io.rafttsdb.node.cluster.messages.StatusReport;
 import io.rafttsdb.node.cluster.moves.PlacementDetails;
 import io.rafttsdb.node.security.SecurityReport;
+import io.rafttsdb.node.shard.Leadership;
+import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.FailureText;
@@ -74,6 +76,7 @@ public final class StatusCommand implements Callable<Integer> {
   @Mixin private ClusterOptions cluster;
 
   private final List<String> handshakes = new ArrayList<>();
+  private final List<Leadership> leads = new ArrayList<>();
   private final List<String> scrubs = new ArrayList<>();
   private final Map<String, SecurityReport> security = new LinkedHashMap<>();
 
@@ -95,6 +98,14 @@ public final class StatusCommand implements Callable<Integer> {
     table.print(out);
     if (!report.change().isEmpty()) {
       out.println(report.change());
+    }
+    List<String> rivals = Leadership.rivalsAmong(leads);
+    if (!rivals.isEmpty()) {
+      out.flush();
+      PrintWriter err = command.commandLine().getErr();
+      rivals.forEach(text -> err.println(Terminal.escaped(text) + "."));
+      err.println(Leadership.RIVALS_ADVICE);
+      return ExitCode.NOT_DONE;
     }
     // Nodes of earlier cluster versions report no copies.
     if (own.hasVersion(ClusterVersions.SCALE_OUT)) {
@@ -231,6 +242,10 @@ public final class StatusCommand implements Callable<Integer> {
     StatusReport.Raft raft = status.raft();
     StatusReport.Stored stored = status.stored();
     noteScrub(line.member(), stored);
+    noteLeader(line, Placement.HOME_SHARD, raft);
+    for (int shard = 1; shard < status.shards().size(); shard++) {
+      noteLeader(line, shard, status.shards().get(shard).raft());
+    }
     if (status.security() != null) {
       security.put(line.name(), status.security());
     }
@@ -249,6 +264,12 @@ public final class StatusCommand implements Callable<Integer> {
         Objects.toString(stored.bytesPerSample(), stored.warning() == null ? UNKNOWN : "-"),
         status.version(),
         health(status));
+  }
+
+  private void noteLeader(Line node, int shard, StatusReport.Raft raft) {
+    if (raft.role().equals("leader")) {
+      leads.add(new Leadership(node.name(), shard, raft.term()));
+    }
   }
 
   private void noteScrub(Member node, StatusReport.Stored stored) {

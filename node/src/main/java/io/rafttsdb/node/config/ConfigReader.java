@@ -133,7 +133,8 @@ public final class ConfigReader {
     if (join) {
       members = members.stream().filter(member -> member.name().equals(name)).toList();
     }
-    if (members.isEmpty()) {
+    boolean isListed = !members.isEmpty();
+    if (!isListed) {
       members = List.of(alone(name, http, raft));
     }
     try {
@@ -143,6 +144,7 @@ public final class ConfigReader {
           raft,
           join,
           members,
+          isListed,
           value("storage.path", ConfigReader::path),
           optional("storage.min-block-duration", PrometheusDuration::parse),
           optional("shards", Integer::valueOf),

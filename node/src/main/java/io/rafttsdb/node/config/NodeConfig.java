@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param members with the addresses at which other nodes reach them; the first coordinates the
  *     bootstrap. A node that waits to be added lists only itself
+ * @param isListed whether the key {@code members} names this node
  * @param blockRange null: the cluster's value, two hours in a new cluster
  * @param shards of a new cluster; null: one
  * @param replicas of a new cluster, see {@link ShardCounts}; null: all
@@ -38,6 +39,7 @@ public record NodeConfig(
     Address raftBind,
     boolean join,
     List<MemberAddress> members,
+    boolean isListed,
     Path storagePath,
     @Nullable Duration blockRange,
     @Nullable Integer shards,
@@ -204,6 +206,11 @@ public record NodeConfig(
     Settings defaults = new Settings(blockRangeMs, 0);
     SettingsChange ageless = new SettingsChange(null, Settings.UNLIMITED, null, null);
     return settings.over(settings.retentionBytes() == null ? defaults : ageless.over(defaults));
+  }
+
+  /** False for a node that was set up to stay alone, as on a laptop. */
+  public boolean mayHavePeers() {
+    return isListed || join || !raftBind.isLoopback();
   }
 
   public MemberAddress self() {

@@ -1,8 +1,11 @@
 package io.rafttsdb.node.diagnosis;
 
+import io.rafttsdb.node.shard.Leadership;
+import io.rafttsdb.node.text.JsonRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +25,12 @@ public record NodeVitals(
     Map<String, String> settings,
     Map<String, Boolean> alertmanagers,
     @Nullable Long backupMs,
-    @Nullable Long certificateEndMs) {
+    @Nullable Long certificateEndMs,
+    @JsonRecords.MayBeAbsent List<Leadership> leads) {
+
+  public NodeVitals {
+    leads = Objects.requireNonNullElse(leads, List.of());
+  }
 
   static final Duration STEP = Duration.ofSeconds(10);
 

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.diagnosis;
 
 import io.rafttsdb.node.diagnosis.NodeVitals.Point;
+import io.rafttsdb.node.shard.Leadership;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -64,8 +65,14 @@ public record Overview(
                     name + " " + meaningOfSilence,
                     "Start it, or read its log: a node that is far short of CPU drops connections. If its machine is lost, use `raft-tsdb replace-node`. This overview lacks the writes and queries that it served.",
                     "cluster"));
+    Stream<Problem> rivals =
+        Leadership.rivalsAmong(
+                nodes.values().stream().flatMap(node -> node.leads().stream()).toList())
+            .stream()
+            .map(text -> new Problem(true, text, Leadership.RIVALS_ADVICE, "cluster"));
     List<Problem> problems =
-        Stream.concat(silent, nodes.values().stream().flatMap(node -> node.problems().stream()))
+        Stream.of(rivals, silent, nodes.values().stream().flatMap(node -> node.problems().stream()))
+            .flatMap(some -> some)
             .distinct()
             .sorted(Comparator.comparing(problem -> !problem.critical))
             .toList();

@@ -9,6 +9,7 @@ import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.settings.SettingsTable;
+import io.rafttsdb.node.shard.Leadership;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.usage.QueryCosts;
@@ -21,6 +22,7 @@ import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -221,7 +223,19 @@ public final class VitalsRecorder implements AutoCloseable {
         settings,
         gauges.alertmanagers(),
         gauges.timeMs("backup_newest"),
-        gauges.timeMs("certificate_expiry"));
+        gauges.timeMs("certificate_expiry"),
+        leads());
+  }
+
+  private List<Leadership> leads() {
+    List<Leadership> leads = new ArrayList<>();
+    for (ShardReplica replica : table.localReplicas()) {
+      ReplicaStatus status = replica.status();
+      if (status.role() == ReplicaStatus.Role.LEADER) {
+        leads.add(new Leadership(node, replica.shard(), status.term()));
+      }
+    }
+    return leads;
   }
 
   private @Nullable Double daysLeft() {

@@ -60,6 +60,7 @@ final class ReleasedReportMessagesTest {
             Map.of("retention_time", "15d"),
             Map.of("http://h1:9093", true),
             14L,
-            15L));
+            15L,
+            List.of()));
   }
 }

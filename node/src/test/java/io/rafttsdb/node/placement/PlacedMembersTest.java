@@ -38,7 +38,7 @@ final class PlacedMembersTest {
   @BeforeEach
   void splitOneNode() throws Exception {
     nodes = new NodesInProcess(directory, 7, "");
-    nodes.start(0, nodes.dataOf(0), nodes.alone(0));
+    nodes.start(0, nodes.dataOf(0), NodesInProcess.ALONE);
     write(0);
     nodes.scaleOut(2);
   }

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -137,6 +138,11 @@ public final class Bootstrap {
     return identity;
   }
 
+  /** Whether the node is about to create a cluster without asking anybody. */
+  public boolean wouldFoundAlone() {
+    return isLookingForCluster() && plan.others().isEmpty();
+  }
+
   /** Takes the next step that the answers of the other nodes allow. Blocks on the network. */
   public Outcome round() throws IOException, InterruptedException {
     Identity now = identity();
@@ -157,6 +163,9 @@ public final class Bootstrap {
                   + " --http HOST:PORT"
                   + urlOption()
               : lostDataMessage("the cluster " + missedIn));
+    }
+    if (wouldFoundAlone() && !missedIn.isEmpty()) {
+      return new Outcome.Waiting(lostDataMessage("the cluster " + missedIn));
     }
     Map<MemberAddress, Identity> answers = new LinkedHashMap<>();
     List<String> silent = new ArrayList<>();
@@ -344,6 +353,11 @@ public final class Bootstrap {
     return answer(invitation);
   }
 
+  /** The id of the cluster that a node without data has found, or been found by; else empty. */
+  public synchronized String lostCluster() {
+    return plan.joins() || plan.others().isEmpty() ? missedIn : Objects.toString(foundCluster, "");
+  }
+
   private synchronized boolean isLookingForCluster() {
     return !plan.joins()
         && foundCluster == null
@@ -373,7 +387,7 @@ public final class Bootstrap {
     if (!invitation.node().name().equals(plan.name())) {
       return new PrepareAnswer.Refused("it is called " + plan.name());
     }
-    if (!plan.joins() && !invitation.clusterId().equals(foundCluster)) {
+    if (!plan.joins() && !invitation.clusterId().toString().equals(lostCluster())) {
       return new PrepareAnswer.Refused(
           "it has not found this cluster among its configured members; set join = true in its"
               + " configuration");

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster.bootstrap;
 
 import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.cluster.identity.CheckedText;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.RollbackDetector;
 import io.rafttsdb.node.cluster.identity.StartHistory.StartMark;
@@ -14,14 +15,17 @@ import io.rafttsdb.node.cluster.messages.PeerPaths;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.peer.PeerRequest;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.FatalHandler;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
@@ -106,6 +110,35 @@ public final class StartExchange implements AutoCloseable {
     messages.release();
     return HttpReply.of(
         200, HttpReply.JSON, FoundingJson.of(detector.message(self, message.from())).toBytes());
+  }
+
+  /** An old copy asks only the members that it knew, so every poll reminds it of its last start. */
+  public PeerRequest addRemembered(Member asked, PeerRequest poll) {
+    StartMark told = detector.toldBy(asked.id()).orElse(null);
+    return told != null && bootstrap.identity() instanceof Identity.Joined self
+        ? poll.withHeader(PeerPaths.REMEMBERED_HEADER, self.memberId() + " " + told)
+        : poll;
+  }
+
+  /** Users may ask for the status too, but with TLS only a node can name the recipient. */
+  public void checkRemembered(HttpRequest poll) {
+    String header = poll.header(PeerPaths.REMEMBERED_HEADER);
+    if (header == null
+        || !(bootstrap.identity() instanceof Identity.Joined self)
+        || !self.peerName().toString().equals(poll.header(PeerFilter.TO))) {
+      return;
+    }
+    List<String> words = List.of(header.split(" ", 2));
+    try {
+      boolean _ = detector.check(words.getFirst(), StartMark.parse(words.getLast()));
+    } catch (CheckedText.Malformed e) {
+      log.debug("ignoring an invalid start in a poll", e);
+    }
+  }
+
+  /** Whether the node has nobody to ask about its disk. */
+  public boolean isAlone(Identity.Joined self) {
+    return others(self).isEmpty();
   }
 
   /**

@@ -3,6 +3,7 @@ package io.rafttsdb.node.cluster.health;
 import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.cluster.bootstrap.StartExchange;
 import io.rafttsdb.node.cluster.messages.NodeState;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.cluster.messages.ShardSummary;
@@ -40,10 +41,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerMonitor implements MetricSource, AutoCloseable {
 
-  private static final Duration PERIOD = Duration.ofSeconds(1);
+  public static final Duration PERIOD = Duration.ofSeconds(1);
 
   private final ShardTable table;
   private final PeerClient peers;
+  private final StartExchange starts;
   private final DiskMonitor disk;
   private final ResourceJudge judge;
   private final PeerHealth health = new PeerHealth(System::nanoTime);
@@ -64,12 +66,14 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   public PeerMonitor(
       ShardTable table,
       PeerClient peers,
+      StartExchange starts,
       DiskMonitor disk,
       ClockGauge clock,
       HeadGauge head,
       int priority) {
     this.table = table;
     this.peers = peers;
+    this.starts = starts;
     this.disk = disk;
     this.judge = new ResourceJudge(peers, disk, clock, head, priority);
   }
@@ -111,7 +115,12 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     Map<String, NodeState> answers = new HashMap<>();
     health.pollStarted();
     peers
-        .states(shards.clusterId(), others, 0, member -> health.answered(member.name()))
+        .states(
+            shards.clusterId(),
+            others,
+            0,
+            starts::addRemembered,
+            member -> health.answered(member.name()))
         .forEach((member, state) -> answers.put(member.name(), state));
     health.update(others.stream().map(Member::name).collect(Collectors.toSet()), answers.keySet());
     peerStates = states(others, answers);

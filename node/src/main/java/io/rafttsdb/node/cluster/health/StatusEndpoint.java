@@ -7,6 +7,7 @@ import io.rafttsdb.node.admission.CpuGauge.CpuWait;
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
+import io.rafttsdb.node.cluster.bootstrap.StartExchange;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.messages.BriefStatus;
@@ -50,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StatusEndpoint(
     Bootstrap bootstrap,
+    StartExchange starts,
     ShardTable table,
     DiskGauge disk,
     ClockGauge clock,
@@ -70,6 +72,7 @@ public record StatusEndpoint(
   }
 
   private HttpReply brief(HttpRequest request) {
+    starts.checkRemembered(request);
     ReplicaStatus raft = table.replica(request).map(ShardReplica::status).orElse(null);
     return HttpReply.json(
         new BriefStatus(

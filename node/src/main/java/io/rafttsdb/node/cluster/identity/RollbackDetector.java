@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * fsync per entry.
  *
  * <p>A starting node waits only 15 s for a majority's answers, so that a last survivor still serves
- * stale reads. A copy that started alone is detected when the next node appears.
+ * stale reads. A copy that started alone is detected by the first poll that reaches it.
  *
  * <p>Thread-safe.
  */
@@ -38,7 +38,7 @@ public final class RollbackDetector {
   private final Path directory;
   private final String name;
   private final FatalHandler fatal;
-  private StartsFile record;
+  private volatile StartsFile record; // written under the lock
   private boolean takesPart;
 
   public RollbackDetector(Path directory, String name, FatalHandler fatal)
@@ -97,8 +97,7 @@ public final class RollbackDetector {
    */
   public synchronized void receive(StartMessage message) {
     StartMark remembered = message.remembered();
-    if (remembered != null && record.own().lacks(remembered)) {
-      refuse(message.from(), remembered);
+    if (remembered != null && !check(message.from(), remembered)) {
       return;
     }
     StartMark known = record.told().get(message.from());
@@ -117,7 +116,24 @@ public final class RollbackDetector {
     save(record.withTold(message.from(), message.history().newest()));
   }
 
-  private void refuse(String member, StartMark remembered) {
+  /** The start that a member has reported last. Never waits for the disk. */
+  public Optional<StartMark> toldBy(String member) {
+    return Optional.ofNullable(record.told().get(member));
+  }
+
+  /**
+   * Whether this disk has the start that a member remembers. If it has, this never waits for the
+   * disk, so that a slow one does not make the node look dead.
+   */
+  public boolean check(String member, StartMark remembered) {
+    boolean isLacking = record.own().lacks(remembered);
+    if (isLacking) {
+      refuse(member, remembered);
+    }
+    return !isLacking;
+  }
+
+  private synchronized void refuse(String member, StartMark remembered) {
     if (!record.refusal().isEmpty()) {
       return;
     }

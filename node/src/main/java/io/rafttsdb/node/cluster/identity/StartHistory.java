@@ -64,7 +64,7 @@ public record StartHistory(List<StartMark> starts) {
 
     private static final Pattern TEXT = Pattern.compile("(\\d{1,18}) ([0-9a-f]{16}) (\\d{1,18})");
 
-    static StartMark parse(String text) throws Malformed {
+    public static StartMark parse(String text) throws Malformed {
       Matcher fields = TEXT.matcher(text);
       if (!fields.matches()) {
         throw new Malformed("has the start \"" + text + "\", expected number, id and beats");

@@ -144,6 +144,6 @@ public record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
   }
 
   private Map<Member, NodeState> states(List<Member> members) throws InterruptedException {
-    return peers.states(replica.clusterId(), members, replica.shard(), _ -> {});
+    return peers.states(replica.clusterId(), members, replica.shard());
   }
 }

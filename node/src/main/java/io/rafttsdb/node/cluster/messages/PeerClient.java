@@ -47,6 +47,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
@@ -211,18 +212,32 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
   /** Empty if the member does not answer, or answers with another incarnation. */
   public Optional<NodeState> state(UUID cluster, Member member, int shard)
       throws InterruptedException {
-    return Optional.ofNullable(states(cluster, List.of(member), shard, _ -> {}).get(member));
+    return Optional.ofNullable(states(cluster, List.of(member), shard).get(member));
   }
 
   /** Asks the members in parallel; those that don't answer are left out. */
   public Map<Member, NodeState> states(UUID cluster, List<Member> members)
       throws InterruptedException {
-    return states(cluster, members, 0, _ -> {});
+    return states(cluster, members, 0);
   }
 
-  /** Calls {@code onAnswer} as each answer arrives, on any thread. */
+  public Map<Member, NodeState> states(UUID cluster, List<Member> members, int shard)
+      throws InterruptedException {
+    return states(cluster, members, shard, (_, request) -> request, _ -> {});
+  }
+
+  /**
+   * The same, with more to say and to hear.
+   *
+   * @param complete adds to the request for a member
+   * @param onAnswer called as each answer arrives, on any thread
+   */
   public Map<Member, NodeState> states(
-      UUID cluster, List<Member> members, int shard, Consumer<Member> onAnswer)
+      UUID cluster,
+      List<Member> members,
+      int shard,
+      BiFunction<Member, PeerRequest, PeerRequest> complete,
+      Consumer<Member> onAnswer)
       throws InterruptedException {
     String target =
         STATUS_PATH
@@ -235,10 +250,11 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     Map<Member, NodeState> states = new ConcurrentHashMap<>();
     CountDownLatch ended = new CountDownLatch(members.size());
     for (Member member : members) {
+      PeerRequest request = PeerRequest.get(PeerAddress.of(cluster, member), target, ANSWER_LIMIT);
       long askedNanos = System.nanoTime();
       var _ =
           transport
-              .startCall(PeerRequest.get(PeerAddress.of(cluster, member), target, ANSWER_LIMIT))
+              .startCall(complete.apply(member, request))
               .thenAccept(reply ->
                   stateIn(reply, askedNanos)
                       .filter(state -> state.incarnation().equals(member.incarnation()))

@@ -24,5 +24,8 @@ public final class PeerPaths {
   /** Asks for only the fields of a {@link NodeState}. Earlier releases ignore it. */
   public static final String BRIEF_PARAMETER = "brief";
 
+  /** In a poll: the asker's id, and the start of the asked node that it remembers. */
+  public static final String REMEMBERED_HEADER = "X-Raft-Tsdb-Remembers";
+
   private PeerPaths() {}
 }

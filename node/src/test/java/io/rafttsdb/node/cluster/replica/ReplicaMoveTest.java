@@ -97,7 +97,7 @@ class ReplicaMoveTest {
   void aJoiningNodeStartsNoRetiredShardAndCopiesTheOthersWithTheirBlocks() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(root, 2, "shards = 2")) {
       KeptReplicas kept = new KeptReplicas(nodes);
-      nodes.start(0, nodes.dataOf(0), nodes.alone(0));
+      nodes.start(0, nodes.dataOf(0), NodesInProcess.ALONE);
       for (int hoursAgo = 6; hoursAgo >= 0; hoursAgo--) {
         kept.write(0, Duration.ofHours(hoursAgo));
       }
