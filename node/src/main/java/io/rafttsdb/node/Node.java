@@ -19,6 +19,7 @@ import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
 import io.rafttsdb.node.cluster.bootstrap.BootstrapEndpoints;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.StartExchange;
+import io.rafttsdb.node.cluster.healing.SelfHealing;
 import io.rafttsdb.node.cluster.health.DiskMonitor;
 import io.rafttsdb.node.cluster.health.HealthEndpoints;
 import io.rafttsdb.node.cluster.health.PeerMonitor;
@@ -76,6 +77,7 @@ import io.rafttsdb.node.monitor.NodeMetrics.ResourceMetrics;
 import io.rafttsdb.node.monitor.ProcessMetrics;
 import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.query.AdminEndpoints;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.query.ServerStatusEndpoints;
@@ -138,6 +140,7 @@ public final class Node implements AutoCloseable {
   private final Bootstrap bootstrap;
   private final StartExchange starts;
   private final ShardTable table = new ShardTable();
+  private final SelfHealing healing;
   private final DiskGauge disk = new DiskGauge();
   private final ClockGauge clockGauge;
   private final LoopFailures loopFailures = new LoopFailures();
@@ -209,6 +212,7 @@ public final class Node implements AutoCloseable {
     this.peers = new PeerClient(transport);
     this.bootstrap = Bootstrap.of(config, directory, random, peers);
     this.starts = new StartExchange(directory.path(), bootstrap, table, random, peers, fatal);
+    this.healing = new SelfHealing(config, bootstrap, starts, table, disk);
 
     this.clockGauge = new ClockGauge(clock, System::nanoTime);
     this.head = new HeadGauge(table::localReplicas, config.headBytesMax(), System::nanoTime);
@@ -276,7 +280,8 @@ public final class Node implements AutoCloseable {
             config.backups().isApiEnabled() || security != null);
     this.backupSchedule =
         new BackupSchedule(config.backups(), localBackups, bootstrap, table, disk, clock, random);
-    this.members = new MembersEndpoints(bootstrap, store, peers, monitor, leaders);
+    this.members =
+        new MembersEndpoints(bootstrap, store, peers, monitor, leaders, clockGauge.agreedClock());
     this.shardMembers = new ShardMembershipReconciler(store, peers, monitor);
     this.placementMetrics = new PlacementMetrics(table);
     this.planner = new PlannerLoop(store, peers, monitor, placementMetrics::observe);
@@ -297,14 +302,13 @@ public final class Node implements AutoCloseable {
     this.raft =
         new RaftLifecycle(
             config,
-            directory,
+            healing,
             bootstrap,
             starts,
             table,
             transport,
             new RaftLifecycle.Resources(
                 names,
-                disk,
                 shares.background(),
                 replicaReports,
                 fatal,
@@ -367,6 +371,7 @@ public final class Node implements AutoCloseable {
             shardJobs.endpoint(),
             splits,
             placementMetrics,
+            healing,
             new JvmMetrics(),
             new ProcessMetrics(PROC),
             new DiskSize(directory.path()),
@@ -429,6 +434,7 @@ public final class Node implements AutoCloseable {
       node.trimmer.start(node.loopFailures);
       node.monitor.start(node.loopFailures);
       node.starts.start(node.loopFailures);
+      node.members.start(node.loopFailures);
       node.shardMembers.start(node.loopFailures);
       node.planner.start(node.loopFailures);
       node.retention.start(node.loopFailures);
@@ -445,9 +451,15 @@ public final class Node implements AutoCloseable {
     }
   }
 
+  /** For those who send clients here, or restart one node after the other. */
+  private String notReadyReason() {
+    String reason = firstSplit.notReadyReason();
+    return reason.isEmpty() ? Replacements.notReadyReason(table.current()) : reason;
+  }
+
   /** Polls, because readiness is computed on demand from the state of all shards. */
   private Duration logOnceReady() {
-    if (firstSplit.notReadyReason().isEmpty()) {
+    if (notReadyReason().isEmpty()) {
       String version = Node.class.getPackage().getImplementationVersion();
       log.info(
           "{} is ready: raft-tsdb {} at {}://{}, TLS is {}",
@@ -494,7 +506,7 @@ public final class Node implements AutoCloseable {
 
     rules.register(router);
 
-    new HealthEndpoints(table, firstSplit::notReadyReason).register(router);
+    new HealthEndpoints(table, this::notReadyReason).register(router);
     new StatusEndpoint(
             bootstrap,
             starts,
@@ -528,6 +540,7 @@ public final class Node implements AutoCloseable {
 
     new BootstrapEndpoints(bootstrap).register(router);
     starts.register(router);
+    healing.register(router);
     replicaReports.register(router, transport);
     new SnapshotEndpoints(this::servedFiles).register(router);
     new ConsistencyEndpoints(table, transport).register(router);

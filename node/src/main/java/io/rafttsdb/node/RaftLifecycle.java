@@ -6,15 +6,15 @@ import io.rafttsdb.node.admission.HeapWatchdog.HeapUse;
 import io.rafttsdb.node.admission.HeapWatchdog.Progress;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap.Outcome;
-import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.StartExchange;
+import io.rafttsdb.node.cluster.healing.SelfHealing;
+import io.rafttsdb.node.cluster.healing.StartCheck;
 import io.rafttsdb.node.cluster.health.PeerMonitor;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.members.MembersWarnings;
 import io.rafttsdb.node.cluster.members.MembershipWatch;
 import io.rafttsdb.node.cluster.messages.PeerClient;
-import io.rafttsdb.node.cluster.replica.ReplicaDirectories;
 import io.rafttsdb.node.cluster.replica.ReplicaKeeper;
 import io.rafttsdb.node.cluster.replica.ReplicaReports;
 import io.rafttsdb.node.cluster.replica.ReplicaSetups;
@@ -23,7 +23,6 @@ import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
-import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
@@ -34,13 +33,11 @@ import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
 import io.rafttsdb.storage.api.BackgroundWork;
-import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.FailureText;
 import io.rafttsdb.storage.api.Refusal;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -57,7 +54,8 @@ final class RaftLifecycle implements AutoCloseable {
   private static final Duration THREE_POLLS = PeerMonitor.PERIOD.multipliedBy(3);
 
   private final NodeConfig config;
-  private final DataDirectory directory;
+  private final SelfHealing healing;
+  private final StartCheck check;
   private final Bootstrap bootstrap;
   private final StartExchange starts;
   private final ShardTable table;
@@ -75,7 +73,6 @@ final class RaftLifecycle implements AutoCloseable {
 
   record Resources(
       UlidSource ulids,
-      DiskRoom disk,
       BackgroundWork background,
       ReplicaReports reports,
       FatalHandler fatal,
@@ -87,7 +84,7 @@ final class RaftLifecycle implements AutoCloseable {
    */
   RaftLifecycle(
       NodeConfig config,
-      DataDirectory directory,
+      SelfHealing healing,
       Bootstrap bootstrap,
       StartExchange starts,
       ShardTable table,
@@ -96,7 +93,8 @@ final class RaftLifecycle implements AutoCloseable {
       Consumer<Member> serving,
       Consumer<NodeEnd> end) {
     this.config = config;
-    this.directory = directory;
+    this.healing = healing;
+    this.check = new StartCheck(healing, starts, config.storagePath());
     this.bootstrap = bootstrap;
     this.starts = starts;
     this.table = table;
@@ -117,45 +115,12 @@ final class RaftLifecycle implements AutoCloseable {
       if (bootstrap.wouldFoundAlone()) {
         awaitPolls(polled);
       }
-      while (true) {
-        Identity.Joined joined = awaitJoined();
-        table.waiting("checking the log and the snapshots");
-        ReplicaDirectories directories = new ReplicaDirectories(directory.path());
-        ReplicaSetups setups =
-            new ReplicaSetups(
-                config, limits(config), joined, transport, resources.disk, resources.background);
-        List<CheckedShard> checked =
-            CheckedShard.all(setups.atStart(directories, starts.hasSeenOthers()));
-        if (starts.isAlone(joined)) {
-          awaitPolls(polled);
-        }
-        table.waiting("checking with the other members that this disk was not rolled back");
-        Optional<Refusal> refusal = starts.awaitOthers(joined);
-        if (refusal.isPresent()) {
-          table.waiting(refusal.get().reason());
-          return;
-        }
-        table.waiting("loading the newest snapshot");
-        try (HeapWatchdog _ = watchHeap()) {
-          RaftNode started =
-              RaftNode.start(
-                  checked, resources.ulids, resources.fatal, silentSinceNanos, resources.tls);
-          ReplicaKeeper itsKeeper =
-              new ReplicaKeeper(
-                  started,
-                  table,
-                  setups,
-                  directories,
-                  resources.reports,
-                  starts::beat,
-                  resources.fatal);
-          started.watchCpu(resources.isShortOfCpu);
-          serve(started, itsKeeper);
-          handleEnd(
-              joined,
-              new MembershipWatch(new PeerClient(transport), joined, table)
-                  .awaitEnd(itsKeeper::check));
-        }
+      Optional<StartRefused> unreadable = bootstrap.whyUnreadable();
+      if (unreadable.isPresent()) {
+        check.healOrThrow(unreadable.get());
+      }
+      while (runAs(awaitJoined(), polled)) {
+        silentSinceNanos = System.nanoTime();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -172,6 +137,56 @@ final class RaftLifecycle implements AutoCloseable {
         end.accept(new NodeEnd(NodeEnd.Kind.START_FAILED, FailureText.of(e)));
       }
     }
+  }
+
+  /** Returns when the identity or the files have changed; false if only an operator can help. */
+  private boolean runAs(Identity.Joined joined, Deadline polled)
+      throws IOException, StartRefused, DirectoryRefused, InterruptedException {
+    healing.joined();
+    table.waiting("checking the log and the snapshots");
+    ReplicaSetups setups =
+        new ReplicaSetups(
+            config, limits(config), joined, transport, healing::roomOf, resources.background);
+    StartCheck.Passed checked = check.run(setups).orElse(null);
+    if (checked == null) {
+      return true;
+    }
+    if (starts.isAlone(joined)) {
+      awaitPolls(polled);
+    }
+    table.waiting("checking with the other members that this disk was not rolled back");
+    Optional<Refusal> refusal = starts.awaitOthers(joined);
+    if (refusal.isPresent()) {
+      table.waiting(refusal.get().reason());
+      return healing.healOlderCopy();
+    }
+    table.waiting("loading the newest snapshot");
+    try (HeapWatchdog _ = watchHeap()) {
+      RaftNode started =
+          RaftNode.start(
+              checked.shards(), resources.ulids, resources.fatal, silentSinceNanos, resources.tls);
+      ReplicaKeeper itsKeeper =
+          new ReplicaKeeper(
+              started,
+              table,
+              setups,
+              checked.directories(),
+              resources.reports,
+              starts::beat,
+              resources.fatal);
+      started.watchCpu(resources.isShortOfCpu);
+      serve(started, itsKeeper);
+      Runnable everySecond =
+          () -> {
+            itsKeeper.check();
+            healing.checkRunning();
+          };
+      handleEnd(
+          joined,
+          new MembershipWatch(new PeerClient(transport), joined, table)
+              .awaitEnd(everySecond, healing::isOrdered));
+    }
+    return true;
   }
 
   /** The cluster may have grown since this disk was copied, or before it was lost. */
@@ -193,12 +208,19 @@ final class RaftLifecycle implements AutoCloseable {
     return watch;
   }
 
-  private void handleEnd(Identity.Joined joined, MembershipWatch.End end) throws IOException {
+  private void handleEnd(Identity.Joined joined, MembershipWatch.End end)
+      throws IOException, StartRefused {
     switch (end) {
       case REMOVED -> {
         log.warn("{} was removed from the cluster {}", joined.name(), joined.clusterId());
         bootstrap.leave();
         leave("this node was removed from the cluster");
+      }
+      case HEALING -> {
+        leave("making room for the present data");
+        if (!isClosed()) { // or Raft still runs
+          boolean _ = healing.setAside();
+        }
       }
       case STOPPED ->
           resources.fatal.fatal("the Raft group (Ratis division) stopped unexpectedly", null);
@@ -212,11 +234,10 @@ final class RaftLifecycle implements AutoCloseable {
       table.waiting(reason);
       running = null;
       ended.close();
-      silentSinceNanos = System.nanoTime();
     }
   }
 
-  private Identity.Joined awaitJoined() throws InterruptedException, IOException {
+  private Identity.Joined awaitJoined() throws InterruptedException, IOException, StartRefused {
     String logged = "";
     while (true) {
       switch (bootstrap.round()) {
@@ -231,6 +252,7 @@ final class RaftLifecycle implements AutoCloseable {
             logged = reason;
           }
           Pause.of(BOOTSTRAP_PAUSE);
+          healing.checkUnjoined();
         }
       }
     }

@@ -5,6 +5,7 @@ import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.FileAccess;
+import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
@@ -54,7 +55,15 @@ public final class CheckedShard {
     return !hasRaftState(directory) && Files.notExists(directory.resolve(CommitMark.FILE_NAME));
   }
 
-  static CheckedShard of(ShardSetup setup) throws IOException, DirectoryRefused {
+  /** The ids of the voters in a directory's file of members; none if that can't be read. */
+  public static List<String> filedVoters(Path directory, UUID group) throws IOException {
+    return HardState.members(PreparedShard.logDirectory(directory, group)).stream()
+        .flatMap(entry -> entry.getConfigurationEntry().getPeersList().stream())
+        .map(peer -> peer.getId().toStringUtf8())
+        .toList();
+  }
+
+  public static CheckedShard of(ShardSetup setup) throws IOException, DirectoryRefused {
     Path directory = setup.config().directory();
     UUID group = setup.config().groupId();
     try (DirectoryLock _ = DirectoryLock.take(directory)) {

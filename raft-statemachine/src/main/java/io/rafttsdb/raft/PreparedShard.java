@@ -181,7 +181,8 @@ public final class PreparedShard {
         config.members().stream().map(Member::description).toList(),
         snapshotWriter,
         System::nanoTime,
-        share);
+        share,
+        setup.former());
   }
 
   /** A background thread of this replica, not yet started; its failure is fatal. */

@@ -2,6 +2,8 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
+import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * What a {@link RaftNode} needs to run one shard.
@@ -11,13 +13,15 @@ import io.rafttsdb.storage.api.DiskRoom;
  * @param reports asks the other members what they have built
  * @param room the disk space available for anything but the log
  * @param background the same for all shards of the node
+ * @param former where a damaged replica of the shard may have been set aside, for its intact blocks
  */
 public record ShardSetup(
     ReplicaConfig config,
     SnapshotSource source,
     PeerReports reports,
     DiskRoom room,
-    BackgroundWork background) {
+    BackgroundWork background,
+    Optional<Path> former) {
 
   /** For a shard with limits of its own on background work. */
   public ShardSetup(
@@ -27,6 +31,7 @@ public record ShardSetup(
         source,
         reports,
         room,
-        BackgroundWork.ofOneShard(config.policy(), System::nanoTime));
+        BackgroundWork.ofOneShard(config.policy(), System::nanoTime),
+        Optional.empty());
   }
 }

@@ -116,6 +116,7 @@ public final class Shard implements ShardReader, Closeable {
    * @param snapshotWriter writes snapshots, one at a time
    * @param share a factor on the rates and on the log between snapshots, which changes as the node
    *     gains and loses replicas
+   * @param former where a replica that this one replaces may have been set aside
    */
   public record Setup(
       Path path,
@@ -130,7 +131,8 @@ public final class Shard implements ShardReader, Closeable {
       List<String> members,
       Executor snapshotWriter,
       LongSupplier nanoTime,
-      DoubleSupplier share) {
+      DoubleSupplier share,
+      Optional<Path> former) {
 
     /** With fixed limits. */
     public Setup(
@@ -159,7 +161,8 @@ public final class Shard implements ShardReader, Closeable {
           members,
           snapshotWriter,
           nanoTime,
-          () -> 1);
+          () -> 1,
+          Optional.empty());
     }
   }
 

@@ -182,7 +182,14 @@ final class ShardDirectory implements Closeable {
     Path incoming = setup.path().resolve("incoming");
     long pullRate = setup.pulledBytesPerSecond();
     FilePull files = new FilePull(limiter(pullRate), setup.room());
-    this.puller = new BlockPuller(incoming, store, files, reading(pullRate), machine.disk);
+    this.puller =
+        new BlockPuller(
+            incoming,
+            setup.former().map(path -> path.resolve(BLOCKS)),
+            store,
+            files,
+            reading(pullRate),
+            machine.disk);
     this.sweeper = new BlockSweeper(state, store, puller, nanoTime);
     this.pull = new SnapshotPull(state, snapshots, chunks, puller, sweeper);
     this.taker = new SnapshotTaker(state, store, snapshots, setup);

@@ -77,7 +77,8 @@ public final class ConfigReader {
   static NodeConfig read(@Nullable Path file, Map<String, String> flags, Consumer<String> warnings)
       throws ConfigError {
     Config reference =
-        ConfigFactory.parseResources(ConfigReader.class.getClassLoader(), "reference.conf");
+        ConfigFactory.parseResources(ConfigReader.class.getClassLoader(), "reference.conf")
+            .resolve();
     Config own = file == null ? ConfigFactory.empty() : ConfigFile.parse(file, warnings);
     try {
       own = own.resolve(ConfigDirectory.optionsFor(file));
@@ -178,6 +179,10 @@ public final class ConfigReader {
               optional("alertmanager.secret-file", ConfigReader::readable),
               optional("alertmanager.authorities", ConfigReader::readable)),
           backups(),
+          new NodeConfig.HealingPolicy(
+              bool("self-healing.enabled"),
+              bool("self-healing.empty-directory"),
+              value("self-healing.interval", PrometheusDuration::parse)),
           security());
     } catch (IllegalArgumentException e) {
       throw new ConfigError("configuration: " + e.getMessage(), e);

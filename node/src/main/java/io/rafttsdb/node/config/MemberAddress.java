@@ -1,5 +1,6 @@
 package io.rafttsdb.node.config;
 
+import io.rafttsdb.raft.Member;
 import java.util.regex.Pattern;
 
 /** A node as the configuration names it, with the addresses at which others reach it. */
@@ -24,5 +25,10 @@ public record MemberAddress(String name, Address http, Address raft) {
               + "\" is not a valid node name: expected 1 to 63 letters, digits, '_', '.', '-',"
               + " beginning with a letter or digit");
     }
+  }
+
+  public static MemberAddress of(Member member) {
+    return new MemberAddress(
+        member.name(), Address.parse(member.httpAddress()), Address.parse(member.raftAddress()));
   }
 }

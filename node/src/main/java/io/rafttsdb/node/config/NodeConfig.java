@@ -64,6 +64,7 @@ public record NodeConfig(
     List<String> ruleFiles,
     AlertmanagerAccess alertmanagers,
     BackupPolicy backups,
+    HealingPolicy healing,
     @Nullable SecurityFiles security) {
 
   /** More voters gain nothing and slow down every write. */
@@ -261,6 +262,9 @@ public record NodeConfig(
       return new QueryLimits(samplesMax, timeout, lookback);
     }
   }
+
+  /** Whether this node lets the cluster replace its files, and at most how often. */
+  public record HealingPolicy(boolean isEnabled, boolean includesEmpty, Duration interval) {}
 
   /** Scheduled backups; disabled if there is neither a directory nor a bucket. */
   public record BackupPolicy(

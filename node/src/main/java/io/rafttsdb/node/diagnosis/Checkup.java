@@ -3,6 +3,7 @@ package io.rafttsdb.node.diagnosis;
 import io.rafttsdb.node.diagnosis.Overview.Problem;
 import io.rafttsdb.node.http.RefusalReason;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
+import io.rafttsdb.node.placement.Replacement;
 import io.rafttsdb.node.usage.QueryReport;
 import io.rafttsdb.node.usage.SenderReport;
 import io.rafttsdb.storage.api.TenantSettings;
@@ -24,6 +25,7 @@ final class Checkup {
   private static final double SLOW_SECONDS = 10;
   private static final long HEAVY_SAMPLES = 500_000_000;
   private static final Duration RECENT = Duration.ofMinutes(5);
+  private static final Duration HEALING_SHOWN = Duration.ofDays(1);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(14);
   private static final String CUT_SERIES =
       "Find the metric and the label that have grown. Drop the metric on arrival, and `raft-tsdb delete` it.";
@@ -94,6 +96,26 @@ final class Checkup {
       alarm(
           "Shard " + shard + " on " + node + ": " + warning,
           "Run `raft-tsdb verify`, and read that node's log.",
+          "cluster");
+    }
+  }
+
+  void ofReplacement(Replacement replacement) {
+    String name = replacement.node().name();
+    if (replacement.isUnfinished()) {
+      warn(
+          name + " is copying its data from the other nodes",
+          "Stop no other node until it is ready. `raft-tsdb status` shows how far it is.",
+          "cluster");
+    }
+    if (Math.abs(nowMs - replacement.healedMs()) < HEALING_SHOWN.toMillis()) {
+      warn(
+          name
+              + " began to heal itself at "
+              + Instant.ofEpochSecond(replacement.healedMs() / 1000)
+              + ": "
+              + replacement.reason(),
+          "The other nodes had all data. Unless you know the cause, check its disk, which may be failing.",
           "cluster");
     }
   }

@@ -5,6 +5,7 @@ import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.diagnosis.NodeVitals.Point;
 import io.rafttsdb.node.diagnosis.Overview.Event;
 import io.rafttsdb.node.http.Caller;
+import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.node.settings.RuleSettings;
@@ -211,6 +212,10 @@ public final class VitalsRecorder implements AutoCloseable {
     table
         .localReplicas()
         .forEach(replica -> checkup.ofReplica(replica.shard(), replica.checks().warning()));
+    table
+        .members()
+        .ifPresent(members ->
+            Replacements.in(table.current()).among(members).all().forEach(checkup::ofReplacement));
     checkup.ofSeries(recent);
     checkup.ofSenders(senders.report("", ""));
     checkup.ofQueries(queries.report("", "", ""), recent);

@@ -197,6 +197,9 @@ public final class PeerTransport implements AutoCloseable {
         // Callers only report that the node does not answer.
         if (PeerName.called(asked.name().member()).toString().equals(from)) {
           log.info("{} is running, but has not joined the cluster yet", asked);
+        } else if (from != null
+            && from.startsWith(asked.name().cluster() + " " + asked.name().member() + " ")) {
+          log.info("{} has a new incarnation", asked);
         } else {
           log.warn("{}", message);
         }

@@ -172,7 +172,7 @@ public final class VoterRules {
             : new Wait(Obstacle.LAST_COPY, lastCopyAdvice(leaving, named)));
   }
 
-  private static boolean isMajority(List<String> some, List<String> voters) {
+  static boolean isMajority(List<String> some, List<String> voters) {
     return some.size() > voters.size() / 2;
   }
 

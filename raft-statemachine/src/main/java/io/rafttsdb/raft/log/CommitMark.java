@@ -37,11 +37,14 @@ public record CommitMark(long term, long index) {
       return Optional.empty();
     }
     byte[] content = Files.readAllBytes(file);
+    ByteBuffer bytes = ByteBuffer.wrap(content);
+    if (content.length >= TERM_OFFSET && bytes.getInt(0) == MAGIC && bytes.getInt(4) != VERSION) {
+      throw DamagedLog.ofUnknownMark(file, "not a commit mark of version " + VERSION);
+    }
     if (content.length != LENGTH) {
       throw new DamagedLog(file, content.length + " bytes, expected " + LENGTH);
     }
-    ByteBuffer bytes = ByteBuffer.wrap(content);
-    if (bytes.getInt(0) != MAGIC || bytes.getInt(4) != VERSION) {
+    if (bytes.getInt(0) != MAGIC) {
       throw new DamagedLog(file, "not a commit mark of version " + VERSION);
     }
     int expected = bytes.getInt(CHECKSUM_OFFSET);

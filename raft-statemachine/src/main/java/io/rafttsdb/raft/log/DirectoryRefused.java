@@ -53,16 +53,22 @@ public abstract sealed class DirectoryRefused extends Exception {
   public static final class DamagedLog extends DirectoryRefused {
     private final String damage;
 
-    private final boolean isOfMembers;
+    private final Kind kind;
 
-    private DamagedLog(String damage) {
-      this(damage, false);
+    private enum Kind {
+      LOG,
+      MEMBERS,
+      UNKNOWN_FORMAT
     }
 
-    private DamagedLog(String damage, boolean isOfMembers) {
+    private DamagedLog(String damage) {
+      this(damage, Kind.LOG);
+    }
+
+    private DamagedLog(String damage, Kind kind) {
       super(damage + ". " + REBUILD);
       this.damage = damage;
-      this.isOfMembers = isOfMembers;
+      this.kind = kind;
     }
 
     static DamagedLog ofMembers(Path file) {
@@ -71,12 +77,21 @@ public abstract sealed class DirectoryRefused extends Exception {
               + file
               + ", is missing, damaged or outdated, and the log no longer has them."
               + " Do not delete the log, and do not copy the file from another node",
-          true);
+          Kind.MEMBERS);
+    }
+
+    static DamagedLog ofUnknownMark(Path file, String reason) {
+      return new DamagedLog("damaged commit mark: " + file + ": " + reason, Kind.UNKNOWN_FORMAT);
+    }
+
+    /** Whether another release may find nothing wrong. */
+    public boolean mayBeIntact() {
+      return kind == Kind.UNKNOWN_FORMAT;
     }
 
     /** Whether the log itself is sound, and only the members are lost. */
     public boolean isOfMembers() {
-      return isOfMembers;
+      return kind == Kind.MEMBERS;
     }
 
     DamagedLog(Path file, long offset, long index, CommitMark mark, String reason) {
@@ -107,7 +122,7 @@ public abstract sealed class DirectoryRefused extends Exception {
     public DamagedLog with(List<String> snapshots) {
       return snapshots.isEmpty()
           ? this
-          : new DamagedLog(damage + ". Also damaged: " + String.join("; ", snapshots), isOfMembers);
+          : new DamagedLog(damage + ". Also damaged: " + String.join("; ", snapshots), kind);
     }
   }
 

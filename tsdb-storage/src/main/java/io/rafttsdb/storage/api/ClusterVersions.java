@@ -81,8 +81,11 @@ public final class ClusterVersions {
    */
   public static final int TENANTS = 13;
 
+  /** Shard 0 records replacements, and its leader heals damaged nodes. */
+  public static final int HEALING = 14;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = TENANTS;
+  public static final int KNOWN = HEALING;
 
   private ClusterVersions() {}
 }

@@ -16,4 +16,11 @@ public interface DiskRoom {
   default long urgentBytes() {
     return bytes();
   }
+
+  /**
+   * Tells the disk's owner that a download does not fit.
+   *
+   * @param fitsInstead whether it would, were it not for the files that it replaces
+   */
+  default void noteShortage(boolean fitsInstead) {}
 }

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   incoming/&lt;ULID&gt;-&lt;checksum&gt;.partial/   being pulled
+ *   incoming/&lt;ULID&gt;-&lt;checksum&gt;.linked/    a former replica's, being checked
  *   incoming/&lt;ULID&gt;-&lt;checksum&gt;/           complete, checked and forced
  * </pre>
  *
@@ -40,6 +42,7 @@ public final class BlockPuller {
   private static final Logger LOG = LoggerFactory.getLogger(BlockPuller.class);
 
   private static final String PARTIAL = ".partial";
+  private static final String LINKED = ".linked";
   private static final long META_BYTES_MAX = 16 << 20;
 
   // The other files of a snapshot are downloaded with the same means.
@@ -48,6 +51,10 @@ public final class BlockPuller {
   public final FilePull files;
   public final Disk disk;
   private final LongConsumer beforeRead;
+  private final Optional<Path> formerBlocks;
+
+  /** The former blocks that were not intact, so that each is read only once. */
+  private final Set<Ulid> unusable = ConcurrentHashMap.newKeySet();
 
   /** Added to under the lock of this, so that a download never begins while it is being deleted. */
   private final Set<Ulid> pulling = ConcurrentHashMap.newKeySet();
@@ -56,10 +63,19 @@ public final class BlockPuller {
   public final LongAdder verifiedBytes = new LongAdder();
   public final LongAdder wrongBytes = new LongAdder(); // blocks that failed verification
 
-  /** {@code incoming} must be on the store's file system. {@code beforeRead} paces verification. */
+  /**
+   * {@code incoming} and the blocks of a former replica must be on the store's file system. {@code
+   * beforeRead} paces verification.
+   */
   public BlockPuller(
-      Path incoming, PartStore store, FilePull files, LongConsumer beforeRead, Disk disk) {
+      Path incoming,
+      Optional<Path> formerBlocks,
+      PartStore store,
+      FilePull files,
+      LongConsumer beforeRead,
+      Disk disk) {
     this.incoming = incoming;
+    this.formerBlocks = formerBlocks;
     this.store = store;
     this.files = files;
     this.beforeRead = beforeRead.andThen(verifiedBytes::add);
@@ -92,12 +108,61 @@ public final class BlockPuller {
       throws IOException, InterruptedException {
     begin(ulid);
     try {
-      if (!Files.exists(complete(ulid, checksum))) {
+      if (!isFetchedOrReused(ulid, checksum)) {
         download(ulid, checksum, sizeBytes, peers);
       }
     } finally {
       pulling.remove(ulid);
     }
+  }
+
+  /** How much {@link #fetch} would still download. A former replica's intact block is taken now. */
+  public long bytesToFetch(Ulid ulid, Digest checksum, long sizeBytes) throws IOException {
+    begin(ulid);
+    try {
+      return isFetchedOrReused(ulid, checksum)
+          ? 0
+          : Math.max(0, sizeBytes - BlockFiles.bytesIn(partial(ulid, checksum)));
+    } finally {
+      pulling.remove(ulid);
+    }
+  }
+
+  private boolean isFetchedOrReused(Ulid ulid, Digest checksum) throws IOException {
+    if (Files.exists(complete(ulid, checksum))) {
+      return true;
+    }
+    Path former = formerBlocks.map(blocks -> blocks.resolve(ulid.toString())).orElse(null);
+    if (former == null || unusable.contains(ulid) || !Files.isDirectory(former)) {
+      return false;
+    }
+    // Not the partial download, which would be resumed by appending to the former files.
+    Path linked = incoming.resolve(ulid + "-" + checksum + LINKED);
+    try {
+      disk.createIfMissing(incoming);
+      disk.delete(linked);
+      BlockFiles.link(disk, former, linked);
+      BlockFiles.complete(disk, linked);
+      if (!checksumOf(linked).equals(checksum)) {
+        throw new IOException("its checksum is not the majority's");
+      }
+      disk.rename(linked, complete(ulid, checksum));
+      disk.forceDirectory(incoming);
+      LOG.info("reused block {} from {}", ulid, former);
+      return true;
+    } catch (IOException e) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw e;
+      }
+      LOG.warn("{} can't be reused, so it is downloaded: {}", former, FailureText.of(e));
+      unusable.add(ulid);
+      disk.delete(linked);
+      return false;
+    }
+  }
+
+  private Path partial(Ulid ulid, Digest checksum) {
+    return incoming.resolve(ulid + "-" + checksum + PARTIAL);
   }
 
   public boolean isPulling(Ulid ulid) {
@@ -131,7 +196,7 @@ public final class BlockPuller {
     Path complete = complete(ulid, checksum);
 
     disk.createIfMissing(incoming);
-    Path partial = incoming.resolve(complete.getFileName() + PARTIAL);
+    Path partial = partial(ulid, checksum);
     IOException failure = new IOException("block " + ulid + ": no other node to download it from");
     for (RemoteShard peer : peers) {
       try {

@@ -23,7 +23,7 @@ public final class FilePull {
   private final DiskRoom room;
   public final LongAdder pulledBytes = new LongAdder();
 
-  /** A download does not start if it would take space that the log needs. */
+  /** Downloads keep the reserve, since a node that uses half of it has to stop. */
   public FilePull(RateLimiter rate, DiskRoom room) {
     this.rate = rate;
     this.room = room;
@@ -46,13 +46,7 @@ public final class FilePull {
       Files.delete(target);
       have = 0;
     }
-    if (room.urgentBytes() < sizeBytes - have) {
-      throw new IOException(
-          target
-              + ": not enough disk space for "
-              + (sizeBytes - have)
-              + " bytes in addition to the reserve for the Raft log");
-    }
+    requireRoom(target.toString(), sizeBytes - have, 0);
     if (have < sizeBytes || !Files.exists(target)) {
       try (OutputStream out =
           Files.newOutputStream(target, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
@@ -71,6 +65,20 @@ public final class FilePull {
     }
   }
 
+  /**
+   * Fails unless a download fits beside the reserve.
+   *
+   * @param replacedBytes of the files that are deleted once it is complete
+   */
+  public void requireRoom(String what, long bytes, long replacedBytes) throws IOException {
+    long roomBytes = room.bytes();
+    if (bytes > 0 && roomBytes < bytes) {
+      room.noteShortage(roomBytes + replacedBytes >= bytes);
+      throw new IOException(
+          what + ": not enough disk space for " + bytes + " bytes in addition to the reserve");
+    }
+  }
+
   private void copy(InputStream in, OutputStream out, long bytes, Path target)
       throws IOException, InterruptedException {
     byte[] piece = new byte[PIECE_BYTES];
@@ -79,6 +87,7 @@ public final class FilePull {
       if (read < 0) {
         throw new EOFException(target + ": the download ended with " + left + " bytes missing");
       }
+      requireRoom(target.toString(), read, 0); // other shards download too
       out.write(piece, 0, read);
       pulledBytes.add(read);
       rate.await(read);

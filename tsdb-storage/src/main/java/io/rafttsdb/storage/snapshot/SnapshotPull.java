@@ -165,13 +165,47 @@ public final class SnapshotPull {
       throws IOException, InterruptedException {
     SnapshotManifest manifest = snapshots.decodeOwn(leader.snapshotManifest());
     keepBlocks(manifest, lastIndex);
-    for (SnapshotBlock block : missing(manifest)) {
+    List<SnapshotBlock> missing = missing(manifest);
+    requireRoom(manifest, missing);
+    for (SnapshotBlock block : missing) {
       try {
         blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       } catch (IOException e) {
         LOG.warn("could not prefetch block {}: {}", block.ulid(), FailureText.of(e));
       }
     }
+  }
+
+  /** Half a snapshot is of no use, and would only fill the disk. */
+  private void requireRoom(SnapshotManifest manifest, List<SnapshotBlock> missing)
+      throws IOException {
+    Path files = blocks.incoming.resolve(FILES_PREFIX + manifest.name());
+    deleteFilesBut(Optional.of(files));
+    long bytes =
+        manifest.files().stream().mapToLong(SnapshotFile::sizeBytes).sum()
+            - BlockFiles.bytesIn(files);
+    for (SnapshotBlock block : missing) {
+      if (!blocks.isPulling(block.ulid())) {
+        bytes += blocks.bytesToFetch(block.ulid(), block.checksum(), block.sizeBytes());
+      }
+    }
+    blocks.files.requireRoom("snapshot " + manifest.name(), bytes, bytesReplacedBy(manifest));
+  }
+
+  /** The blocks that it no longer has, and this node's own image. */
+  private long bytesReplacedBy(SnapshotManifest pulled) throws IOException {
+    Map<Ulid, Long> obsolete = new HashMap<>();
+    long imageBytes = 0;
+    for (SnapshotManifest own : snapshots.list()) {
+      own.blocks().forEach(block -> obsolete.put(block.ulid(), block.sizeBytes()));
+      imageBytes =
+          Math.max(imageBytes, own.files().stream().mapToLong(SnapshotFile::sizeBytes).sum());
+    }
+    state.manifest().parts().stream()
+        .filter(part -> part.isBuilt() && store.has(part.ulid()))
+        .forEach(part -> obsolete.put(part.ulid(), part.sizeBytes()));
+    pulled.blocks().forEach(block -> obsolete.remove(block.ulid()));
+    return imageBytes + obsolete.values().stream().mapToLong(Long::longValue).sum();
   }
 
   /** A snapshot that must end within the local log is behind the shard, and loaded by a restart. */

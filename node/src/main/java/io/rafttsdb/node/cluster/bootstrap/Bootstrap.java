@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -71,13 +70,22 @@ public final class Bootstrap {
   /** The cluster whose members are looking for an earlier incarnation of this node, or empty. */
   private volatile String missedIn = "";
 
+  /** Why a member's identity can't be read. Until it is healed, the node accepts no invitation. */
+  private volatile @Nullable StartRefused unreadable;
+
   Bootstrap(BootstrapPlan plan, IdentityStore store, BootstrapPeers peers, RandomGenerator random)
       throws IOException, StartRefused {
     this.plan = plan;
     this.store = store;
     this.peers = peers;
     this.random = random;
-    this.identity = store.load();
+    try {
+      this.identity = store.load();
+    } catch (StartRefused e) {
+      this.identity =
+          new Identity.Vacant(store.clusterDespite(e).orElseThrow(() -> e), plan.name());
+      this.unreadable = e;
+    }
   }
 
   public static Bootstrap of(
@@ -90,7 +98,7 @@ public final class Bootstrap {
       if (disagreement.isPresent()) {
         throw new ConfigError(disagreement.get().reason());
       }
-    } else if (!config.join()) {
+    } else if (!config.join() && !(bootstrap.identity() instanceof Identity.Vacant)) {
       // The numbers may be those of a cluster that has grown, and that this node is to join.
       Optional<Refusal> impossible = config.firstCounts().refusal(config.members().size());
       if (impossible.isPresent() && !bootstrap.findsCluster()) {
@@ -154,6 +162,13 @@ public final class Bootstrap {
           "this node was removed from the cluster "
               + removed.clusterId()
               + "; stop it, or give it an empty data directory and add it again");
+    }
+    if (now instanceof Identity.Vacant) {
+      return new Outcome.Waiting(
+          "this node has given up its files, and waits for the leader to replace it; if that was"
+              + " cancelled, run: raft-tsdb replace-node "
+              + plan.name()
+              + urlOption());
     }
     if (plan.joins()) {
       return new Outcome.Waiting(
@@ -322,6 +337,9 @@ public final class Bootstrap {
     if (identity instanceof Identity.Removed removed) {
       return new PrepareAnswer.Refused("it was removed from the cluster " + removed.clusterId());
     }
+    if (identity instanceof Identity.Vacant vacant) {
+      return new PrepareAnswer.Refused("it belongs to the cluster " + vacant.clusterId());
+    }
     if (plan.joins()) {
       return new PrepareAnswer.Refused(
           "it is configured to join an existing cluster (join = true)");
@@ -353,9 +371,13 @@ public final class Bootstrap {
     return answer(invitation);
   }
 
-  /** The id of the cluster that a node without data has found, or been found by; else empty. */
-  public synchronized String lostCluster() {
-    return plan.joins() || plan.others().isEmpty() ? missedIn : Objects.toString(foundCluster, "");
+  /** The cluster that a node without data has found, or has been found by if it can ask nobody. */
+  public synchronized Optional<UUID> lostCluster() {
+    return plan.joins() || plan.others().isEmpty()
+        ? Optional.of(missedIn)
+            .filter(id -> id.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"))
+            .map(UUID::fromString)
+        : Optional.ofNullable(foundCluster);
   }
 
   private synchronized boolean isLookingForCluster() {
@@ -387,7 +409,11 @@ public final class Bootstrap {
     if (!invitation.node().name().equals(plan.name())) {
       return new PrepareAnswer.Refused("it is called " + plan.name());
     }
-    if (!plan.joins() && !invitation.clusterId().toString().equals(lostCluster())) {
+    if (identity instanceof Identity.Vacant vacant) {
+      if (!vacant.clusterId().equals(invitation.clusterId())) {
+        return new PrepareAnswer.Refused("it belongs to the cluster " + vacant.clusterId());
+      }
+    } else if (!plan.joins() && !lostCluster().equals(Optional.of(invitation.clusterId()))) {
       return new PrepareAnswer.Refused(
           "it has not found this cluster among its configured members; set join = true in its"
               + " configuration");
@@ -408,6 +434,24 @@ public final class Bootstrap {
             members,
             Identity.Origin.ADDED));
     return new PrepareAnswer.Ready(incarnation);
+  }
+
+  public Optional<StartRefused> whyUnreadable() {
+    return Optional.ofNullable(unreadable);
+  }
+
+  /**
+   * Gives up the identity, and with it the node's other files. Raft must not be running.
+   *
+   * @param expected nothing happens if an invitation has replaced it meanwhile
+   */
+  public synchronized void vacate(Identity expected, UUID cluster)
+      throws IOException, StartRefused {
+    if (identity.equals(expected)) {
+      store.save(new Identity.Vacant(cluster, plan.name()));
+      identity = store.load();
+      unreadable = null;
+    }
   }
 
   /** Records that the node was removed from the cluster, so that it never starts Raft again. */
@@ -434,7 +478,13 @@ public final class Bootstrap {
   /** Where a node's identity is kept. One writer at a time. */
   interface IdentityStore {
 
+    /** A vacant identity is returned only once the member's other files are out of the way. */
     Identity load() throws IOException, StartRefused;
+
+    /** The cluster that the other files name, if the identity was refused for damage. */
+    default Optional<UUID> clusterDespite(StartRefused refusal) {
+      return Optional.empty();
+    }
 
     /** Replaces the identity. On return it is durable and visible to every later load. */
     void save(Identity identity) throws IOException;

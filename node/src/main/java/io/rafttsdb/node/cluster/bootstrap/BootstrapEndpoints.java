@@ -37,6 +37,9 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
     } catch (IOException e) {
       return HttpReply.text(400, "invalid invitation: " + e.getMessage());
     }
+    if (bootstrap.whyUnreadable().isPresent()) {
+      return HttpReply.unavailable("its data directory is damaged, and has not been emptied");
+    }
     return bootstrap.accept(invitation) instanceof PrepareAnswer.Refused(String reason)
         ? HttpReply.text(409, reason)
         : identity(request);

@@ -11,13 +11,16 @@ import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.raft.offline.ReplicaRecovery;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -27,8 +30,8 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
   /** Lists the shards that have run here; it exists once the cluster has scaled out. */
   public static final String REPLICAS_FILE = "replicas";
 
-  private static final String SHARD_PREFIX = "shard-";
-  private static final String IDENTITY = "identity";
+  static final String SHARD_PREFIX = "shard-";
+  static final String IDENTITY = "identity";
   private static final String IDENTITY_TMP = "identity.tmp";
 
   private static final String WITHOUT_IDENTITY =
@@ -108,11 +111,21 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
                 + ", but is not empty: it holds "
                 + found
                 + "; put the file back, or give an empty directory (--storage.tsdb.path)"
-                + (shardsIn(path) > 0 ? WITHOUT_IDENTITY : ""));
+                + (shardsIn(path) > 0 ? WITHOUT_IDENTITY : ""),
+            new NoSuchFileException(file.toString()));
       }
       return new Identity.Empty(name);
     }
-    return read(file);
+    Identity identity = read(file);
+    if (identity instanceof Identity.Vacant) {
+      new SetAside(path).moveAll(); // in case a crash has interrupted that
+    }
+    return identity;
+  }
+
+  @Override
+  public Optional<UUID> clusterDespite(StartRefused refusal) {
+    return ReplicaRecovery.groupIn(shard(path, 0)).filter(_ -> refusal.isDamage());
   }
 
   /** Reads a directory's identity without locking it; empty if it has none. */

@@ -71,8 +71,6 @@ public final class StartExchange implements AutoCloseable {
   /** Released for each incoming message, whose sender is evidently up and can be asked at once. */
   private final Semaphore messages = new Semaphore(0);
 
-  private boolean started; // owned by the join thread
-
   // owned by the thread
   private final Map<String, StartMark> sentTo = new HashMap<>();
   private long beatNanos = System.nanoTime();
@@ -83,13 +81,22 @@ public final class StartExchange implements AutoCloseable {
       ShardTable table,
       RandomGenerator random,
       PeerClient peers,
-      FatalHandler fatal)
-      throws IOException, StartRefused {
+      FatalHandler fatal) {
     this.detector = new RollbackDetector(directory, bootstrap.name(), fatal);
     this.bootstrap = bootstrap;
     this.table = table;
     this.random = random;
     this.peers = peers;
+  }
+
+  /** Reads the history of the incarnation that is about to start. */
+  public void load() throws IOException, StartRefused {
+    detector.open();
+  }
+
+  /** To be called before the node gives up its incarnation. */
+  public void unload() {
+    detector.close();
   }
 
   public void register(Router.Builder router) {
@@ -105,6 +112,9 @@ public final class StartExchange implements AutoCloseable {
     }
     if (!(bootstrap.identity() instanceof Identity.Joined self)) {
       return HttpReply.text(409, "this node belongs to no cluster");
+    }
+    if (!detector.isOpen()) {
+      return HttpReply.unavailable(table.refusal());
     }
     detector.receive(message);
     messages.release();
@@ -146,10 +156,7 @@ public final class StartExchange implements AutoCloseable {
    * if it must not.
    */
   public Optional<Refusal> awaitOthers(Identity.Joined self) throws InterruptedException {
-    if (!started) {
-      started = true;
-      detector.start(random);
-    }
+    detector.start(random);
     List<StartsFile.Voter> others = others(self);
     int needed = (others.size() + 1) / 2;
     Deadline deadline = Deadline.after(SILENCE_MAX);
@@ -205,6 +212,7 @@ public final class StartExchange implements AutoCloseable {
           .exchangeStarts(
               new PeerAddress(member.http(), name(self, member)),
               detector.message(self, member.id()))
+          .filter(_ -> self.equals(bootstrap.identity())) // or it is about a former incarnation
           .ifPresent(detector::receive);
       return true;
     } catch (IOException e) {

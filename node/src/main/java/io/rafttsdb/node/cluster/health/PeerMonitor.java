@@ -184,6 +184,11 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     leaders.forEach(table.leaderHints()::heard);
   }
 
+  /** Whether a member is polled, and is silent or not ready. Any thread. */
+  public boolean isUnready(Member member) {
+    return peerStates.getOrDefault(member, PeerState.READY) != PeerState.READY;
+  }
+
   /** Whether a voter answered the last poll, but does not run the shard. Any thread. */
   public boolean lacks(Member voter, int shard) {
     NodeState state = lastAnswers.get(voter.name());

@@ -24,6 +24,7 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -96,7 +97,8 @@ public record StatusEndpoint(
     ShardMap shards = table.current();
     Identity identity = bootstrap.identity();
     Identity.Joined joined = identity instanceof Identity.Joined here ? here : null;
-    String reason = table.notReadyReason();
+    String ofReplicas = table.notReadyReason();
+    String reason = ofReplicas.isEmpty() ? Replacements.notReadyReason(shards) : ofReplicas;
     String version = StatusEndpoint.class.getPackage().getImplementationVersion();
     return HttpReply.json(
         new StatusReport(

@@ -32,7 +32,7 @@ public final class CheckedText {
 
   private record Field(String name, String value) {}
 
-  public static final class Malformed extends Exception {
+  public static sealed class Malformed extends Exception {
     private static final long serialVersionUID = 1L;
 
     public Malformed(String message) {
@@ -41,6 +41,15 @@ public final class CheckedText {
 
     public Malformed(String message, Throwable cause) {
       super(message, cause);
+    }
+  }
+
+  /** No release has written these bytes. */
+  static final class Corrupt extends Malformed {
+    private static final long serialVersionUID = 1L;
+
+    Corrupt(String message) {
+      super(message);
     }
   }
 
@@ -77,22 +86,25 @@ public final class CheckedText {
     return bytes;
   }
 
-  /** Parses a text of the given kind. Another version is rejected like a corrupt text. */
+  /** Parses a text of the given kind. Another version is rejected. */
   public static CheckedText parse(String kind, byte[] bytes) throws Malformed {
     String text = new String(bytes, UTF_8);
     String[] lines = text.split("\n", -1);
     if (!lines[0].equals(header(kind))) {
       String first = lines[0].length() > 80 ? lines[0].substring(0, 80) + "..." : lines[0];
-      throw new Malformed("begins with \"" + first + "\", expected \"" + header(kind) + "\"");
+      String message = "begins with \"" + first + "\", expected \"" + header(kind) + "\"";
+      throw first.matches("raft-tsdb " + kind + " \\d+")
+          ? new Malformed(message)
+          : new Corrupt(message);
     }
     int end = text.lastIndexOf(CRC_FIELD + " = ");
     if (end < 0 || lines.length < 3 || !lines[lines.length - 1].isEmpty()) {
-      throw new Malformed("ends without its checksum");
+      throw new Corrupt("ends without its checksum");
     }
     String expected = text.substring(end).strip();
     String found = CRC_FIELD + " = " + crc(text.substring(0, end).getBytes(UTF_8));
     if (!expected.equals(found)) {
-      throw new Malformed("has the checksum " + expected + ", but the computed one is " + found);
+      throw new Corrupt("has the checksum " + expected + ", but the computed one is " + found);
     }
     CheckedText parsed = new CheckedText(kind);
     for (String line : List.of(lines).subList(1, lines.length - 2)) {

@@ -27,7 +27,8 @@ import java.util.random.RandomGenerator;
  *   Prepared  -- prepare -->  Prepared   another attempt: another incarnation
  *   Prepared  -- decision --> Joined     the coordinator by itself; the others when they read its
  *                                        (or any member's) list with their own incarnation in it
- *   Empty, Prepared -- invitation --> Joined   added to an existing cluster
+ *   Empty, Joined -- healing --> Vacant  on the leader's order
+ *   Empty, Prepared, Vacant -- invitation --> Joined   added to an existing cluster
  *   Joined    -- removal  -->  Removed   final: only an empty directory starts over
  * </pre>
  *
@@ -41,6 +42,7 @@ public sealed interface Identity {
     return switch (this) {
       case Empty empty -> PeerName.called(name());
       case Prepared prepared -> PeerName.called(name());
+      case Vacant vacant -> PeerName.called(name());
       case Joined joined ->
           new PeerName(joined.clusterId.toString(), joined.name, joined.self().incarnation());
       case Removed removed ->
@@ -129,6 +131,9 @@ public sealed interface Identity {
   /** No longer a member. The directory still holds the node's data. */
   record Removed(UUID clusterId, String name, String incarnation) implements Identity {}
 
+  /** The member's files are given up. The node waits for an invitation of this cluster only. */
+  record Vacant(UUID clusterId, String name) implements Identity {}
+
   static String newIncarnation(RandomGenerator random) {
     return HexFormat.of().toHexDigits(random.nextLong());
   }
@@ -196,6 +201,10 @@ public sealed interface Identity {
             text.with(FOUNDERS_VERSION, joined.foundersVersion());
           }
         }
+        case Identity.Vacant vacant ->
+            text.with("state", "vacant")
+                .with("name", vacant.name())
+                .with("cluster", vacant.clusterId());
         case Identity.Removed removed ->
             text.with("state", "removed")
                 .with("name", removed.name())
@@ -224,12 +233,15 @@ public sealed interface Identity {
                   text.all(FOUNDERS_VERSION).isEmpty()
                       ? ClusterVersions.NONE
                       : Integer.parseInt(text.one(FOUNDERS_VERSION)));
+          case "vacant" -> new Identity.Vacant(UUID.fromString(text.one("cluster")), name);
           case "removed" ->
               new Identity.Removed(
                   UUID.fromString(text.one("cluster")), name, text.one("incarnation"));
           default ->
               throw new Malformed(
-                  "has the state \"" + state + "\", expected empty, prepared, joined or removed");
+                  "has the state \""
+                      + state
+                      + "\", expected empty, prepared, joined, vacant or removed");
         };
       } catch (IllegalArgumentException e) {
         throw new Malformed(String.valueOf(e.getMessage()), e);

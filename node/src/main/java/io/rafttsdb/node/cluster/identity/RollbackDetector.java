@@ -38,15 +38,30 @@ public final class RollbackDetector {
   private final Path directory;
   private final String name;
   private final FatalHandler fatal;
-  private volatile StartsFile record; // written under the lock
+  private volatile StartsFile record = StartsFile.NONE; // written under the lock
+  private volatile boolean isOpen;
   private boolean takesPart;
 
-  public RollbackDetector(Path directory, String name, FatalHandler fatal)
-      throws IOException, StartRefused {
+  public RollbackDetector(Path directory, String name, FatalHandler fatal) {
     this.directory = directory;
     this.name = name;
     this.fatal = fatal;
-    this.record = StartsFile.read(directory);
+  }
+
+  /** Reads the file. Until then, nothing is checked or written. */
+  public synchronized void open() throws IOException, StartRefused {
+    record = StartsFile.read(directory);
+    isOpen = true;
+  }
+
+  /** Lets go of the file, which is about to be set aside. */
+  public synchronized void close() {
+    isOpen = false;
+    takesPart = false;
+  }
+
+  public boolean isOpen() {
+    return isOpen;
   }
 
   /** Records a new start; to be called before the first message. */
@@ -126,7 +141,7 @@ public final class RollbackDetector {
    * disk, so that a slow one does not make the node look dead.
    */
   public boolean check(String member, StartMark remembered) {
-    boolean isLacking = record.own().lacks(remembered);
+    boolean isLacking = isOpen && record.own().lacks(remembered);
     if (isLacking) {
       refuse(member, remembered);
     }
@@ -134,7 +149,7 @@ public final class RollbackDetector {
   }
 
   private synchronized void refuse(String member, StartMark remembered) {
-    if (!record.refusal().isEmpty()) {
+    if (!isOpen || !record.refusal().isEmpty()) {
       return;
     }
     String reason =
@@ -164,8 +179,10 @@ public final class RollbackDetector {
    */
   private void save(StartsFile next) {
     try {
-      next.write(directory);
-      record = next;
+      if (isOpen) {
+        next.write(directory);
+        record = next;
+      }
     } catch (IOException e) {
       log.warn("writing the start history in {} failed: {}", directory, FailureText.of(e));
     }

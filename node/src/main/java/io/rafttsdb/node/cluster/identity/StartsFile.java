@@ -25,7 +25,7 @@ public record StartsFile(
   private static final int TOLD_MAX = 64;
 
   private static final String KIND = "starts";
-  private static final String FILE = "starts";
+  public static final String FILE = "starts";
 
   public record Voter(String id, String http) {}
 

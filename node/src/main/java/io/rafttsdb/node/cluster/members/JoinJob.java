@@ -8,7 +8,6 @@ import io.rafttsdb.node.cluster.messages.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.messages.NodeState;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.cluster.messages.ShardPeers;
-import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.peer.PeerTransport.WrongNode;
 import io.rafttsdb.node.placement.GroupGoal;
@@ -16,10 +15,12 @@ import io.rafttsdb.node.placement.GroupStep;
 import io.rafttsdb.node.placement.GroupView;
 import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.MembershipLag;
+import io.rafttsdb.node.placement.Replacement;
 import io.rafttsdb.node.placement.VoterRules;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
@@ -45,7 +46,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Each step follows from the current state, so a job interrupted by a crash or a leader change
- * resumes when the same request is sent to the new leader.
+ * resumes when the same request is sent to the new leader. A replacement is recorded, so that the
+ * leader also resumes it by itself.
  *
  * <p>With a stored placement table the job covers only shard 0, where the node may remain a
  * listener; {@link ReplicaMoves} waits for the other shards.
@@ -77,11 +79,13 @@ final class JoinJob {
   private final Identity.Joined cluster;
   private final ShardMap shards;
   private final ShardTable table;
+  private final ReplacementLog replacements;
   private final ShardReplica replica;
   private final PeerClient peers;
   private volatile String step = "contacting the node";
   private volatile @Nullable Member newcomer;
   private volatile boolean isForced;
+  private volatile Optional<Replacement> recorded = Optional.empty();
 
   /** Names the blocks that were given up, for the result. */
   private volatile String losses = "";
@@ -90,8 +94,13 @@ final class JoinJob {
   private long progressNanos;
 
   JoinJob(
-      JoinGoal goal, Identity.Joined cluster, ShardMap shards, ShardTable table, PeerClient peers) {
-    this.table = table;
+      JoinGoal goal,
+      Identity.Joined cluster,
+      ShardMap shards,
+      ReplacementLog replacements,
+      PeerClient peers) {
+    this.replacements = replacements;
+    this.table = replacements.store().table();
     this.goal = goal;
     this.cluster = cluster;
     this.shards = shards;
@@ -117,6 +126,11 @@ final class JoinJob {
     if (forced) {
       isForced = true;
     }
+  }
+
+  /** The replacement that ends when the new member has all its copies. */
+  Optional<Replacement> recorded() {
+    return recorded;
   }
 
   /** The new member; null until it has accepted the invitation. */
@@ -159,7 +173,7 @@ final class JoinJob {
       return e.result;
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
-    } catch (Unavailable e) {
+    } catch (Unavailable | StoreUnavailable e) {
       return replica.isLeader()
           ? new ChangeResult.NotNow(goal.text() + ": " + e.getMessage())
           : new ChangeResult.LeaderElsewhere();
@@ -169,13 +183,7 @@ final class JoinJob {
   private Member newMember() throws IOException, Ended, InterruptedException {
     List<ClusterMember> members = new ArrayList<>();
     for (Member member : replica.membership().present().all()) {
-      members.add(
-          new ClusterMember(
-              new MemberAddress(
-                  member.name(),
-                  Address.parse(member.httpAddress()),
-                  Address.parse(member.raftAddress())),
-              member.incarnation()));
+      members.add(new ClusterMember(MemberAddress.of(member), member.incarnation()));
     }
     PrepareAnswer answer =
         peers.invite(
@@ -197,7 +205,7 @@ final class JoinJob {
   }
 
   private ChangeResult join(Member node)
-      throws IOException, NotLeader, Unavailable, Ended, InterruptedException {
+      throws IOException, NotLeader, Unavailable, StoreUnavailable, Ended, InterruptedException {
     Membership now = replica.membership().present();
     if (goal.kind() == JoinGoal.Kind.ADD) {
       Optional<Refusal> refusal =
@@ -219,8 +227,17 @@ final class JoinJob {
               + node.raftAddress()
               + "; retry with the correct Raft address (raft)");
     }
+    Optional<Member> former =
+        now.named(node.name()).stream().filter(each -> !each.id().equals(node.id())).findFirst();
+    if (goal.kind() == JoinGoal.Kind.REPLACE && former.isPresent()) {
+      replacements.begin(node, former.get());
+    }
+    recorded = replacements.unfinished(node.name());
     reach(node, now.named(node.name()).stream().anyMatch(now::isVoter));
     awaitFollowed();
+    if (!isPlaced()) {
+      replacements.end(recorded);
+    }
     String role = shards.members().isVoter(node) ? " is a voter" : " is a member";
     return new ChangeResult.Done(node.name() + role + (now.isVoter(node) ? "" : " now") + losses);
   }
@@ -244,7 +261,7 @@ final class JoinJob {
 
   /** Has no time limit while the node answers, since a download may take hours. */
   private void reach(Member node, boolean inheritsVote)
-      throws NotLeader, Unavailable, Ended, InterruptedException {
+      throws NotLeader, StoreUnavailable, Unavailable, Ended, InterruptedException {
     progress();
     int failures = 0;
     while (true) {
@@ -264,7 +281,7 @@ final class JoinJob {
 
   /** Returns whether the node has its role and all data. */
   private boolean advance(Member node, boolean inheritsVote)
-      throws NotLeader, Unavailable, Ended, InterruptedException {
+      throws NotLeader, StoreUnavailable, Unavailable, Ended, InterruptedException {
     awaitNoSplit();
     requirePredecessorStopped(node); // it may have come back meanwhile
     VoterChange change = new VoterChange(replica, peers);
@@ -281,6 +298,8 @@ final class JoinJob {
     GroupStep taken = change.take(givesUp ? wanted.givingUpReplaced() : wanted, view, _ -> true);
     if (view.state(node.id()) != GroupView.State.SILENT) {
       progress();
+    } else {
+      requireSameIncarnation(node);
     }
     Optional<String> left = view.whyIncomplete(node.id());
     switch (taken) {
@@ -326,7 +345,8 @@ final class JoinJob {
    * A member that runs is no lost one, and its name may have been typed by mistake. With a fixed
    * number of copies, a listener of shard 0 votes in other shards.
    */
-  private void requirePredecessorStopped(Member node) throws Ended, InterruptedException {
+  private void requirePredecessorStopped(Member node)
+      throws Ended, StoreUnavailable, InterruptedException {
     Membership now = replica.membership().present();
     for (Member voter : present().placement().isOnAllNodes() ? now.voters() : now.all()) {
       if (voter.name().equals(node.name())
@@ -337,6 +357,9 @@ final class JoinJob {
               .state(cluster.clusterId(), voter, replica.shard())
               .filter(NodeState::runs)
               .isPresent()) {
+        // Or the leader would go on at the member's next restart.
+        replacements.end(
+            replacements.unfinished(node.name()).filter(begun -> begun.node().equals(goal.node())));
         throw new Ended(
             new ChangeResult.Refused(
                 voter.name()
@@ -378,7 +401,19 @@ final class JoinJob {
   private void awaitRunning(Member node) throws Ended, InterruptedException {
     progress();
     while (!peers.hasStarted(cluster.clusterId(), node, replica.shard())) {
+      requireSameIncarnation(node);
       pause(START_LIMIT, " has not started its replica within " + START_LIMIT.toSeconds() + " s");
+    }
+  }
+
+  /** A damaged node answers an invitation with the incarnation that it is about to give up. */
+  private void requireSameIncarnation(Member node) throws Ended, InterruptedException {
+    try {
+      if (peers.identityOf(goal.node()) instanceof Identity.Vacant) {
+        throw new Ended(new ChangeResult.NotNow(node.name() + " has just set its files aside"));
+      }
+    } catch (IOException e) {
+      // the caller limits the silence
     }
   }
 

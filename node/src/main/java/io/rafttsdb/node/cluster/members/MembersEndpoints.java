@@ -17,6 +17,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.peer.PeerAddress;
 import io.rafttsdb.node.peer.PeerRequest;
+import io.rafttsdb.node.schedule.LoopFailures;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.LeaderRequest;
 import io.rafttsdb.node.shard.LeaderRequest.Repeat;
@@ -30,6 +31,7 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,21 +66,31 @@ public final class MembersEndpoints implements AutoCloseable {
   private final MembershipChanges changes;
   private final PeerClient peers;
   private final ShardLeaders leaders;
+  private final SpareCheck spare;
+  private final HealingLoop healing;
 
   public MembersEndpoints(
       Bootstrap bootstrap,
       ClusterStore store,
       PeerClient peers,
       PeerMonitor monitor,
-      ShardLeaders leaders) {
+      ShardLeaders leaders,
+      InstantSource clock) {
     this.bootstrap = bootstrap;
     this.table = store.table();
     this.changes = new MembershipChanges(table, peers, new ReplicaMoves(store, monitor));
     this.peers = peers;
     this.leaders = leaders;
+    this.spare = new SpareCheck(leaders, peers);
+    this.healing = new HealingLoop(bootstrap, store, monitor, changes, spare, clock);
+  }
+
+  public void start(LoopFailures failures) {
+    healing.start(failures);
   }
 
   public void register(Router.Builder router) {
+    spare.register(router);
     router
         .get(PeerPaths.MEMBERS, Access.READ, this::members)
         .post(PeerPaths.MEMBERS, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::add))
@@ -339,6 +351,7 @@ public final class MembersEndpoints implements AutoCloseable {
   /** Aborts a change in progress. Repeating the request, here or on the next leader, resumes it. */
   @Override
   public void close() {
+    healing.close();
     changes.close();
   }
 }

@@ -5,14 +5,18 @@ import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.leaders.LeadershipTransfer;
 import io.rafttsdb.node.cluster.members.JoinJob.JoinGoal;
 import io.rafttsdb.node.cluster.messages.PeerClient;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.placement.GroupGoal;
 import io.rafttsdb.node.placement.GroupStep;
 import io.rafttsdb.node.placement.GroupView;
+import io.rafttsdb.node.placement.HomeVoters;
 import io.rafttsdb.node.placement.MembershipLag;
+import io.rafttsdb.node.placement.Replacement;
 import io.rafttsdb.node.placement.VoterRules;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
@@ -70,19 +74,28 @@ final class MembershipChanges implements AutoCloseable {
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
   private static final Duration FOLLOW_PAUSE = Duration.ofMillis(100);
   private static final Duration POLL_PAUSE = Duration.ofMillis(500);
+
+  /** Between the leader's own attempts at a replacement, operators can make other changes. */
+  private static final Duration RESUME_PAUSE = Duration.ofSeconds(5);
+
   private static final String REPLACED_NO_MORE =
       " is no longer being replaced; the lost voter is still a member";
 
   private final PeerClient peers;
   private final ShardTable table;
   private final ReplicaMoves moves;
+  private final ReplacementLog replacements;
+
+  // guarded by this
   private @Nullable Running running;
+  private Deadline resumed = Deadline.after(Duration.ZERO);
 
   private record Running(JoinJob job, Thread thread, CompletableFuture<ChangeResult> result) {}
 
   MembershipChanges(ShardTable table, PeerClient peers, ReplicaMoves moves) {
     this.table = table;
     this.moves = moves;
+    this.replacements = new ReplacementLog(moves.store());
     this.peers = peers;
   }
 
@@ -103,7 +116,7 @@ final class MembershipChanges implements AutoCloseable {
     synchronized (this) {
       Running present = running;
       if (present == null || present.result.isDone()) {
-        JoinJob job = new JoinJob(goal, cluster, shards, table, peers);
+        JoinJob job = new JoinJob(goal, cluster, shards, replacements, peers);
         job.force(forced);
         present = start(job);
         running = present;
@@ -120,12 +133,70 @@ final class MembershipChanges implements AutoCloseable {
       return result instanceof ChangeResult.Done
               && node != null
               && table.current().hasStoredPlacement()
-          ? moves.fill(node, result.text(), mine.job.losses(), deadline)
+          ? endIfDone(
+              mine.job.recorded(), moves.fill(node, result.text(), mine.job.losses(), deadline))
           : result;
+    } catch (StoreUnavailable e) {
+      return new ChangeResult.NotNow(goal.text() + ": " + e.getMessage());
     } catch (TimeoutException e) {
       return new ChangeResult.Underway(mine.job.text());
     } catch (ExecutionException e) {
       throw new IllegalStateException(mine.job.text(), e.getCause());
+    }
+  }
+
+  private ChangeResult endIfDone(Optional<Replacement> begun, ChangeResult result)
+      throws StoreUnavailable, InterruptedException {
+    if (result instanceof ChangeResult.Done) {
+      replacements.end(begun);
+    }
+    return result;
+  }
+
+  /**
+   * Continues a node's recorded replacement, if it has one, without force and without waiting.
+   *
+   * @param incarnation that answers at its address; empty if it waits for an invitation
+   */
+  void resume(MemberAddress node, String incarnation, Identity.Joined cluster)
+      throws StoreUnavailable, InterruptedException {
+    ShardMap shards = table.current();
+    Optional<Replacement> begun = replacements.unfinished(node.name());
+    if (begun.isEmpty() || shards.isEmpty()) {
+      return;
+    }
+    Membership now = shards.members();
+    List<Member> named = now.named(node.name());
+    Member member =
+        named.stream()
+            .filter(each -> each.incarnation().equals(incarnation))
+            .findFirst()
+            .orElse(null);
+    if (member != null && shards.placement().draining().contains(member.id())) {
+      replacements.end(begun); // it is to get no copies
+    } else if (member != null
+        && named.size() == 1
+        && shards.hasStoredPlacement()
+        && (now.isVoter(member) || !HomeVoters.getsVote(shards.placement(), now, member, false))) {
+      var _ = endIfDone(begun, moves.awaitFilled(member, "", "", Deadline.after(Duration.ZERO)));
+    } else if (member != null || !incarnation.equals(begun.get().former())) {
+      startIfIdle(
+          new JoinJob(
+              new JoinGoal(JoinGoal.Kind.REPLACE, node), cluster, shards, replacements, peers));
+    }
+  }
+
+  /** Looks at the record again, since a removal ends it before it looks for a job to cancel. */
+  private synchronized void startIfIdle(JoinJob job) {
+    MemberAddress node = job.goal().node();
+    if (underway().isEmpty()
+        && resumed.isOver()
+        && replacements
+            .unfinished(node.name())
+            .filter(begun -> begun.node().equals(node))
+            .isPresent()) {
+      resumed = Deadline.after(RESUME_PAUSE);
+      running = start(job);
     }
   }
 
@@ -154,8 +225,11 @@ final class MembershipChanges implements AutoCloseable {
    * lost voter stays a member.
    */
   ChangeResult remove(String name, boolean forced, ShardMap shards) throws InterruptedException {
-    Optional<Running> underway = underway();
     try {
+      if (underway().filter(other -> !other.job.goal().node().name().equals(name)).isEmpty()) {
+        replacements.end(replacements.unfinished(name));
+      }
+      Optional<Running> underway = underway();
       if (underway.isEmpty()) {
         return removeMember(name, forced, shards);
       }
@@ -165,7 +239,7 @@ final class MembershipChanges implements AutoCloseable {
           : new ChangeResult.Refused("another membership change is in progress: " + job.text());
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
-    } catch (Unavailable e) {
+    } catch (Unavailable | StoreUnavailable e) {
       return new ChangeResult.NotNow("removing " + name + ": " + e.getMessage());
     }
   }
@@ -304,6 +378,16 @@ final class MembershipChanges implements AutoCloseable {
     JoinGoal goal = running.job.goal();
     Member newcomer = running.job.newcomer();
     String name = goal.node().name();
+    if (goal.kind() == JoinGoal.Kind.REPLACE) {
+      try {
+        replacements.cancel(name);
+      } catch (StoreUnavailable e) { // not a 503: a repeated request would remove the lost member
+        return new ChangeResult.Refused(
+            "cancelling may have failed: "
+                + e.getMessage()
+                + "; list the members before you repeat it");
+      }
+    }
     String done =
         name + (goal.kind() == JoinGoal.Kind.ADD ? " is no longer being added" : REPLACED_NO_MORE);
     Membership now = replica.membership().present();

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * Detects that this node was removed from the cluster. When the leader dismisses it or is silent,
@@ -32,16 +33,22 @@ public record MembershipWatch(PeerClient peers, Identity.Joined identity, ShardT
     /** This node was removed from the cluster. */
     REMOVED,
     /** Raft has stopped, but no member reports that this node was removed. */
-    STOPPED
+    STOPPED,
+    /** The leader has ordered this node to set files aside. */
+    HEALING
   }
 
   /** Blocks while the node is a member, or on its way to become one. */
-  public End awaitEnd(Runnable everySecond) throws InterruptedException {
+  public End awaitEnd(Runnable everySecond, BooleanSupplier isToBeHealed)
+      throws InterruptedException {
     boolean wasMember = identity.origin() == Identity.Origin.FOUNDED;
     int stoppedRounds = 0;
     while (true) {
       Pause.of(PERIOD);
       everySecond.run();
+      if (isToBeHealed.getAsBoolean()) {
+        return End.HEALING;
+      }
       ShardReplica replica = table.home().orElse(null);
       if (replica == null) {
         continue; // it is restarting

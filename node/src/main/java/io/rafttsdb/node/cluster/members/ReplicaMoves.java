@@ -67,9 +67,13 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
   ChangeResult fill(Member node, String done, String losses, Deadline deadline)
       throws InterruptedException {
     ChangeResult unmarked = setDraining(node, false, deadline);
-    if (!(unmarked instanceof ChangeResult.Done)) {
-      return unmarked;
-    }
+    return unmarked instanceof ChangeResult.Done
+        ? awaitFilled(node, done, losses, deadline)
+        : unmarked;
+  }
+
+  ChangeResult awaitFilled(Member node, String done, String losses, Deadline deadline)
+      throws InterruptedException {
     AtomicReference<String> putOff = new AtomicReference<>("");
     ChangeResult result =
         waitFor(

@@ -127,7 +127,7 @@ public final class VoterChange {
     return take(goal, look(shards, List.of()), _ -> false);
   }
 
-  private boolean hasNewBlocks(GroupView view) {
+  boolean hasNewBlocks(GroupView view) {
     return local.stream()
             .anyMatch(each ->
                 each.shard() == view.shard()

@@ -75,6 +75,8 @@ public final class FoundingJson {
               .with("members", joined.members(), FoundingJson::json)
               .with("origin", joined.origin())
               .with("foundersVersion", joined.foundersVersion());
+      case Identity.Vacant(UUID cluster, _) ->
+          json.with("state", "vacant").with("cluster", cluster);
       case Identity.Removed(UUID cluster, _, String incarnation) ->
           json.with("state", "removed").with("cluster", cluster).with("incarnation", incarnation);
     };
@@ -96,6 +98,7 @@ public final class FoundingJson {
               json.has("foundersVersion")
                   ? (int) json.number("foundersVersion")
                   : ClusterVersions.NONE);
+      case "vacant" -> new Identity.Vacant(UUID.fromString(json.text("cluster")), name);
       case "removed" ->
           new Identity.Removed(
               UUID.fromString(json.text("cluster")), name, json.text("incarnation"));

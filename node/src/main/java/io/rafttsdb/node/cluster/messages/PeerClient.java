@@ -338,6 +338,23 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     return reports;
   }
 
+  public HealingReport healingReport(MemberAddress node) throws IOException, InterruptedException {
+    return JsonRecords.read(get(addressOf(node), PeerPaths.HEALING), HealingReport.class);
+  }
+
+  public void order(MemberAddress node, HealingOrder order)
+      throws IOException, InterruptedException {
+    var _ =
+        checked(
+            ask(
+                PeerRequest.of(
+                    addressOf(node),
+                    "POST",
+                    PeerPaths.HEALING,
+                    JsonRecords.toBytes(order),
+                    ANSWER_LIMIT)));
+  }
+
   /** Fails unless the member has started its replica of the shard. */
   public HeldBlocks blocks(UUID cluster, Member member, int shard)
       throws IOException, InterruptedException {

@@ -8,6 +8,7 @@ public final class PeerPaths {
   public static final String INVITATION = "/api/v1/cluster/bootstrap/invitation";
   public static final String STARTS = "/api/v1/cluster/bootstrap/starts";
   public static final String MEMBERS = "/api/v1/cluster/members";
+  public static final String HEALING = "/api/v1/cluster/healing";
   public static final String BLOCKS = "/api/v1/cluster/blocks";
   public static final String BUILT = "/api/v1/cluster/blocks/built";
   public static final String CHECK = "/api/v1/cluster/check";

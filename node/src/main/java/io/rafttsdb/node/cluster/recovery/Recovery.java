@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster.recovery;
 
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.bootstrap.SetAside;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterShape;
@@ -40,6 +41,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,12 +60,13 @@ public final class Recovery {
 
   /** No process may be using the old directories. Only their lock files are touched. */
   public static Recovered run(
-      List<Path> from,
+      List<Path> given,
       NodeConfig config,
       boolean acceptLoss,
       RandomGenerator random,
       Consumer<String> progress)
       throws IOException, StartRefused, DirectoryRefused {
+    List<Path> from = withSetAside(given);
     OldMember old = OldMember.of(from, config);
     Map<Integer, List<Path>> found = new TreeMap<>();
     for (Path each : from) {
@@ -92,6 +95,18 @@ public final class Recovery {
         lock.close();
       }
     }
+  }
+
+  /** A node that was being healed may have more in its old files than in its new ones. */
+  private static List<Path> withSetAside(List<Path> given) {
+    Stream<Path> aside =
+        given.stream()
+            .map(each -> new SetAside(each).path())
+            .filter(each -> !shardsOf(each).isEmpty());
+    return Stream.concat(given.stream(), aside)
+        .map(each -> each.toAbsolutePath().normalize())
+        .distinct()
+        .toList();
   }
 
   private static void requireShards(NodeConfig config, int initialShards, boolean hasScaledOut)
@@ -324,6 +339,12 @@ public final class Recovery {
             new OldMember(
                 removed.clusterId(),
                 Math.max(1, DataDirectory.shardsIn(directory)),
+                config.firstBlockRangeMs(),
+                false);
+        case Identity.Vacant vacant ->
+            new OldMember(
+                vacant.clusterId(),
+                Math.max(1, DataDirectory.shardsIn(new SetAside(directory).path())),
                 config.firstBlockRangeMs(),
                 false);
         case null, default ->

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.cluster.replica;
 
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.bootstrap.SetAside;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.messages.PeerClient;
@@ -15,8 +17,11 @@ import io.rafttsdb.raft.ShardSetup;
 import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.KeyValue;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -29,7 +34,7 @@ public record ReplicaSetups(
     ReplicaLimits limits,
     Identity.Joined joined,
     PeerTransport transport,
-    DiskRoom disk,
+    IntFunction<DiskRoom> roomOfShard,
     BackgroundWork background) {
 
   /**
@@ -48,18 +53,34 @@ public record ReplicaSetups(
               + " is missing or empty, so this node has forgotten its votes and what it acknowledged."
               + " Put the directory back; or empty the data directory, start the node, and have it"
               + " replaced: raft-tsdb replace-node "
-              + joined.name());
+              + joined.name(),
+          new NoSuchFileException(directories.of(Placement.HOME_SHARD).toString()));
     }
     return shards.stream().map(shard -> of(directories, shard)).toList();
   }
 
+  /** The shards that the node lacks, and that no placement table will bring back. */
+  public List<Integer> missingAmong(List<ShardSetup> found, ReplicaDirectories directories)
+      throws InterruptedException {
+    List<Integer> missing =
+        IntStream.range(0, initialShards())
+            .filter(shard -> found.stream().noneMatch(each -> each.config().shard() == shard))
+            .boxed()
+            .toList();
+    return missing.isEmpty() || directories.hasStarted(Placement.HOME_SHARD) || haveOthersATable()
+        ? List.of()
+        : missing;
+  }
+
   /** A wrong "no" is harmless: a new member has nothing to forget, so it may start empty. */
   private boolean joinsScaledCluster() throws InterruptedException {
-    return !isFounder(joined)
-        && initialShards() > 1
-        && new PeerClient(transport)
-            .reports(joined.clusterId(), firstMembers(joined)).values().stream()
-                .anyMatch(report -> report.revision() != KeyValue.ABSENT);
+    return !isFounder(joined) && initialShards() > 1 && haveOthersATable();
+  }
+
+  private boolean haveOthersATable() throws InterruptedException {
+    return new PeerClient(transport)
+        .reports(joined.clusterId(), firstMembers(joined)).values().stream()
+            .anyMatch(report -> report.revision() != KeyValue.ABSENT);
   }
 
   ShardSetup of(ReplicaDirectories directories, int shard) {
@@ -92,7 +113,13 @@ public record ReplicaSetups(
             config.blockPolicy().ofOne(initialShards()),
             limits.ofOne(initialShards()),
             voters.isEmpty() ? FirstRole.LISTENER : FirstRole.VOTER);
-    return new ShardSetup(replica, peers, peers, disk, background);
+    return new ShardSetup(
+        replica,
+        peers,
+        peers,
+        roomOfShard.apply(shard),
+        background,
+        Optional.of(DataDirectory.shard(new SetAside(config.storagePath()).path(), shard)));
   }
 
   Member self() {

@@ -170,7 +170,7 @@ final class SimulatedNodes {
       disk = identity;
       promised =
           switch (identity) {
-            case Identity.Empty _ -> "";
+            case Identity.Empty _, Identity.Vacant _ -> "";
             case Identity.Prepared prepared -> prepared.incarnation();
             case Identity.Joined joined -> joined.self().incarnation();
             case Identity.Removed removed -> removed.incarnation();

@@ -41,7 +41,10 @@ class RollbackDetectorTest {
     }
 
     private RollbackDetector open() throws Exception {
-      return new RollbackDetector(disk, name, (reason, cause) -> failures.add(reason));
+      RollbackDetector opened =
+          new RollbackDetector(disk, name, (reason, cause) -> failures.add(reason));
+      opened.open();
+      return opened;
     }
 
     Node start() throws Exception {

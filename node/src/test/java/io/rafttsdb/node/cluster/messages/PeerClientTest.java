@@ -201,6 +201,7 @@ final class PeerClientTest {
               List.of(),
               new AlertmanagerAccess(null, null, null),
               new BackupPolicy(null, Duration.ofHours(6), 28, null),
+              new NodeConfig.HealingPolicy(false, false, Duration.ZERO),
               null);
       assertThat(refusal(other, directory)).contains("belongs to the node node1");
     }
@@ -412,6 +413,7 @@ final class PeerClientTest {
         List.of(),
         new AlertmanagerAccess(null, null, null),
         new BackupPolicy(null, Duration.ofHours(6), 28, null),
+        new NodeConfig.HealingPolicy(false, false, Duration.ZERO),
         null);
   }
 

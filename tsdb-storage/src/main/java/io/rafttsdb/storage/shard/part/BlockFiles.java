@@ -72,6 +72,15 @@ public final class BlockFiles {
     }
   }
 
+  /** The size of all files below a directory; 0 if it does not exist. */
+  public static long bytesIn(Path directory) throws IOException {
+    return Files.exists(directory)
+        ? walk(directory, Files::isRegularFile).stream()
+            .mapToLong(file -> file.toFile().length())
+            .sum()
+        : 0;
+  }
+
   /** Bytes of index and segments, as {@link BlockFacts} count them. */
   public static long countedBytes(List<BlockFile> files) {
     return files.stream().filter(BlockFile::isCounted).mapToLong(BlockFile::sizeBytes).sum();

@@ -1,0 +1,319 @@
+package io.rafttsdb.node.cluster.healing;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
+import io.rafttsdb.node.cluster.bootstrap.SetAside;
+import io.rafttsdb.node.cluster.bootstrap.StartExchange;
+import io.rafttsdb.node.cluster.identity.Identity;
+import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.messages.HealingOrder;
+import io.rafttsdb.node.cluster.messages.HealingOrder.Action;
+import io.rafttsdb.node.cluster.messages.HealingReport;
+import io.rafttsdb.node.cluster.messages.HealingReport.State;
+import io.rafttsdb.node.cluster.messages.PeerMessage;
+import io.rafttsdb.node.cluster.messages.PeerPaths;
+import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.http.Access;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.placement.Damage;
+import io.rafttsdb.node.placement.Replacement;
+import io.rafttsdb.node.placement.Replacements;
+import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.shard.ShardTable;
+import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.FailureText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Shows the leader what is wrong with this node's files, and carries out its orders. The node never
+ * decides by itself to give up a file.
+ *
+ * <p>Requests only read the state and leave an order. The join thread does all else.
+ */
+public final class SelfHealing implements MetricSource {
+  private static final Logger log = LoggerFactory.getLogger(SelfHealing.class);
+
+  /** Enough for an election, and for the new leader to ask all shards. */
+  private static final Duration ORDER_WAIT = Duration.ofSeconds(30);
+
+  private static final Duration ORDER_AGE_MAX = Duration.ofMinutes(1);
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  private final NodeConfig config;
+  private final Bootstrap bootstrap;
+  private final StartExchange starts;
+  private final ShardTable table;
+  private final SetAside aside;
+  private final Shortages shortages;
+
+  // guarded by this
+  private @Nullable Plea plea;
+  private @Nullable HealingOrder order;
+  private long changedNanos = System.nanoTime();
+
+  /** Damage that the leader is shown, with the identity under which it was found. */
+  private record Plea(Identity identity, Owner owner, Damage damage) {}
+
+  public SelfHealing(
+      NodeConfig config,
+      Bootstrap bootstrap,
+      StartExchange starts,
+      ShardTable table,
+      DiskRoom disk) {
+    this.config = config;
+    this.bootstrap = bootstrap;
+    this.starts = starts;
+    this.table = table;
+    this.aside = new SetAside(config.storagePath());
+    this.shortages = new Shortages(disk);
+  }
+
+  public void register(Router.Builder router) {
+    router
+        .get(PeerPaths.HEALING, Access.NODES, _ -> HttpReply.json(report()))
+        .post(PeerPaths.HEALING, Access.NODES, this::receive);
+  }
+
+  @Override
+  public void collect(MetricSink sink) {
+    sink.gauge(
+        "raft_tsdb_healed_timestamp_seconds",
+        "When this node last gave up its files to copy them from the others; 0 if it never has.",
+        Replacements.in(table.current())
+                .of(config.name())
+                .map(Replacement::healedMs)
+                .orElse(Replacement.NEVER)
+            / 1000);
+  }
+
+  /** The disk as a shard sees it. */
+  public DiskRoom roomOf(int shard) {
+    return shortages.roomOf(shard);
+  }
+
+  private synchronized HealingReport report() {
+    Identity identity = bootstrap.identity();
+    if (plea != null && plea.identity.equals(identity)) {
+      return report(State.DAMAGED, plea.owner, plea.damage);
+    }
+    if (identity instanceof Identity.Joined joined && !table.current().isEmpty()) {
+      return report(
+          State.RUNNING, new Owner(joined.clusterId(), joined.self().incarnation()), null);
+    }
+    return identity instanceof Identity.Vacant vacant && bootstrap.whyUnreadable().isEmpty()
+        ? report(State.VACANT, new Owner(vacant.clusterId(), ""), null)
+        : report(State.WAITING, null, null);
+  }
+
+  private HealingReport report(State state, @Nullable Owner owner, @Nullable Damage damage) {
+    boolean needsAddress = bootstrap.identity() instanceof Identity.Empty && config.isListed();
+    return new HealingReport(
+        state,
+        owner == null ? "" : owner.clusterId().toString(),
+        owner == null ? "" : owner.incarnation(),
+        needsAddress ? config.self().http().toString() : "",
+        ClusterVersions.KNOWN,
+        damage,
+        config.healing().isEnabled() && aside.exists(),
+        shortages.isAny(),
+        System.nanoTime());
+  }
+
+  private synchronized HttpReply receive(HttpRequest request) {
+    HealingOrder next;
+    try {
+      next = JsonRecords.read(PeerMessage.body(request), HealingOrder.class);
+    } catch (IOException e) {
+      return HttpReply.text(400, "invalid order: " + e.getMessage());
+    }
+    long ageNanos = System.nanoTime() - next.ticket();
+    if (next.ticket() - changedNanos < 0 || ageNanos < 0 || ageNanos > ORDER_AGE_MAX.toNanos()) {
+      return HttpReply.text(409, "the order answers an outdated report");
+    }
+    if (!isOrdered()) {
+      if (!next.reason().isEmpty() && (order == null || !order.reason().equals(next.reason()))) {
+        log.warn("the leader does not heal this node now: {}", next.reason());
+      }
+      order = next;
+    }
+    return HttpReply.text(200, "noted");
+  }
+
+  /** Once an order to set files aside has come, it stands. */
+  private synchronized void show(@Nullable Plea next) {
+    if (!isOrdered() && !Objects.equals(plea, next)) {
+      reset();
+      plea = next;
+    }
+  }
+
+  private synchronized void reset() {
+    plea = null;
+    order = null;
+    changedNanos = System.nanoTime();
+  }
+
+  private synchronized boolean has(Action action) {
+    return order != null && order.action() == action;
+  }
+
+  /** Whether the node has to stop Raft, and call {@link #setAside}. */
+  public synchronized boolean isOrdered() {
+    return plea != null && (has(Action.SET_NODE_ASIDE) || has(Action.SET_SHARDS_ASIDE));
+  }
+
+  /** Null if this directory is never healed. */
+  private @Nullable Plea pleaFor(List<Integer> shards, String reason) throws IOException {
+    Identity identity = bootstrap.identity();
+    return config.healing().isEnabled()
+        ? Owner.ofReplaceable(config.storagePath(), identity, starts.hasSeenOthers())
+            .map(owner -> new Plea(identity, owner, damage(shards, reason)))
+            .orElse(null)
+        : null;
+  }
+
+  private Damage damage(List<Integer> shards, String reason) {
+    return new Damage(shards, reason, config.healing().interval().toMillis());
+  }
+
+  /**
+   * For damage that a start has found. Returns false, with all files untouched, if no order comes.
+   */
+  public boolean heal(List<Integer> shards, String reason)
+      throws IOException, StartRefused, InterruptedException {
+    Plea found = pleaFor(shards, reason);
+    if (found == null) {
+      return false;
+    }
+    String doing = "waiting for a leader to confirm that the other nodes have all data";
+    log.warn("{}; {}", reason, doing);
+    table.waiting("its files are damaged; " + doing);
+    show(found);
+    Deadline deadline = Deadline.after(ORDER_WAIT);
+    while (!isOrdered() && !has(Action.GIVE_UP) && !deadline.isOver()) {
+      Pause.of(PAUSE);
+    }
+    if (!isOrdered() && !has(Action.GIVE_UP)) {
+      log.warn(
+          "no leader has confirmed that within {} s, so the files stay as they are",
+          ORDER_WAIT.toSeconds());
+    }
+    show(null);
+    return setAside();
+  }
+
+  /** The same for an older copy of the disk, with which a node stays up, so it waits for good. */
+  public boolean healOlderCopy() throws IOException, StartRefused, InterruptedException {
+    Plea found = pleaFor(Damage.WHOLE_NODE, "an older copy of its disk was put back");
+    show(found);
+    while (found != null && !isOrdered()) {
+      Pause.of(PAUSE);
+    }
+    return setAside();
+  }
+
+  /** To be called regularly while the node belongs to no cluster. */
+  public void checkUnjoined() throws IOException, StartRefused {
+    Optional<UUID> cluster = bootstrap.lostCluster();
+    if (config.healing().isEnabled()
+        && config.healing().includesEmpty()
+        && cluster.isPresent()
+        && bootstrap.identity() instanceof Identity.Empty empty) {
+      show(
+          new Plea(
+              empty,
+              new Owner(cluster.get(), ""),
+              damage(Damage.WHOLE_NODE, "its data directory was empty")));
+    }
+    boolean _ = setAside();
+    deleteIfOrdered();
+  }
+
+  /**
+   * To be called when the node has joined, since an operator may have been faster than an order.
+   */
+  public void joined() {
+    reset();
+  }
+
+  /** To be called regularly while Raft runs. */
+  public void checkRunning() {
+    deleteIfOrdered();
+    List<Integer> stuck =
+        table.localReplicas().stream()
+            .map(ShardReplica::shard)
+            .filter(shortages::isInTheWay)
+            .toList();
+    try {
+      // Files that were set aside earlier go first, which may be enough.
+      show(
+          stuck.isEmpty() || aside.exists()
+              ? null
+              : pleaFor(
+                  stuck,
+                  "it was so far behind that the present data did not fit on its disk beside the old"));
+    } catch (IOException e) {
+      log.warn("reading the members of this node's replicas failed: {}", FailureText.of(e));
+    }
+  }
+
+  private void deleteIfOrdered() {
+    if (has(Action.DELETE_OLD_FILES)) {
+      try {
+        aside.delete();
+        log.info("deleted {}, since a majority of the other nodes has all data", aside.path());
+      } catch (IOException e) {
+        log.warn("deleting {} failed; check the disk: {}", aside.path(), FailureText.of(e));
+      }
+      shortages.clear();
+      reset();
+    }
+  }
+
+  /** Returns false if there is no such order. Raft must not be running. */
+  public boolean setAside() throws IOException, StartRefused {
+    Plea granted;
+    synchronized (this) {
+      granted = isOrdered() ? plea : null;
+    }
+    if (granted == null) {
+      return false;
+    }
+    if (granted.identity instanceof Identity.Empty) {
+      log.warn("healing: this member's data directory is empty, so it is copied from the others");
+    } else {
+      log.warn(
+          "healing: moving {} to {}, and copying the data from the other nodes. Check this disk. The cause: {}",
+          has(Action.SET_NODE_ASIDE) ? "this node's files" : "shards " + granted.damage.shards(),
+          aside.path(),
+          granted.damage.reason());
+      aside.begin();
+    }
+    if (has(Action.SET_NODE_ASIDE)) {
+      starts.unload();
+      bootstrap.vacate(granted.identity, granted.owner.clusterId());
+    } else {
+      for (int shard : granted.damage.shards()) {
+        aside.moveShard(shard);
+      }
+    }
+    shortages.clear();
+    reset();
+    return true;
+  }
+}

@@ -1,0 +1,62 @@
+package io.rafttsdb.node.cluster.healing;
+
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.storage.api.DiskRoom;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Remembers the shards whose downloads have lately not fitted on the disk. Thread-safe. */
+final class Shortages {
+
+  /** Longer than the pause between two attempts at a download. */
+  private static final Duration MEMORY = Duration.ofSeconds(45);
+
+  private record Shortage(boolean fitsInstead, Deadline forgotten) {}
+
+  private final DiskRoom disk;
+  private final Map<Integer, Shortage> byShard = new ConcurrentHashMap<>();
+
+  Shortages(DiskRoom disk) {
+    this.disk = disk;
+  }
+
+  DiskRoom roomOf(int shard) {
+    return new DiskRoom() {
+      @Override
+      public long bytes() {
+        return disk.bytes();
+      }
+
+      @Override
+      public long urgentBytes() {
+        return disk.urgentBytes();
+      }
+
+      @Override
+      public void noteShortage(boolean fitsInstead) {
+        byShard.merge(
+            shard,
+            new Shortage(fitsInstead, Deadline.after(MEMORY)),
+            // A single block's failure says nothing about the snapshot.
+            (last, next) ->
+                last.fitsInstead && !fitsInstead && !last.forgotten.isOver() ? last : next);
+      }
+    };
+  }
+
+  boolean isAny() {
+    return disk.bytes() <= 0
+        || byShard.values().stream().anyMatch(each -> !each.forgotten.isOver());
+  }
+
+  /** Whether the shard's snapshot fits only in place of its replica. */
+  boolean isInTheWay(int shard) {
+    Shortage last = byShard.get(shard);
+    return last != null && last.fitsInstead && !last.forgotten.isOver();
+  }
+
+  void clear() {
+    byShard.clear();
+  }
+}

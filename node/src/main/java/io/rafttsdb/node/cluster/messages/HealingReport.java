@@ -1,0 +1,34 @@
+package io.rafttsdb.node.cluster.messages;
+
+import io.rafttsdb.node.placement.Damage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node tells shard 0's leader about its data directory.
+ *
+ * @param clusterId empty if the node knows of none
+ * @param incarnation empty if the directory has none
+ * @param http the node's own idea of its address in the cluster; empty if it has none
+ * @param damage null unless the state is {@link State#DAMAGED}
+ * @param ticket which an order must name
+ */
+public record HealingReport(
+    State state,
+    String clusterId,
+    String incarnation,
+    String http,
+    int knownVersion,
+    @Nullable Damage damage,
+    boolean hasOldFiles,
+    boolean shortOfRoom,
+    long ticket) {
+
+  public enum State {
+    /** It is starting, or only an operator can help it. */
+    WAITING,
+    DAMAGED,
+    /** It has set its files aside, and waits for an invitation. */
+    VACANT,
+    RUNNING
+  }
+}

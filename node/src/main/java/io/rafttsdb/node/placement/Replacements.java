@@ -1,0 +1,127 @@
+package io.rafttsdb.node.placement;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.config.Address;
+import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Transaction;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * At most one {@link Replacement} for each name, as shard 0 stores them (docs/format/healing.md).
+ */
+public record Replacements(List<Replacement> all, long revision) {
+
+  public static final Replacements NONE = new Replacements(List.of(), KeyValue.ABSENT);
+
+  /** As far as this node has applied the log. */
+  public static Replacements in(ShardMap shards) {
+    List<KeyValue> found =
+        shards.isEmpty() ? List.of() : shards.home().storage().keyValues(key(shards.clusterId()));
+    return found.isEmpty() ? NONE : read(found.getFirst());
+  }
+
+  /** Or a rollout would go on to the next node while this one is no copy yet. */
+  public static String notReadyReason(ShardMap shards) {
+    return !shards.isEmpty()
+            && in(shards)
+                .of(shards.self().name())
+                .filter(own -> own.isAwaitedBy(shards.self().incarnation()))
+                .isPresent()
+        ? "it is copying its data again, and does not have all its roles and copies yet"
+        : "";
+  }
+
+  private static String key(UUID cluster) {
+    return "replacements/" + cluster;
+  }
+
+  public Optional<Replacement> of(String name) {
+    return all.stream().filter(each -> each.node().name().equals(name)).findFirst();
+  }
+
+  public Optional<Replacement> unfinished(String name) {
+    return of(name).filter(Replacement::isUnfinished);
+  }
+
+  public Replacements with(Replacement changed) {
+    Stream<Replacement> others =
+        all.stream().filter(each -> !each.node().name().equals(changed.node().name()));
+    return new Replacements(Stream.concat(others, Stream.of(changed)).toList(), revision);
+  }
+
+  /** Changes what is pending, which does not count as a healing. */
+  public Replacements with(MemberAddress node, String former, Replacement.Pending pending) {
+    Optional<Replacement> last = of(node.name());
+    return with(
+        new Replacement(
+            node,
+            former,
+            pending,
+            last.map(Replacement::healedMs).orElse(Replacement.NEVER),
+            last.map(Replacement::reason).orElse("")));
+  }
+
+  public Replacements ending(String name) {
+    return unfinished(name)
+        .map(last -> with(last.node(), last.former(), Replacement.Pending.NOTHING))
+        .orElse(this);
+  }
+
+  /** Without the names that have left the cluster. */
+  public Replacements among(Membership members) {
+    return new Replacements(
+        all.stream().filter(each -> !members.named(each.node().name()).isEmpty()).toList(),
+        revision);
+  }
+
+  /** Stores these, unless those that they were derived from have been replaced. */
+  public Transaction toTransaction(UUID cluster) {
+    String text = new JsonObject().with("nodes", all, Replacements::json).toLine();
+    return new Transaction(
+        List.of(new Transaction.Condition(key(cluster), revision)),
+        List.of(new Transaction.Change(key(cluster), text)),
+        null);
+  }
+
+  private static JsonObject json(Replacement each) {
+    return new JsonObject()
+        .with("name", each.node().name())
+        .with("http", each.node().http())
+        .with("raft", each.node().raft())
+        .with("former", each.former())
+        .with("pending", each.pending())
+        .with("healedMs", each.healedMs())
+        .with("reason", each.reason());
+  }
+
+  static Replacements read(KeyValue stored) {
+    try {
+      return new Replacements(
+          JsonObject.parse(
+              stored.value().getBytes(UTF_8), json -> json.list("nodes", Replacements::one)),
+          stored.revision());
+    } catch (IOException e) {
+      throw new UncheckedIOException("the stored list of replacements is invalid", e);
+    }
+  }
+
+  private static Replacement one(JsonObject json) throws IOException {
+    return new Replacement(
+        new MemberAddress(
+            json.text("name"), Address.parse(json.text("http")), Address.parse(json.text("raft"))),
+        json.text("former"),
+        Replacement.Pending.valueOf(json.text("pending")),
+        json.number("healedMs"),
+        json.text("reason"));
+  }
+}
