@@ -85,6 +85,7 @@ public final class RaftNode implements AutoCloseable {
             properties,
             group -> Objects.requireNonNull(starting.get(group)),
             startup,
+            threads,
             () -> isShortOfCpu.getAsBoolean(),
             tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true),
             tls == null ? _ -> true : tls.isTrusted());

@@ -16,7 +16,7 @@ class RatisThreadsTest {
   @TempDir private Path root;
 
   @ParameterizedTest
-  @CsvSource({"SegmentedRaftLogWorker, writes the log"})
+  @CsvSource({"LeaderStateImpl, LeaderStateImpl", "SegmentedRaftLogWorker, writes the log"})
   void theDeathOfAThreadIsFatal(String name, String reason) throws Exception {
     try (TestCluster cluster = new TestCluster(root, 1)) {
       cluster.startAll().awaitReady();

@@ -63,11 +63,12 @@ public final class RatisServer {
       RaftProperties properties,
       Function<RaftGroupId, ? extends StateMachine> machines,
       StartupInterceptor startup,
+      RatisThreads threads,
       BooleanSupplier isShortOfCpu,
       @Nullable GrpcTlsConfig tls,
       Predicate<SSLSession> isTrusted)
       throws IOException {
-    RatisInternals.resolve();
+    RatisLibrary.check();
     keepProcess();
     Parameters parameters = new Parameters();
     if (tls != null) {
@@ -112,6 +113,7 @@ public final class RatisServer {
             .setStateMachineRegistry(machines::apply)
             .setProperties(properties)
             .setParameters(parameters)
+            .setThreadGroup(threads)
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     started.set(server);
