@@ -102,6 +102,7 @@ import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.OpenFiles;
+import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.ServedFiles;
@@ -414,6 +415,7 @@ public final class Node implements AutoCloseable {
       FatalHandler fatal,
       FreeSpace freeSpace)
       throws IOException, StartRefused, ConfigError {
+    RaftNode.checkRatis();
     DataDirectory directory = DataDirectory.open(config.storagePath(), config.name());
     ActivityTracker tracker = ActivityTracker.open(directory.path(), clock);
     try {
@@ -426,22 +428,23 @@ public final class Node implements AutoCloseable {
       if (config.leaderLease()) {
         log.warn("leader-lease no longer has any effect; remove it from the configuration");
       }
+      LoopFailures vital = node.loopFailures.vital(fatal);
       if (node.security != null) {
-        node.security.start(node.loopFailures, node.transport::reconnect);
+        node.security.start(vital, node.transport::reconnect);
       }
       node.vitals.start(node.loopFailures);
       node.cpu.start(node.loopFailures);
       node.trimmer.start(node.loopFailures);
-      node.monitor.start(node.loopFailures);
-      node.starts.start(node.loopFailures);
-      node.members.start(node.loopFailures);
-      node.shardMembers.start(node.loopFailures);
-      node.planner.start(node.loopFailures);
-      node.retention.start(node.loopFailures);
+      node.monitor.start(vital);
+      node.starts.start(vital);
+      node.members.start(vital);
+      node.shardMembers.start(vital);
+      node.planner.start(vital);
+      node.retention.start(vital);
       node.raft.start();
       node.backupSchedule.start(node.loopFailures);
       node.rules.start(node.loopFailures);
-      node.splits.start(node.loopFailures);
+      node.splits.start(vital);
       node.readyWatch.start(node.loopFailures);
       return node;
     } catch (IOException | StartRefused | ConfigError | RuntimeException e) {

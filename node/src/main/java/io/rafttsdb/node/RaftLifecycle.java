@@ -106,6 +106,8 @@ final class RaftLifecycle implements AutoCloseable {
 
   void start() {
     MembersWarnings.ofListenAddresses(config).forEach(log::warn);
+    thread.setUncaughtExceptionHandler(
+        (_, e) -> resources.fatal.fatal("the thread that runs Raft died", e));
     thread.start();
   }
 
