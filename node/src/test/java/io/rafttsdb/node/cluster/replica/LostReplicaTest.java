@@ -23,7 +23,8 @@ class LostReplicaTest {
 
   @Test
   void aVoterNeverStartsWithoutItsDirectory() throws Exception {
-    try (NodesInProcess nodes = new NodesInProcess(root, 3, "shards = 2")) {
+    try (NodesInProcess nodes =
+        new NodesInProcess(root, 3, "shards = 2, self-healing.enabled = false")) {
       KeptReplicas kept = new KeptReplicas(nodes);
       nodes.startAll();
       kept.write(0);
