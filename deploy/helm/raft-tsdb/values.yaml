@@ -29,6 +29,9 @@ storage:
   # Empty for the default storage class.
   className: ""
 
+# Whether a member whose volume is new and empty copies its data from the others. If false, it waits for `replace-node`.
+healEmptyVolume: true
+
 # How a new cluster stores merged and imported blocks: dense or prometheus. Dense blocks are lossless and several times
 # smaller, but Prometheus and promtool open them only after `raft-tsdb convert`. Scheduled and pulled backups are converted
 # for you. Change it later with `raft-tsdb settings block_encoding=...`. Release 0.1.0 needs prometheus.

@@ -91,6 +91,11 @@ spec:
             {{- end }}
             - name: RAFT_TSDB_JAVA_OPTS
               value: {{ quote .Values.javaOptions }}
+            {{- if .Values.healEmptyVolume }}
+            # A pod never starts without its volume. Releases up to 0.3.0 would refuse this as a key in node.conf.
+            - name: RAFT_TSDB_HEAL_EMPTY_DIRECTORY
+              value: "true"
+            {{- end }}
           ports:
             - { name: http, containerPort: 9090 }
             - { name: raft, containerPort: 10090 }
@@ -104,12 +109,15 @@ spec:
           livenessProbe:
             httpGet: { path: /-/healthy, port: http }
             periodSeconds: 10
-            failureThreshold: 6
+            # A busy node may not answer for over a minute, and a restart would only move its load to the others.
+            timeoutSeconds: 10
+            failureThreshold: 30
             # A hung node must not get the pod's long grace period.
             terminationGracePeriodSeconds: 90
           startupProbe:
             httpGet: { path: /-/healthy, port: http }
             periodSeconds: 2
+            timeoutSeconds: 10
             failureThreshold: 60
             terminationGracePeriodSeconds: 90
           # All of the memory is asked for: a machine that promised more than it has would kill nodes.

@@ -284,6 +284,13 @@ final class DeployFilesTest {
     assertThat(contents(TOP.resolve("raft-tsdb"))).contains("${RAFT_TSDB_JAVA_OPTS:-}");
   }
 
+  @Test
+  void thePodsTurnOnTheHealingOfAnEmptyVolume() {
+    assertThat(contents(TOP.resolve("node/src/main/resources/reference.conf")))
+        .contains("empty-directory = ${?" + string(container(), "env.2.name") + "}");
+    assertThat(at(container(), "env.2.value")).isEqualTo("true");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"readinessProbe", "livenessProbe", "startupProbe"})
   void thePodsProbesAreTheNodes(String probe) throws Exception {
