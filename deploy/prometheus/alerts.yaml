@@ -29,7 +29,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not ready"
-          description: Its /-/ready says what it waits for.
+          description: Its /-/ready says what it waits for. This is expected while it heals itself or is being replaced.
+      # The range bridges a restart, during which the node reports 0.
+      - alert: RaftTsdbNodeHealed
+        expr: abs(time() - (max_over_time(raft_tsdb_healed_timestamp_seconds[15m]) != 0)) < 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} began to heal itself {{ $value | humanizeDuration }} ago"
+          description: The other nodes had all data. raft-tsdb overview gives the cause. Check its disk, which may be failing.
       # A dead node may have had a shard that was split since. Only the leader of shard 0 knows of a shard whose nodes are all down.
       - alert: RaftTsdbNoLeader
         expr: |-
@@ -57,14 +64,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} entries behind in shard {{ $labels.shard }}"
-          description: It can't keep up, or is cut off from the leader. Check its CPU, disk and network.
+          description: Unless it is still copying its data, it can't keep up, or is cut off from the leader. Check its CPU, disk and network.
       - alert: RaftTsdbReplicaDown
         expr: raft_tsdb_replicas_lost + raft_tsdb_replicas_stopped > 0 unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} replicas that are lost or fail to start"
-          description: Their shards are short of a copy. The node's log names the shards and the reason.
+          description: Their shards are short of a copy. The node's log names the shards and the reason. A lost replica is copied again once its shard has a leader.
       # The range bridges a change of shard 0's leader, which alone counts.
       - alert: RaftTsdbCopiesMissing
         expr: max by (job) (max_over_time(raft_tsdb_placement_missing_copies[1m])) > 0

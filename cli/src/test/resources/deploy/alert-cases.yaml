@@ -1,9 +1,13 @@
 # Histories for BundledAlertsTest. Each key is the one alert that its series fire, or "quiet: ..." if they fire none.
 # Values are 30 s apart, as for promtool: 4+2x3 is 4 6 8 10, 7x2 is 7 7 7, _x2 two gaps. Series get job="raft-tsdb", and instance="a"
-# unless they name one. Without a series up, node a is up throughout.
+# unless they name one. Without a series up, node a is up throughout. A *_timestamp_seconds other than 0 counts from the first value.
 RaftTsdbNodeDown: { up: 1 1 0x4 }
 RaftTsdbMetricsMissing: { up: 1 1 _x8 1 }
 RaftTsdbNodeNotReady: { raft_tsdb_ready: 1 0x12 }
+RaftTsdbNodeHealed: { raft_tsdb_healed_timestamp_seconds: 0 20x2 }
+"RaftTsdbNodeHealed: 23 hours ago": { raft_tsdb_healed_timestamp_seconds: -82800x2 }
+"quiet: healed 25 hours ago": { raft_tsdb_healed_timestamp_seconds: -90000x2 }
+"quiet: never healed": { raft_tsdb_healed_timestamp_seconds: "0x2" }
 RaftTsdbNoLeader: { 'raft_tsdb_raft_leader{shard="0"}': 1 0x4 }
 RaftTsdbElections: { 'raft_tsdb_raft_term{shard="0"}': 1+1x7, 'raft_tsdb_raft_voters{shard="0"}': 3x7 }
 RaftTsdbFollowerLags:

@@ -70,7 +70,10 @@ final class BundledAlertsTest {
       List<Sample> samples = new ArrayList<>();
       for (int i = 0; i < values.size(); i++) {
         if (!values.get(i).isNaN()) {
-          samples.add(Sample.of(startMs + i * SAMPLE_MS, values.get(i)));
+          // promtool's histories start in 1970, and a node's today.
+          boolean isTime = name.endsWith("_timestamp_seconds") && values.get(i) != 0;
+          double value = values.get(i) + (isTime ? startMs / 1000.0 : 0);
+          samples.add(Sample.of(startMs + i * SAMPLE_MS, value));
         }
       }
       Map<String, String> all = new TreeMap<>(labels);
