@@ -14,8 +14,10 @@ import picocli.CommandLine.Parameters;
     header = "Replaces a member whose data is lost.",
     description = {
       "Replaces a member whose data is lost. The new node must be running under the"
-          + " same name with an empty data directory, at the same or another address. Safe to"
-          + " repeat."
+          + " same name with an empty data directory, at the same or another address. Once it has"
+          + " begun, the leader finishes the replacement even if this command is interrupted, but"
+          + " without --force. Safe to repeat.",
+      "A node whose files are only damaged normally heals itself, and needs no command."
     },
     footer = {
       "  raft-tsdb replace-node node3                  at the same addresses",
