@@ -412,7 +412,8 @@ final class DamageTest {
   /** With two others, nothing may be lost. The cluster lives on from one case to the next. */
   @Test
   void oneOfThree(@TempDir Path directory) throws Exception {
-    try (NodesInProcess nodes = new NodesInProcess(directory, 3, KnownHistory.CONFIGURATION)) {
+    String byHand = KnownHistory.CONFIGURATION + "\nself-healing.enabled = false";
+    try (NodesInProcess nodes = new NodesInProcess(directory, 3, byHand)) {
       KnownHistory known = new KnownHistory(nodes, directory);
       nodes.startAll();
       known.begin();

@@ -7,6 +7,7 @@ import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
+import io.rafttsdb.node.cluster.bootstrap.SetAside;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.shard.MovePolicy;
 import io.rafttsdb.node.shard.Placement;
@@ -246,6 +247,18 @@ final class SplitRecoveryTest {
         .isEqualTo(new MovePolicy(false, null, 2 << 20));
     assertThat(refusal("--from=" + first, "--from=" + directory.resolve("new")))
         .contains("only directories of one cluster");
+  }
+
+  @Test
+  void aShardThatWasSetAsideForHealingIsFound() throws Exception {
+    Path old = copyOfSplitNode();
+    SetAside damaged = new SetAside(old);
+    damaged.begin();
+    damaged.moveShard(2);
+
+    recover("--from=" + old);
+
+    assertWholeWithLaterWritesOf(1, 2);
   }
 
   @Test

@@ -53,7 +53,8 @@ public final class Cluster implements AutoCloseable {
     this.ground = ground;
     this.settings = settings;
     for (Member member : members) {
-      nodes.add(node(member, members, settings));
+      // With a list of members, a single node would listen for others at each start.
+      nodes.add(node(member, size == 1 ? List.of() : members, settings));
     }
   }
 

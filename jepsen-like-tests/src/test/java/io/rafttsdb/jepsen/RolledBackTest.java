@@ -24,7 +24,7 @@ class RolledBackTest {
 
   @Test
   void aRolledBackNodeFormsNoMajorityWithANodeThatLacksTheSamples() throws Exception {
-    Cluster cluster = workshop.cluster(3).start();
+    Cluster cluster = workshop.cluster(3, "self-healing.enabled = false").start();
     NodeProcess witness = cluster.node(1);
     NodeProcess absent = cluster.node(2);
     NodeProcess copied = cluster.node(3);

@@ -26,11 +26,14 @@ class WholeClusterKillTest {
   private static final int WRITES_PER_ROUND = Scope.size(100, 300, 300);
   private static final int START_REFUSED = 3;
 
+  /** A healing would hide that a node can't start from its own files. */
+  private static final String NO_HEALING = "self-healing.enabled = false";
+
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
   void everyAcknowledgedSampleIsThereAfterAllNodesWereKilled() throws Exception {
-    Cluster cluster = workshop.cluster(3).start();
+    Cluster cluster = workshop.cluster(3, NO_HEALING).start();
     WriteLoad load = load(cluster);
     for (int round = 0; round < ROUNDS; round++) {
       load.awaitAcknowledged(WRITES_PER_ROUND);
@@ -43,7 +46,7 @@ class WholeClusterKillTest {
   @Test
   @Nightly
   void tornRecordsAtTheEndOfTheLogAreCutByTheNodeItself() throws Exception {
-    Cluster cluster = workshop.cluster(3).start();
+    Cluster cluster = workshop.cluster(3, NO_HEALING).start();
     WriteLoad load = load(cluster);
     load.awaitAcknowledged(WRITES_PER_ROUND);
     cluster.killAll();
@@ -63,7 +66,7 @@ class WholeClusterKillTest {
   @Test
   @Nightly
   void aFlippedBitInACommittedRecordIsRefusedAndTheOthersGoOn() throws Exception {
-    Cluster cluster = workshop.cluster(3).start();
+    Cluster cluster = workshop.cluster(3, NO_HEALING).start();
     WriteLoad load = load(cluster);
     load.awaitAcknowledged(WRITES_PER_ROUND);
     NodeProcess damaged = cluster.node(2);

@@ -63,6 +63,7 @@ final class RouteAccessTest {
     "PUT,     /rules/a,                              WRITE",
     "DELETE,  /config/v1/rules/a/b,                  WRITE",
     "POST,    /api/v1/cluster/read,                  NODES",
+    "POST,    /api/v1/cluster/healing,               NODES",
     "PATCH,   /api/v1/cluster/settings,              ADMIN",
   })
   void eachRouteDeclaresItsCallers(String method, String path, Access access) {

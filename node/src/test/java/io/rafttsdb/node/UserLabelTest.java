@@ -156,6 +156,8 @@ final class UserLabelTest {
           "/api/v1/cluster/report",
           "/api/v1/cluster/freeze",
           "/api/v1/cluster/ha",
+          "/api/v1/cluster/healing",
+          "/api/v1/cluster/healing/spare",
           "/api/v1/cluster/leader",
           "/api/v1/cluster/members",
           "/api/v1/cluster/members/{name}",

@@ -226,7 +226,8 @@ final class RouteRows {
         List.of(
             "/api/v1/cluster/bootstrap/prepare",
             "/api/v1/cluster/bootstrap/invitation",
-            "/api/v1/cluster/bootstrap/starts")) {
+            "/api/v1/cluster/bootstrap/starts",
+            "/api/v1/cluster/healing")) {
       withBody(
           "POST " + path,
           "",
@@ -341,6 +342,7 @@ final class RouteRows {
         "GET /api/v1/cluster/bootstrap/identity",
         "GET /api/v1/cluster/check",
         "GET /api/v1/cluster/digest",
+        "GET /api/v1/cluster/healing",
         "GET /api/v1/cluster/report",
         "POST /api/v1/cluster/copy",
         "GET /api/v1/cluster/members",
@@ -381,6 +383,7 @@ final class RouteRows {
         "POST /api/v1/cluster/blocks/stage",
         "POST /api/v1/cluster/freeze",
         "POST /api/v1/cluster/ha",
+        "POST /api/v1/cluster/healing/spare",
         "POST /api/v1/cluster/leader",
         "GET /api/v1/cluster/placement",
         "GET,POST,DELETE /api/v1/cluster/scale-out",

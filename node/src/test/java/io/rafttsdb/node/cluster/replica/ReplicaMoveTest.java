@@ -129,7 +129,7 @@ class ReplicaMoveTest {
       DurableFiles.delete(kept.directory(node, 0));
     }
     for (int node : others.subList(0, 2)) {
-      nodes.start(node);
+      nodes.startWith(node, "self-healing.enabled = false");
       NodeEnd end =
           await().atMost(LIMIT).until(() -> nodes.endOf(node), Optional::isPresent).orElseThrow();
       assertThat(end.toString()).contains("START_REFUSED", "shard-0 is missing");
