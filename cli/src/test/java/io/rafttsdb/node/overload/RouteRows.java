@@ -226,8 +226,7 @@ final class RouteRows {
         List.of(
             "/api/v1/cluster/bootstrap/prepare",
             "/api/v1/cluster/bootstrap/invitation",
-            "/api/v1/cluster/bootstrap/starts",
-            "/api/v1/cluster/healing")) {
+            "/api/v1/cluster/bootstrap/starts")) {
       withBody(
           "POST " + path,
           "",
@@ -383,6 +382,7 @@ final class RouteRows {
         "POST /api/v1/cluster/blocks/stage",
         "POST /api/v1/cluster/freeze",
         "POST /api/v1/cluster/ha",
+        "POST /api/v1/cluster/healing",
         "POST /api/v1/cluster/healing/spare",
         "POST /api/v1/cluster/leader",
         "GET /api/v1/cluster/placement",
