@@ -88,10 +88,10 @@ public final class Cluster implements AutoCloseable {
     return node;
   }
 
-  /** From its next start on, the node accepts an invitation without asking the founders. */
-  public void setJoin(NodeProcess node) throws IOException {
+  /** Overrides a key of the node's configuration from its next start on. */
+  public void configure(NodeProcess node, String line) throws IOException {
     Files.writeString(
-        node.data().resolveSibling(CONFIG), "raft-tsdb.join = true\n", StandardOpenOption.APPEND);
+        node.data().resolveSibling(CONFIG), "raft-tsdb." + line + "\n", StandardOpenOption.APPEND);
   }
 
   private static String configuration(

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 /** Torn writes and bit rot in the files of one node. */
 final class Damages {
 
-  private static final int START_REFUSED = 3;
+  private static final int KILLS_MAX = 5;
   private static final Pattern SNAPSHOT = Pattern.compile("\\d+_\\d+");
 
   private Damages() {}
@@ -30,7 +30,7 @@ final class Damages {
         damage("torn-log", 1, Damages::tear),
         damage("hole-in-log", 1, Damages::leaveHole),
         damage("rot-in-log", 3, Damages::rotInLog),
-        damage("rot-in-snapshot", 1, Damages::rotInSnapshot));
+        damage("rot-in-snapshot", 3, Damages::rotInSnapshot));
   }
 
   private static Fault damage(String name, int nodesMin, Fault.Injection injection) {
@@ -68,32 +68,43 @@ final class Damages {
     return files.segments().stream().anyMatch(each -> name(each).startsWith("log_inprogress_"));
   }
 
-  /** Committed entries must not be truncated: the node refuses to start and gets a new disk. */
+  /** Committed entries must not be truncated: the node has to heal itself. */
   private static Remedy rotInLog(Scene scene, RandomGenerator random) throws IOException {
+    scene.healings().awaitFullCopies();
     NodeProcess node = scene.follower(random);
-    node.kill();
-    RaftLogFiles files = anyShard(node, random);
-    if (!hasOpenSegment(files)) {
-      return node::start;
+    for (int kills = 0; kills < KILLS_MAX; kills++) {
+      node.kill();
+      if (flipCommitted(anyShard(node, random))) {
+        return () -> scene.healings().startAndDemand(node);
+      }
+      node.start();
+      node.awaitReady();
+      scene.demandProgress(List.of(node));
     }
+    throw new AssertionError(node.name() + " never had a committed entry in its open segment");
+  }
+
+  /** False if the open segment has no committed entry, or a snapshot can stand in for all. */
+  private static boolean flipCommitted(RaftLogFiles files) throws IOException {
     long mark = files.commitMark();
+    if (!hasOpenSegment(files) || snapshots(files).stream().anyMatch(each -> index(each) >= mark)) {
+      return false;
+    }
     RaftLogFile log = RaftLogFile.read(files.openSegment());
     Optional<RaftLogFile.LogRecord> committed =
         log.records().stream().filter(record -> record.index() <= mark).reduce((a, b) -> b);
     if (committed.isPresent()) {
       log.flipBit(committed.get());
-      node.start();
-      scene.demandExit(node, START_REFUSED);
     }
-    return () -> Members.replaceWiped(scene, node);
+    return committed.isPresent();
   }
 
   /**
    * The node recovers from the previous snapshot and the log. A node that has just installed a
-   * snapshot has no previous one, or no log between the two: it refuses to start and gets a new
-   * disk.
+   * snapshot has no previous one, or no log between the two: it has to heal itself.
    */
   private static Remedy rotInSnapshot(Scene scene, RandomGenerator random) throws IOException {
+    scene.healings().awaitFullCopies();
     NodeProcess node = scene.follower(random);
     node.kill();
     RaftLogFiles files = anyShard(node, random);
@@ -101,12 +112,10 @@ final class Damages {
     if (!snapshots.isEmpty()) {
       flip(snapshots.getLast().resolve("head"), random);
     }
-    boolean isBeyondRepair = !snapshots.isEmpty() && !logReachesPrevious(files, snapshots);
-    node.start();
-    if (isBeyondRepair) {
-      scene.demandExit(node, START_REFUSED);
-      return () -> Members.replaceWiped(scene, node);
+    if (!snapshots.isEmpty() && !logReachesPrevious(files, snapshots)) {
+      return () -> scene.healings().startAndDemand(node);
     }
+    node.start();
     return () -> {};
   }
 
@@ -118,8 +127,8 @@ final class Damages {
 
   /** A node's snapshots, oldest first. */
   private static List<Path> snapshots(RaftLogFiles files) throws IOException {
-    try (Stream<Path> entries =
-        Files.list(files.data().resolve("shard-" + files.shard()).resolve("snapshots"))) {
+    Path directory = files.data().resolve("shard-" + files.shard()).resolve("snapshots");
+    try (Stream<Path> entries = Files.exists(directory) ? Files.list(directory) : Stream.empty()) {
       return entries
           .filter(snapshot -> SNAPSHOT.matcher(name(snapshot)).matches())
           .sorted(Comparator.comparingLong(Damages::index))

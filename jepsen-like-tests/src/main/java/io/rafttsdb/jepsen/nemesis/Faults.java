@@ -32,6 +32,11 @@ public final class Faults {
     return ALL.stream().filter(fault -> !LONG.contains(fault)).toList();
   }
 
+  /** Those after which a node always has to heal itself. */
+  public static List<Fault> healed() {
+    return Stream.of("rot-in-log", "wiped-disk", "older-disk").map(Faults::named).toList();
+  }
+
   public static Fault named(String name) {
     return Stream.of(ALL, Scaling.steps(), MemberChanges.all())
         .flatMap(List::stream)

@@ -105,7 +105,7 @@ public final class MemberChanges {
     List<Seat> before = awaitAllVote();
     NodeProcess node = anyOf(scene.cluster().nodes());
     node.kill();
-    scene.cluster().setJoin(node); // the founders that it knows may all have left
+    scene.cluster().configure(node, "join = true"); // the founders that it knows may all have left
     Members.startWiped(node);
     join(node, before, "members/" + node.name() + "/replace?wait=2s");
   }

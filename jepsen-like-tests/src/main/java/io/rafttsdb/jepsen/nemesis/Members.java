@@ -8,12 +8,15 @@ import io.rafttsdb.jepsen.environment.Network.Link;
 import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
+import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 
 /** Leadership transfers and replacement of members under load. */
 final class Members {
@@ -21,6 +24,9 @@ final class Members {
   private static final int DONE = 200;
   private static final int UNDER_WAY = 202;
   private static final Duration SEEN_MAX = Duration.ofMinutes(2);
+
+  /** The number and id of a start (docs/format/starts.md). */
+  private static final Pattern START = Pattern.compile("(?m)^start = (\\d+ \\p{XDigit}+)");
 
   /** Longer than Ratis waits for a newcomer. */
   private static final long STALL_MS = 10_000;
@@ -42,30 +48,49 @@ final class Members {
   }
 
   private static Remedy wipe(Scene scene, RandomGenerator random) {
+    scene.healings().awaitFullCopies();
     NodeProcess node = random.nextBoolean() ? scene.leader() : scene.follower(random);
     node.kill();
-    return () -> replaceWiped(scene, node);
+    empty(node.data());
+    return () -> {
+      // Only for this start, since other faults wipe a node to test the operator's command.
+      scene.cluster().configure(node, "self-healing.empty-directory = true");
+      scene.healings().startAndDemand(node);
+      scene.cluster().configure(node, "self-healing.empty-directory = false");
+    };
   }
 
   /** Rolls a node's disk back to a copy that lacks entries it has since acknowledged. */
   private static Remedy putBack(Scene scene, RandomGenerator random) throws Exception {
+    scene.healings().awaitFullCopies();
     NodeProcess node = random.nextBoolean() ? scene.leader() : scene.follower(random);
     Path copy = node.data().resolveSibling(node.name() + "-older");
     node.kill();
     Shell.run("cp", "-a", node.data().toString(), copy.toString());
     node.start();
     node.awaitReady();
+    awaitStartSeen(scene, node);
     Scene.pause(random.nextInt(200, 2_000));
     node.kill();
     empty(node.data());
     Shell.run("cp", "-a", copy + "/.", node.data().toString());
     Shell.run("rm", "-r", copy.toString());
-    node.start();
-    node.awaitNotReady("older copy");
-    return () -> {
-      node.terminate();
-      replaceWiped(scene, node);
-    };
+    return () -> scene.healings().startAndDemand(node);
+  }
+
+  /** Only a member that remembers a later start can tell that a copy is old. */
+  private static void awaitStartSeen(Scene scene, NodeProcess node) throws IOException {
+    String start = START.matcher(startsOf(node)).results().toList().getLast().group(1);
+    for (NodeProcess other : scene.cluster().others(node)) {
+      Scene.await(
+          other.name() + " remembers the last start of " + node.name(),
+          SEEN_MAX,
+          () -> startsOf(other).contains(start));
+    }
+  }
+
+  private static String startsOf(NodeProcess node) throws IOException {
+    return Files.readString(node.data().resolve("starts"));
   }
 
   /**
@@ -121,8 +146,8 @@ final class Members {
     Shell.run("find", directory.toString(), "-mindepth", "1", "-delete");
   }
 
-  /** Wipes the disk of a stopped node and has it replace itself as a new member. */
-  static void replaceWiped(Scene scene, NodeProcess node) {
+  /** Wipes the disk of a stopped node and replaces it as an operator does. */
+  private static void replaceWiped(Scene scene, NodeProcess node) {
     startWiped(node);
     NodeProcess other = scene.cluster().others(node).getFirst();
     change(other, "POST", "members/" + node.name() + "/replace");

@@ -25,6 +25,9 @@ public enum Scaling {
   /** One shard becomes six. */
   SPLIT,
 
+  /** After the split, faults go on until the time is over. */
+  STAY,
+
   /** After the split the cluster grows to six nodes with three replicas, and shrinks again. */
   GROW;
 
@@ -32,6 +35,7 @@ public enum Scaling {
 
   private static final int SHARDS = 6;
   private static final int FAULTS_PER_PHASE = 4;
+  private static final int FAULTS_MAX = 1000;
   private static final Duration STEP_MAX = Duration.ofMinutes(4);
   private static final String CLUSTER = "/api/v1/cluster/";
 
@@ -48,7 +52,7 @@ public enum Scaling {
 
   private record Move(int shard, NodeProcess receiver) {}
 
-  static List<Fault> steps() {
+  public static List<Fault> steps() {
     return List.of(SPLITTING, GROWING, SHRINKING);
   }
 
@@ -58,7 +62,8 @@ public enum Scaling {
 
   /** The steps, with faults after each. */
   public Schedule schedule(List<Fault> choice, long seed) {
-    List<Schedule.Planned> faults = Schedule.draw(choice, 2 * FAULTS_PER_PHASE, seed).faults();
+    List<Schedule.Planned> faults =
+        Schedule.draw(choice, this == STAY ? FAULTS_MAX : 2 * FAULTS_PER_PHASE, seed).faults();
     List<Schedule.Planned> all = new ArrayList<>();
     all.add(new Schedule.Planned(SPLITTING.name(), 0, seed));
     all.addAll(faults.subList(0, FAULTS_PER_PHASE));

@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 import org.awaitility.Awaitility;
 
 /** The cluster and its environment, as a fault sees them. */
-public record Scene(Site site, Cluster cluster, NodeWatch watch) {
+public record Scene(Site site, Cluster cluster, NodeWatch watch, Healings healings) {
 
   private static final Duration LEADER_MAX = Duration.ofSeconds(60);
   private static final Duration PROGRESS_MAX = Duration.ofMinutes(3);

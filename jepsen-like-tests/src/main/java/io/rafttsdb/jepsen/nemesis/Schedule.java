@@ -65,6 +65,18 @@ public record Schedule(List<Planned> faults) {
     return new Schedule(planned.subList(0, count));
   }
 
+  /** Inserts each of some faults once, after the given number of rounds. */
+  public Schedule with(List<Fault> more, int rounds, long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<Planned> all = new ArrayList<>(faults);
+    all.addAll(
+        rounds,
+        more.stream()
+            .map(each -> new Planned(each.name(), HOLD_MIN_MS, random.nextLong()))
+            .toList());
+    return new Schedule(all);
+  }
+
   public static Schedule parse(String text) {
     List<Planned> planned = new ArrayList<>();
     text.lines()

@@ -114,12 +114,13 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
   }
 
   /**
-   * Upgrades the cluster, and follows a schedule of {@link Scaling} to its end, with a real
-   * Prometheus among the clients.
+   * Upgrades the cluster, and follows a schedule of {@link Scaling}, with a real Prometheus among
+   * the clients.
    *
    * @param earlier the launcher that the nodes begin with; null for the program under test
+   * @param time for the faults between its steps
    */
-  RunResult scale(Schedule schedule, @Nullable Path earlier) throws Exception {
+  RunResult scale(Schedule schedule, @Nullable Path earlier, Duration time) throws Exception {
     Files.createDirectories(directory);
     Files.writeString(directory.resolve("schedule.txt"), schedule.toString());
     try (Stage stage = Stage.start(this, settings(), earlier);
@@ -132,7 +133,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       load.addFeatures();
       load.addAlerts(site.alertmanagerHost());
       load.awaitFirstAlerts();
-      List<Round> rounds = rounds(schedule, stage, load, Duration.ofDays(1));
+      List<Round> rounds = rounds(schedule, stage, load, time);
       load.stop();
       return check(
           stage,
@@ -183,6 +184,10 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       }
       verdicts.add(FeatureUse.bothEncodingsAreUsed(load.observations().encodingsSeen()));
     }
+    int healings = stage.healings().count();
+    if (healings > 0) { // one that fails has failed its round
+      verdicts.add(new Verdict("healings ended with full copies, unaided", healings, 0, List.of()));
+    }
     verdicts.add(NodeChecks.oneLeaderPerTerm(states));
     return RunResult.of(name, seed, nodes, shards, rounds, verdicts, history, states);
   }
@@ -212,6 +217,9 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       Round round = round(planned, stage, load);
       rounds.add(round);
       print(rounds.size(), round);
+      if (Scaling.steps().contains(Faults.named(planned.fault()))) {
+        endNs += round.recoveredNs() - round.startNs();
+      }
       if (!round.isPassed()) {
         break; // after a failed round the cluster's state is unknown
       }

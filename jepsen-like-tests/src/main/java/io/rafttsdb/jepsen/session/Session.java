@@ -108,7 +108,8 @@ final class Session implements Callable<Integer> {
   @Option(
       names = "--scale",
       description =
-          "split: three nodes split one shard into six; grow: then become six nodes, and three again")
+          "split: three nodes split one shard into six; stay: then faults for the whole duration;"
+              + " grow: then become six nodes, and three again")
   private @Nullable Scaling scaling;
 
   @Option(
@@ -137,6 +138,11 @@ final class Session implements Callable<Integer> {
   /** About half a round and the last checks, so that a run ends when planned on average. */
   private static final Duration MEMBERS_RUN_END = Duration.ofSeconds(100);
 
+  private static final Duration STAY_RUN_MAX = Duration.ofMinutes(15);
+
+  /** By then a cluster has blocks. With --scale it is split, and has not grown yet. */
+  private static final int ROUNDS_BEFORE_HEALINGS = 5;
+
   private final PrintStream print = System.out;
   private final Map<String, String> skipped = new TreeMap<>();
   private final List<RunResult> runs = new ArrayList<>();
@@ -163,7 +169,7 @@ final class Session implements Callable<Integer> {
     Program started = Program.prepare(machine, program.toAbsolutePath(), out.toAbsolutePath());
     Duration duration = minutes == null ? mode.duration : Duration.ofMinutes(minutes);
     long endNs = System.nanoTime() + duration.toNanos();
-    Duration time = duration.compareTo(mode.run) < 0 ? duration : mode.run;
+    Duration time = timeOfRun(duration);
     long lastRunNs = changesMembers ? endNs - MEMBERS_RUN_END.toNanos() : endNs;
     SplittableRandom seeds = seed == null ? new SplittableRandom() : new SplittableRandom(seed);
     // Two runs have both numbers of nodes and of shards; the seed decides how they are paired.
@@ -174,7 +180,8 @@ final class Session implements Callable<Integer> {
       if (scaling != null) {
         Schedule steps =
             schedule == null
-                ? scaling.schedule(possible(machine, Scaling.NODES), own)
+                ? withHealings(
+                    scaling.schedule(possible(machine, Scaling.NODES), own), Scaling.NODES, own)
                 : Schedule.parse(Files.readString(schedule));
         run(
             name,
@@ -182,7 +189,7 @@ final class Session implements Callable<Integer> {
             Scaling.NODES,
             1,
             new Site(machine, network, started),
-            run -> run.scale(steps, earlier));
+            run -> run.scale(steps, earlier, time));
         continue;
       }
       if (changesMembers) {
@@ -231,8 +238,30 @@ final class Session implements Callable<Integer> {
 
   private Schedule schedule(Machine machine, int size, long own) throws IOException {
     return schedule == null
-        ? Schedule.draw(possible(machine, size), mode.faults, own)
+        ? withHealings(Schedule.draw(possible(machine, size), mode.faults, own), size, own)
         : Schedule.parse(Files.readString(schedule));
+  }
+
+  /** A long run has each kind of healing, whatever its seed draws. */
+  private Schedule withHealings(Schedule drawn, int size, long own) {
+    List<Fault> healed = Faults.healed().stream().filter(each -> size >= each.nodesMin()).toList();
+    return mode == Mode.QUICK || changesMembers || !faults.isEmpty()
+        ? drawn
+        : drawn.with(healed, ROUNDS_BEFORE_HEALINGS, own);
+  }
+
+  /** Long modes divide their time evenly among runs. */
+  private Duration timeOfRun(Duration duration) {
+    if (scaling != null && scaling != Scaling.STAY) {
+      return Duration.ofDays(1); // the schedule ends it
+    }
+    Duration longest = scaling == null ? mode.run : STAY_RUN_MAX;
+    if (duration.compareTo(longest) <= 0) {
+      return duration;
+    }
+    return mode == Mode.QUICK
+        ? longest
+        : duration.dividedBy(Math.ceilDiv(duration.toNanos(), longest.toNanos()));
   }
 
   /** For a run with --members that begins now, in a session that should end at {@code endNs}. */

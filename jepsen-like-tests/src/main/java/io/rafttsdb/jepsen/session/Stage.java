@@ -4,6 +4,7 @@ import io.rafttsdb.jepsen.Cluster;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.history.Recorder;
+import io.rafttsdb.jepsen.nemesis.Healings;
 import io.rafttsdb.jepsen.nemesis.NodeWatch;
 import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.workload.Workloads;
@@ -17,7 +18,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster in its own directory, with its status poller and history recorder. */
-record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, NodeWatch watch)
+record Stage(
+    Path directory,
+    Site site,
+    Cluster cluster,
+    Recorder recorder,
+    NodeWatch watch,
+    Healings healings)
     implements AutoCloseable {
 
   private static final Duration RECOVERY_MAX = Duration.ofMinutes(5);
@@ -33,7 +40,13 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
     Cluster cluster = new Cluster(directory, run.nodes(), run.site(), settings);
     Recorder recorder = new Recorder(directory.resolve("history.txt"));
     Stage stage =
-        new Stage(directory, run.site(), cluster, recorder, new NodeWatch(cluster, recorder));
+        new Stage(
+            directory,
+            run.site(),
+            cluster,
+            recorder,
+            new NodeWatch(cluster, recorder),
+            new Healings(cluster));
     try {
       for (NodeProcess node : cluster.nodes()) {
         run.site().addDisk(node);
@@ -65,7 +78,7 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
   }
 
   Scene scene() {
-    return new Scene(site, cluster, watch);
+    return new Scene(site, cluster, watch, healings);
   }
 
   /** Starts the clients that need no particular settings. */
@@ -96,6 +109,7 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
               + "\n"
               + node.describe());
     }
+    healings.demandNoOthers();
   }
 
   private boolean allReady(long sinceNs) {
