@@ -56,6 +56,9 @@ final class BlockShard implements AutoCloseable {
   static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
   static final long BASE_MS = 1_700_000_000_000L / RANGE_MS * RANGE_MS;
 
+  /** The directory beside a shard's own in which it looks for a replica that was set aside. */
+  static final String FORMER = "former";
+
   final Path directory;
   final ShardDirectory parts;
   final SnapshotDirectory snapshots;
@@ -65,6 +68,9 @@ final class BlockShard implements AutoCloseable {
 
   /** How much of that room only urgent work may use. */
   long reserveBytes;
+
+  /** For each download that did not fit, whether it would instead of the old files. */
+  final List<Boolean> shortages = new ArrayList<>();
 
   /** Its clock, which stands unless a test moves it. */
   long nanos;
@@ -92,6 +98,11 @@ final class BlockShard implements AutoCloseable {
               public long urgentBytes() {
                 return roomBytes;
               }
+
+              @Override
+              public void noteShortage(boolean fitsInstead) {
+                shortages.add(fitsInstead);
+              }
             },
             _ -> false,
             List::of,
@@ -102,7 +113,9 @@ final class BlockShard implements AutoCloseable {
             writing -> {
               Thread _ = Thread.ofPlatform().start(writing);
             },
-            () -> nanos);
+            () -> nanos,
+            () -> 1,
+            Optional.of(directory.resolveSibling(FORMER)));
     parts =
         ShardDirectory.open(
             setup,

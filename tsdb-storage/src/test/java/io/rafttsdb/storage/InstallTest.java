@@ -151,6 +151,65 @@ class InstallTest {
   }
 
   @Test
+  void aSnapshotThatDoesNotFitBesideTheReserveDownloadsNothing() throws Exception {
+    try (BlockShard follower = follower()) {
+      follower.roomBytes = neededBytes(0);
+      follower.reserveBytes = 1;
+      assertThatThrownBy(() -> install(follower)).hasMessageContaining("not enough disk space");
+      assertThat(source.given()).isZero();
+      assertThat(follower.shortages).containsExactly(false);
+
+      follower.roomBytes++;
+      install(follower);
+      assertInstalled(follower);
+    }
+  }
+
+  @Test
+  void aShortageTellsWhetherTheSnapshotWouldFitInsteadOfTheOldFiles() throws Exception {
+    try (BlockShard follower = shard("follower", 2)) {
+      SnapshotManifest own = follower.snapshot();
+      leader.drop(ulid(0));
+      snapshot = leader.snapshot();
+      long oldBytes = own.writtenBytes() + own.block(ulid(0)).orElseThrow().sizeBytes();
+
+      follower.roomBytes = neededBytes(1) - oldBytes;
+      assertThatThrownBy(() -> install(follower)).hasMessageContaining("not enough disk space");
+      follower.roomBytes--;
+      assertThatThrownBy(() -> install(follower)).hasMessageContaining("not enough disk space");
+
+      assertThat(follower.shortages).containsExactly(true, false);
+      assertThat(source.given()).isZero();
+      assertThat(follower.store.has(ulid(0))).isTrue();
+    }
+  }
+
+  private long neededBytes(int blocksPresent) {
+    return fileBytes()
+        + snapshot.blocks().stream().skip(blocksPresent).mapToLong(SnapshotBlock::sizeBytes).sum();
+  }
+
+  @Test
+  void intactBlocksOfAFormerReplicaAreReusedAndADamagedOneIsDownloaded() throws Exception {
+    shard(BlockShard.FORMER, 10).close();
+    Path former = root.resolve(BlockShard.FORMER);
+    Path damaged = former.resolve("blocks/" + ulid(4) + "/chunks/000001");
+    flip(damaged);
+    byte[] before = Files.readAllBytes(damaged);
+    try (BlockShard follower = follower()) {
+      follower.roomBytes = bytesOf(ulid(4)) + fileBytes();
+      install(follower);
+      assertThat(source.given()).isEqualTo(bytesOf(ulid(4)) + fileBytes());
+      assertThat(damaged).hasBinaryContent(before);
+      assertThat(former.resolve("blocks/" + ulid(3) + "/index")).exists();
+      assertThat(root.resolve("follower/incoming")).isEmptyDirectory();
+
+      new LocalDisk().delete(former);
+      assertInstalled(follower);
+    }
+  }
+
+  @Test
   void corruptionInTransitIsDetected() throws Exception {
     source.corruptOnce("chunks/000001", 60);
     try (BlockShard follower = follower()) {

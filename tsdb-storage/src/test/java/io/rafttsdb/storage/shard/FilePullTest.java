@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.RateLimiter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -20,8 +21,19 @@ final class FilePullTest {
 
   @TempDir Path directory;
   private long roomBytes;
-  private final FilePull pull =
-      new FilePull(new RateLimiter(1 << 20, System::nanoTime), () -> roomBytes);
+  private final DiskRoom room =
+      new DiskRoom() {
+        @Override
+        public long bytes() {
+          return roomBytes;
+        }
+
+        @Override
+        public long urgentBytes() {
+          return Long.MAX_VALUE;
+        }
+      };
+  private final FilePull pull = new FilePull(new RateLimiter(1 << 20, System::nanoTime), room);
 
   private void pullInto(Path file) throws IOException, InterruptedException {
     pull.pull(
@@ -31,7 +43,7 @@ final class FilePullTest {
   }
 
   @Test
-  void aDownloadDoesNotUseTheLogReserve() throws Exception {
+  void aDownloadKeepsTheWholeReserve() throws Exception {
     Path file = directory.resolve("file");
     roomBytes = 4;
     assertThatThrownBy(() -> pullInto(file))
@@ -41,6 +53,22 @@ final class FilePullTest {
     Files.write(file, new byte[] {1, 2}); // of an earlier pull: less lacks
     pullInto(file);
     assertThat(file).hasBinaryContent(BYTES);
+  }
+
+  @Test
+  void aDownloadStopsWhenOthersHaveTakenItsRoom() {
+    Path file = directory.resolve("file");
+    roomBytes = BYTES.length;
+    assertThatThrownBy(() ->
+            pull.pull(
+                file,
+                BYTES.length,
+                _ -> {
+                  roomBytes = 0;
+                  return new ByteArrayInputStream(BYTES);
+                }))
+        .hasMessageContaining("not enough disk space");
+    assertThat(file).isEmptyFile();
   }
 
   /** Linux would report a second fsync as a success. Forcing a device file fails there. */
