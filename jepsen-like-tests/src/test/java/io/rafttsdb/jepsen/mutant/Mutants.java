@@ -25,6 +25,12 @@ final class Mutants {
                   + "#noEntryOrBlockLosesItsMajorityAndAllShardsEndWhole")
           .with("test.seed=0..59");
 
+  private static final Detector HEALING_SIMULATION =
+      Detector.of(
+              "io.rafttsdb.node.placement.MembersSimulationTest"
+                  + "#damagedNodesHealOneAtATimeAndGiveUpOnlySpareFiles")
+          .with("test.seed=0..17");
+
   private Mutants() {}
 
   static final List<Mutant> ALL =
@@ -372,6 +378,24 @@ final class Mutants {
                   "if (objection.isEmpty()) { if (!replaced.isEmpty() && !ready(group).isEmpty()) {"
                       + " return new Change(voters, listeners); }"),
               MEMBERS_SIMULATION),
+          new Mutant(
+              "minority-healing",
+              "a damaged node sets its files aside before a majority of the others has the log",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.placement.HealingRules",
+                  "Ids.only(others, group::isCaughtUp)",
+                  "group.voters()"),
+              HEALING_SIMULATION),
+          new Mutant(
+              "deleted-last-copy",
+              "a healed node deletes its old files with a block that no other node has",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.placement.HealingRules",
+                  "group.blocks(),",
+                  "Ids.only(group.blocks(), each -> others.stream().anyMatch(node -> group.has(node, each))),"),
+              HEALING_SIMULATION),
           new Mutant(
               "renamed-field",
               "a field of a message between nodes gets a new name in its writer and its reader",

@@ -35,6 +35,9 @@ final class SimulatedShard {
   /** For each committed entry, the voters as of that entry. */
   private final List<List<String>> log = new ArrayList<>();
 
+  /** Members whose replicas were set aside. They get new ones only after they have left. */
+  private final Set<String> emptied = new TreeSet<>();
+
   private String leader = "";
 
   static final class Replica {
@@ -70,11 +73,28 @@ final class SimulatedShard {
     }
   }
 
-  private List<String> running(List<String> nodes) {
-    return Ids.only(nodes, node -> !down.contains(node));
+  /** Returns the blocks that the replica had. */
+  Set<String> setAside(String node) {
+    if (!replicas.containsKey(node)) {
+      return Set.of();
+    }
+    Set<String> had = Set.copyOf(on(node).blocks);
+    on(node).blocks.clear();
+    if (members().contains(node)) {
+      emptied.add(node);
+    }
+    return had;
   }
 
-  private boolean isCaughtUp(String node) {
+  boolean isEmptied(String node) {
+    return emptied.contains(node);
+  }
+
+  List<String> running(List<String> nodes) {
+    return Ids.only(nodes, node -> !down.contains(node) && !isEmptied(node));
+  }
+
+  boolean isCaughtUp(String node) {
     return on(node).lastIndex == log.size() - 1;
   }
 
@@ -108,6 +128,12 @@ final class SimulatedShard {
     log.add(voters);
     majority.forEach(node -> on(node).lastIndex = log.size() - 1);
     return majority;
+  }
+
+  void write() {
+    if (hasLeader()) {
+      var _ = append(voters());
+    }
   }
 
   void importBlock() {
@@ -174,6 +200,15 @@ final class SimulatedShard {
   }
 
   ReplicaReport report(String node) {
+    if (isEmptied(node)) {
+      return new ReplicaReport(
+          number,
+          ReplicaReport.State.LOST,
+          "",
+          "",
+          ReplicaReport.Group.NONE,
+          ReplicaReport.Size.NONE);
+    }
     Replica replica = on(node);
     List<String> missing = Ids.without(blocks, List.copyOf(replica.blocks));
     return new ReplicaReport(
@@ -205,6 +240,10 @@ final class SimulatedShard {
       assertThat(change.voters()).contains(leader);
       var _ = append(change.voters());
       listeners = change.listeners();
+      for (String left : Ids.without(List.copyOf(emptied), members())) {
+        emptied.remove(left);
+        replicas.remove(left);
+      }
       assertThat(
               Ids.only(
                   List.copyOf(replicas.keySet()),
@@ -230,9 +269,12 @@ final class SimulatedShard {
   }
 
   boolean isWhole() {
-    List<String> existing = blocksOn(members());
-    return members().stream()
-        .allMatch(node ->
-            !down.contains(node) && isCaughtUp(node) && on(node).blocks.containsAll(existing));
+    return members().stream().allMatch(this::isComplete);
+  }
+
+  boolean isComplete(String node) {
+    return running(members()).contains(node)
+        && isCaughtUp(node)
+        && on(node).blocks.containsAll(blocksOn(members()));
   }
 }

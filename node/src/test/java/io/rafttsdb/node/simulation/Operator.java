@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.config.Address;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.ingest.WritePath.Decoded;
+import io.rafttsdb.node.placement.Replacement;
+import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.simulation.Ledger.Place;
 import io.rafttsdb.node.simulation.Request.Sample;
@@ -34,6 +38,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 
 /** The commands that come neither from senders nor from the planner of blocks. */
 record Operator(
@@ -188,6 +193,14 @@ record Operator(
     }
     if (version >= ClusterVersions.ALERTING) {
       changes.add(new Change("rule-fills/ns/g", second < 20 ? null : "" + scrapers.nowMs()));
+    }
+    if (version >= ClusterVersions.HEALING) {
+      MemberAddress node =
+          new MemberAddress("node3", new Address("b3", 9090), new Address("b3", 10090));
+      Replacement healing =
+          new Replacement(
+              node, "0290ded533ec5d18", Replacement.Pending.NODE, scrapers.nowMs(), "damaged log");
+      changes.addAll(Replacements.NONE.with(healing).toTransaction(new UUID(1, 2)).changes());
     }
     return changes;
   }

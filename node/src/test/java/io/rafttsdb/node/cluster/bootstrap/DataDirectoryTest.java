@@ -44,6 +44,7 @@ final class DataDirectoryTest {
                 new ClusterShape(1000, 1),
                 List.of(TWO),
                 Identity.Origin.ADDED),
+            new Identity.Vacant(JOINED.clusterId(), "node2"),
             new Identity.Removed(JOINED.clusterId(), "node2", "fedcba9876543210"));
     for (Identity identity : identities) {
       try (DataDirectory directory = DataDirectory.open(temporary.resolve("data"), "node2")) {
@@ -102,6 +103,40 @@ final class DataDirectoryTest {
       assertThat(directory.load()).isEqualTo(new Identity.Empty("node1"));
       assertThat(temporary.resolve("identity.tmp")).doesNotExist();
     }
+  }
+
+  @Test
+  void aStartFinishesSettingFilesAsideOnlyOnceTheIdentityIsVacant() throws Exception {
+    Identity vacant = new Identity.Vacant(JOINED.clusterId(), "node2");
+    SetAside aside = new SetAside(temporary);
+    List<String> files = List.of("shard-0/log", "shard-1/log", "starts", "replicas");
+    try (DataDirectory directory = DataDirectory.open(temporary, "node2")) {
+      directory.save(JOINED);
+      for (String name : List.of("shard-0", "shard-1", "shard-1.copy")) {
+        Files.createDirectory(temporary.resolve(name));
+      }
+      for (String file : files) {
+        Files.writeString(temporary.resolve(file), file);
+      }
+      aside.begin();
+    }
+    try (DataDirectory directory = DataDirectory.open(temporary, "node2")) {
+      assertThat(directory.load()).isEqualTo(JOINED);
+      files.forEach(file -> assertThat(temporary.resolve(file)).exists());
+      directory.save(vacant);
+      aside.moveShard(0);
+    }
+    try (DataDirectory directory = DataDirectory.open(temporary, "node2")) {
+      assertThat(directory.load()).isEqualTo(vacant);
+    }
+
+    for (String file : files) {
+      assertThat(temporary.resolve(file)).doesNotExist();
+      assertThat(temporary.resolve("damaged").resolve(file)).hasContent(file);
+    }
+    assertThat(temporary.resolve("identity")).content().contains("state = vacant");
+    assertThat(temporary.resolve("damaged/identity")).hasBinaryContent(IdentityText.encode(JOINED));
+    assertThat(temporary.resolve("shard-1.copy")).as("what is not the node's").exists();
   }
 
   @Test
