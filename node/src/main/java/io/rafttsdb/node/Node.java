@@ -383,7 +383,7 @@ public final class Node implements AutoCloseable {
   private HttpServer listen() throws IOException {
     PeerFilter filter =
         new PeerFilter(
-            () -> bootstrap.identity().peerName(), this::areMembersNamed, bootstrap::missed);
+            () -> bootstrap.identity().peerName(), this::areMembersNamed, starts::missed);
     return new HttpServer(
         config.httpBind().resolve(),
         router,

@@ -51,7 +51,9 @@ final class RaftLifecycle implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RaftLifecycle.class);
   private static final Duration BOOTSTRAP_PAUSE = Duration.ofMillis(250);
-  private static final Duration THREE_POLLS = PeerMonitor.PERIOD.multipliedBy(3);
+
+  /** Enough for three polls, or for one that a hung member has held up. */
+  private static final Duration POLLS_WAIT = PeerMonitor.PERIOD.multipliedBy(5);
 
   private final NodeConfig config;
   private final SelfHealing healing;
@@ -112,7 +114,7 @@ final class RaftLifecycle implements AutoCloseable {
   }
 
   private void run() {
-    Deadline polled = Deadline.after(config.mayHavePeers() ? THREE_POLLS : Duration.ZERO);
+    Deadline polled = Deadline.after(config.mayHavePeers() ? POLLS_WAIT : Duration.ZERO);
     try {
       if (bootstrap.wouldFoundAlone()) {
         awaitPolls(polled);
@@ -219,7 +221,7 @@ final class RaftLifecycle implements AutoCloseable {
         leave("this node was removed from the cluster");
       }
       case HEALING -> {
-        leave("making room for the present data");
+        leave("setting files aside, to copy them again");
         if (!isClosed()) { // or Raft still runs
           boolean _ = healing.setAside();
         }

@@ -146,6 +146,22 @@ public final class StartExchange implements AutoCloseable {
     }
   }
 
+  /**
+   * Notes a request that was meant for another node. A founder is the first incarnation of its
+   * name, so one that votes alone and hears of another has been replaced since.
+   */
+  public void missed(PeerName meant) {
+    bootstrap.missed(meant);
+    if (bootstrap.identity() instanceof Identity.Joined self
+        && self.origin() == Identity.Origin.FOUNDED
+        && detector.isOpen()
+        && !hasSeenOthers()
+        && new PeerName(self.clusterId().toString(), self.name(), "").means(meant)
+        && !meant.means(self.peerName())) {
+      detector.refuse("the other members are looking for its successor, " + meant.shown());
+    }
+  }
+
   /** Whether the node has nobody to ask about its disk. */
   public boolean isAlone(Identity.Joined self) {
     return others(self).isEmpty();

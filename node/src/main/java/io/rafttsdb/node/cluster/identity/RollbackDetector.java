@@ -92,13 +92,14 @@ public final class RollbackDetector {
     return record.own().isEmpty() ? null : record.own().newest();
   }
 
-  public synchronized List<StartsFile.Voter> others() {
+  public List<StartsFile.Voter> others() {
     return record.others();
   }
 
   public synchronized void others(List<StartsFile.Voter> voters) {
     if (!voters.equals(record.others())) {
       save(record.withOthers(voters));
+      beat(); // a copy from before would count majorities among the wrong voters
     }
   }
 
@@ -143,24 +144,27 @@ public final class RollbackDetector {
   public boolean check(String member, StartMark remembered) {
     boolean isLacking = isOpen && record.own().lacks(remembered);
     if (isLacking) {
-      refuse(member, remembered);
+      refuse(
+          member
+              + " remembers its start "
+              + remembered.number()
+              + " (beat "
+              + remembered.beats()
+              + "), which is not on it");
     }
     return !isLacking;
   }
 
-  private synchronized void refuse(String member, StartMark remembered) {
+  /** Takes this disk for an older copy, for good. */
+  public synchronized void refuse(String evidence) {
     if (!isOpen || !record.refusal().isEmpty()) {
       return;
     }
     String reason =
         "an older copy of this node's disk was put back: "
-            + member
-            + " remembers its start "
-            + remembered.number()
-            + " (beat "
-            + remembered.beats()
-            + "), which is not on it. It has forgotten votes, and samples that it acknowledged,"
-            + " and takes no part any more. Stop it and put back its latest data directory; or"
+            + evidence
+            + ". It has forgotten votes, and samples that it acknowledged,"
+            + " and takes no part any more. Unless it heals itself, stop it and put back its latest data directory; or"
             + " empty "
             + directory.toAbsolutePath()
             + ", start it, and have it replaced: raft-tsdb replace-node "

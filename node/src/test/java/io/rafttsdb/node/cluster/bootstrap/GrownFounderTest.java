@@ -9,6 +9,7 @@ import io.rafttsdb.node.cluster.messages.PeerPaths;
 import io.rafttsdb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +27,14 @@ final class GrownFounderTest {
       nodes.awaitReady(0);
       nodes.stop(0);
       Path image = nodes.imageOf(0);
+      Path sameImage = nodes.imageOf(0);
       nodes.start(0, nodes.dataOf(0), NodesInProcess.ALONE);
+      nodes.awaitReady(0);
+      // As if the machine had been copied while it ran.
+      Files.copy(
+          nodes.dataOf(0).resolve("starts"),
+          image.resolve("starts"),
+          StandardCopyOption.REPLACE_EXISTING);
       for (int node : List.of(1, 2)) {
         nodes.start(node, nodes.dataOf(node), "join = true");
         change(
@@ -36,7 +44,9 @@ final class GrownFounderTest {
       }
       await()
           .atMost(LIMIT)
-          .until(() -> Files.readString(nodes.dataOf(1).resolve("starts")).contains("told = n0-"));
+          .until(() ->
+              Files.readAllLines(nodes.dataOf(1).resolve("starts")).stream()
+                  .anyMatch(line -> line.matches("told = n0-.* [1-9]")));
       nodes.stop(0);
 
       nodes.start(0, image, nodes.founder(0));
@@ -47,6 +57,10 @@ final class GrownFounderTest {
       awaitRefusal(nodes, "its data was lost");
       change(nodes, 1, "/n0/replace");
       nodes.awaitReady(0);
+      nodes.stop(0);
+
+      nodes.start(0, sameImage, nodes.founder(0));
+      awaitRefusal(nodes, "looking for its successor");
     }
   }
 
