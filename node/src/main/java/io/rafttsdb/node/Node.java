@@ -353,7 +353,11 @@ public final class Node implements AutoCloseable {
     return new NodeMetrics(
         List.of(
             security == null ? sink -> {} : security,
-            new ShardMetrics(table, config.headBytesMax(), senders::refusedBeforeLog),
+            new ShardMetrics(
+                table,
+                () -> Replacements.notReadyReason(table).isEmpty(),
+                config.headBytesMax(),
+                senders::refusedBeforeLog),
             senders,
             tenants,
             queries.usage(),
@@ -457,7 +461,7 @@ public final class Node implements AutoCloseable {
   /** For those who send clients here, or restart one node after the other. */
   private String notReadyReason() {
     String reason = firstSplit.notReadyReason();
-    return reason.isEmpty() ? Replacements.notReadyReason(table.current()) : reason;
+    return reason.isEmpty() ? Replacements.notReadyReason(table) : reason;
   }
 
   /** Polls, because readiness is computed on demand from the state of all shards. */
@@ -498,7 +502,7 @@ public final class Node implements AutoCloseable {
     write.register(router);
     new OtlpEndpoint(write.writer(), clock).register(router);
     new ImportEndpoint(write.writer(), clock).register(router);
-    new InfluxEndpoint(write.writer(), queries, clock, table::notReadyReason).register(router);
+    new InfluxEndpoint(write.writer(), queries, clock, this::notReadyReason).register(router);
 
     queries.register(router);
     shardReads.register(router);

@@ -104,7 +104,7 @@ final class Checkup {
     String name = replacement.node().name();
     if (replacement.isUnfinished()) {
       warn(
-          name + " is copying its data from the other nodes",
+          name + " is being replaced, and does not have all its copies yet",
           "Stop no other node until it is ready. `raft-tsdb status` shows how far it is.",
           "cluster");
     }

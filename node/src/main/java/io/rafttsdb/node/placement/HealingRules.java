@@ -43,6 +43,9 @@ public record HealingRules(Membership members, Placement table, Replacements rep
       return new Verdict.Refuse(name + " is being drained or removed");
     }
     Replacement begun = replacements.unfinished(name).orElse(null);
+    if (begun != null && !begun.node().equals(node)) {
+      return new Verdict.Refuse(name + " is being replaced by the node at " + begun.node().http());
+    }
     if (begun == null && table.isOnAllNodes() && !members.isVoter(member)) {
       return new Verdict.Refuse(name + " has not finished joining");
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.shard.ShardMap;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.KeyValue;
@@ -30,15 +31,21 @@ public record Replacements(List<Replacement> all, long revision) {
     return found.isEmpty() ? NONE : read(found.getFirst());
   }
 
-  /** Or a rollout would go on to the next node while this one is no copy yet. */
-  public static String notReadyReason(ShardMap shards) {
-    return !shards.isEmpty()
+  /**
+   * As the table's, or that this node is being replaced: a rollout must not go on before it is a
+   * copy.
+   */
+  public static String notReadyReason(ShardTable table) {
+    String reason = table.notReadyReason();
+    ShardMap shards = table.current();
+    return reason.isEmpty()
+            && !shards.isEmpty()
             && in(shards)
                 .of(shards.self().name())
                 .filter(own -> own.isAwaitedBy(shards.self().incarnation()))
                 .isPresent()
         ? "it is copying its data again, and does not have all its roles and copies yet"
-        : "";
+        : reason;
   }
 
   private static String key(UUID cluster) {

@@ -93,6 +93,9 @@ public final class ConfigText {
     values.put("backup.keep", config.backups().keep());
     values.put("backup.keep-for", config.backups().keepFor());
     values.put("backup.encoding", config.backups().encoding().toString());
+    values.put("self-healing.enabled", config.healing().isEnabled());
+    values.put("self-healing.empty-directory", config.healing().includesEmpty());
+    values.put("self-healing.interval", config.healing().interval());
     values.put("self-monitoring.enabled", config.selfMonitoringInterval() != null);
     values.put("self-monitoring.interval", config.selfMonitoringInterval());
     return values;

@@ -15,13 +15,15 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 
 /** The Raft, log and storage metrics of each replica. */
-public record ShardMetrics(ShardTable table, long headBytesMax, LongSupplier refusedBeforeLog)
+public record ShardMetrics(
+    ShardTable table, BooleanSupplier isReady, long headBytesMax, LongSupplier refusedBeforeLog)
     implements MetricSource {
 
   private static final String PREFIX = "raft_tsdb_";
@@ -32,7 +34,7 @@ public record ShardMetrics(ShardTable table, long headBytesMax, LongSupplier ref
   @Override
   public void collect(MetricSink sink) {
     ShardMap shards = table.current();
-    boolean ready = table.isReady();
+    boolean ready = isReady.getAsBoolean();
     sink.gauge(PREFIX + "ready", "Whether the node is ready to serve requests.", ready ? 1 : 0);
     sink.gauge(
         PREFIX + "head_bytes_max",

@@ -23,4 +23,7 @@ public interface DiskRoom {
    * @param fitsInstead whether it would, were it not for the files that it replaces
    */
   default void noteShortage(boolean fitsInstead) {}
+
+  /** Tells it that a whole snapshot fits. */
+  default void noteEnough() {}
 }

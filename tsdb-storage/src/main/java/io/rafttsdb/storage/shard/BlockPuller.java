@@ -21,6 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -180,6 +181,23 @@ public final class BlockPuller {
     if (!pulling.contains(ulid)) {
       disk.delete(download);
     }
+  }
+
+  public void deleteDownloadsUnless(Predicate<Ulid> isWanted) throws IOException {
+    for (Path download : BlockFiles.listIfExists(incoming)) {
+      Optional<Ulid> unwanted = blockOf(download).filter(isWanted.negate());
+      if (unwanted.isPresent()) {
+        deleteIfIdle(unwanted.get(), download);
+      }
+    }
+  }
+
+  /** Empty for the other entries of {@link #incoming}. */
+  static Optional<Ulid> blockOf(Path download) {
+    String name = String.valueOf(download.getFileName());
+    return Optional.of(name.substring(0, Math.min(Ulid.LENGTH, name.length())))
+        .filter(Ulid::isUlid)
+        .map(Ulid::parse);
   }
 
   /** Deletes a fetched block that will not be adopted. */

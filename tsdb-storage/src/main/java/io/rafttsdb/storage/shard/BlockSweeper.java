@@ -196,11 +196,9 @@ public final class BlockSweeper {
   private void sweepDownloads(List<Path> downloads, Set<Ulid> wanted, Manifest manifest)
       throws IOException {
     for (Path entry : downloads) {
-      String name = String.valueOf(entry.getFileName());
-      String ulid = name.substring(0, Math.min(Ulid.LENGTH, name.length()));
-      if (Ulid.isUlid(ulid) && !wanted.contains(Ulid.parse(ulid))) {
-        boolean _ =
-            remove(Ulid.parse(ulid), manifest, () -> puller.deleteIfIdle(Ulid.parse(ulid), entry));
+      Ulid ulid = BlockPuller.blockOf(entry).orElse(null);
+      if (ulid != null && !wanted.contains(ulid)) {
+        boolean _ = remove(ulid, manifest, () -> puller.deleteIfIdle(ulid, entry));
       }
     }
   }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 
 /**
  * Downloads files from other nodes, resuming partial downloads. It checks only lengths; the caller
@@ -37,6 +38,20 @@ public final class FilePull {
   /** Downloads the rest of a file and forces it; after a failure the next call resumes. */
   public void pull(Path target, long sizeBytes, Opening opening)
       throws IOException, InterruptedException {
+    pull(target, sizeBytes, opening, room::bytes);
+  }
+
+  /**
+   * The same for a snapshot's own files. The reserve is meant for those too, and a node may need
+   * them to learn what it can delete.
+   */
+  public void pullImage(Path target, long sizeBytes, Opening opening)
+      throws IOException, InterruptedException {
+    pull(target, sizeBytes, opening, room::urgentBytes);
+  }
+
+  private void pull(Path target, long sizeBytes, Opening opening, LongSupplier roomBytes)
+      throws IOException, InterruptedException {
     Path parent = target.toAbsolutePath().getParent();
     if (parent != null) {
       Files.createDirectories(parent);
@@ -46,13 +61,13 @@ public final class FilePull {
       Files.delete(target);
       have = 0;
     }
-    requireRoom(target.toString(), sizeBytes - have, 0);
+    require(target, sizeBytes - have, roomBytes.getAsLong(), 0);
     if (have < sizeBytes || !Files.exists(target)) {
       try (OutputStream out =
           Files.newOutputStream(target, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
         if (have < sizeBytes) {
           try (InputStream in = opening.at(have)) {
-            copy(in, out, sizeBytes - have, target);
+            copy(in, out, sizeBytes - have, target, roomBytes);
           }
         }
       }
@@ -66,20 +81,31 @@ public final class FilePull {
   }
 
   /**
-   * Fails unless a download fits beside the reserve.
+   * Fails unless the rest of a snapshot fits.
    *
    * @param replacedBytes of the files that are deleted once it is complete
    */
-  public void requireRoom(String what, long bytes, long replacedBytes) throws IOException {
-    long roomBytes = room.bytes();
+  public void requireRoom(String what, long blockBytes, long imageBytes, long replacedBytes)
+      throws IOException {
+    require(
+        what,
+        blockBytes + imageBytes,
+        blockBytes > 0 ? room.bytes() : room.urgentBytes(),
+        replacedBytes);
+    room.noteEnough();
+  }
+
+  private void require(Object what, long bytes, long roomBytes, long replacedBytes)
+      throws IOException {
     if (bytes > 0 && roomBytes < bytes) {
-      room.noteShortage(roomBytes + replacedBytes >= bytes);
+      room.noteShortage(room.bytes() + replacedBytes >= bytes);
       throw new IOException(
           what + ": not enough disk space for " + bytes + " bytes in addition to the reserve");
     }
   }
 
-  private void copy(InputStream in, OutputStream out, long bytes, Path target)
+  private void copy(
+      InputStream in, OutputStream out, long bytes, Path target, LongSupplier roomBytes)
       throws IOException, InterruptedException {
     byte[] piece = new byte[PIECE_BYTES];
     for (long left = bytes; left > 0; ) {
@@ -87,7 +113,7 @@ public final class FilePull {
       if (read < 0) {
         throw new EOFException(target + ": the download ended with " + left + " bytes missing");
       }
-      requireRoom(target.toString(), read, 0); // other shards download too
+      require(target, read, roomBytes.getAsLong(), 0); // other shards download too
       out.write(piece, 0, read);
       pulledBytes.add(read);
       rate.await(read);

@@ -181,15 +181,20 @@ public final class SnapshotPull {
       throws IOException {
     Path files = blocks.incoming.resolve(FILES_PREFIX + manifest.name());
     deleteFilesBut(Optional.of(files));
-    long bytes =
+    // The sweeper rests while the shard is empty, and the leader merges blocks meanwhile.
+    blocks.deleteDownloadsUnless(
+        ulid -> manifest.block(ulid).isPresent() || state.manifest().part(ulid).isPresent());
+    long blockBytes = 0;
+    long imageBytes =
         manifest.files().stream().mapToLong(SnapshotFile::sizeBytes).sum()
             - BlockFiles.bytesIn(files);
     for (SnapshotBlock block : missing) {
       if (!blocks.isPulling(block.ulid())) {
-        bytes += blocks.bytesToFetch(block.ulid(), block.checksum(), block.sizeBytes());
+        blockBytes += blocks.bytesToFetch(block.ulid(), block.checksum(), block.sizeBytes());
       }
     }
-    blocks.files.requireRoom("snapshot " + manifest.name(), bytes, bytesReplacedBy(manifest));
+    blocks.files.requireRoom(
+        "snapshot " + manifest.name(), blockBytes, imageBytes, bytesReplacedBy(manifest));
   }
 
   /** The blocks that it no longer has, and this node's own image. */
@@ -260,7 +265,7 @@ public final class SnapshotPull {
     deleteFilesBut(Optional.of(target));
     Files.createDirectories(target);
     for (SnapshotFile file : manifest.files()) {
-      blocks.files.pull(
+      blocks.files.pullImage(
           target.resolve(file.path()),
           file.sizeBytes(),
           offset -> leader.openSnapshotFile(manifest.name(), file.path(), offset));

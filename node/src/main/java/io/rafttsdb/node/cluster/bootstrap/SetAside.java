@@ -11,12 +11,14 @@ import java.nio.file.StandardCopyOption;
 /** The files that a node has given up, until they are deleted (docs/format/healing.md). */
 public record SetAside(Path dataDirectory) {
 
+  public static final String NAME = "damaged";
+
   public Path path() {
-    return dataDirectory.resolve("damaged");
+    return dataDirectory.resolve(NAME);
   }
 
   private Path deleted() {
-    return dataDirectory.resolve("damaged.deleted");
+    return dataDirectory.resolve(NAME + ".deleted");
   }
 
   public boolean exists() {

@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster.healing;
 
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.bootstrap.Bootstrap;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.SetAside;
 import io.rafttsdb.node.cluster.bootstrap.StartExchange;
 import io.rafttsdb.node.cluster.identity.Identity;
@@ -23,8 +24,10 @@ import io.rafttsdb.node.placement.Damage;
 import io.rafttsdb.node.placement.Replacement;
 import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.schedule.Pause;
+import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.DiskRoom;
@@ -52,6 +55,7 @@ public final class SelfHealing implements MetricSource {
   private static final Duration ORDER_WAIT = Duration.ofSeconds(30);
 
   private static final Duration ORDER_AGE_MAX = Duration.ofMinutes(1);
+  private static final Duration MEASURING_TIME = Duration.ofSeconds(3);
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final NodeConfig config;
@@ -60,6 +64,9 @@ public final class SelfHealing implements MetricSource {
   private final ShardTable table;
   private final SetAside aside;
   private final Shortages shortages;
+
+  /** Deleted files still count as there until the disk's gauge shows their room. */
+  private volatile Deadline roomMeasured = Deadline.after(Duration.ZERO);
 
   // guarded by this
   private @Nullable Plea plea;
@@ -111,9 +118,12 @@ public final class SelfHealing implements MetricSource {
     if (plea != null && plea.identity.equals(identity)) {
       return report(State.DAMAGED, plea.owner, plea.damage);
     }
-    if (identity instanceof Identity.Joined joined && !table.current().isEmpty()) {
+    ShardMap shards = table.current();
+    if (identity instanceof Identity.Joined joined && !shards.isEmpty()) {
       return report(
-          State.RUNNING, new Owner(joined.clusterId(), joined.self().incarnation()), null);
+          shards.members().isVoter(shards.self()) ? State.VOTING : State.LISTENING,
+          new Owner(joined.clusterId(), joined.self().incarnation()),
+          null);
     }
     return identity instanceof Identity.Vacant vacant && bootstrap.whyUnreadable().isEmpty()
         ? report(State.VACANT, new Owner(vacant.clusterId(), ""), null)
@@ -129,7 +139,7 @@ public final class SelfHealing implements MetricSource {
         needsAddress ? config.self().http().toString() : "",
         ClusterVersions.KNOWN,
         damage,
-        config.healing().isEnabled() && aside.exists(),
+        config.healing().isEnabled() && (aside.exists() || !roomMeasured.isOver()),
         shortages.isAny(),
         System.nanoTime());
   }
@@ -198,6 +208,7 @@ public final class SelfHealing implements MetricSource {
       throws IOException, StartRefused, InterruptedException {
     Plea found = pleaFor(shards, reason);
     if (found == null) {
+      noteNeverHealed();
       return false;
     }
     String doing = "waiting for a leader to confirm that the other nodes have all data";
@@ -220,11 +231,22 @@ public final class SelfHealing implements MetricSource {
   /** The same for an older copy of the disk, with which a node stays up, so it waits for good. */
   public boolean healOlderCopy() throws IOException, StartRefused, InterruptedException {
     Plea found = pleaFor(Damage.WHOLE_NODE, "an older copy of its disk was put back");
+    if (found == null) {
+      noteNeverHealed();
+      return false;
+    }
     show(found);
-    while (found != null && !isOrdered()) {
+    while (!isOrdered()) {
       Pause.of(PAUSE);
     }
     return setAside();
+  }
+
+  private void noteNeverHealed() {
+    if (config.healing().isEnabled() && config.mayHavePeers()) {
+      log.warn(
+          "this directory is not healed, since it may hold data that no other member has: the node was its only voter, or a shard is another cluster's");
+    }
   }
 
   /** To be called regularly while the node belongs to no cluster. */
@@ -254,28 +276,46 @@ public final class SelfHealing implements MetricSource {
   /** To be called regularly while Raft runs. */
   public void checkRunning() {
     deleteIfOrdered();
-    List<Integer> stuck =
-        table.localReplicas().stream()
-            .map(ShardReplica::shard)
-            .filter(shortages::isInTheWay)
-            .toList();
     try {
-      // Files that were set aside earlier go first, which may be enough.
-      show(
-          stuck.isEmpty() || aside.exists()
-              ? null
-              : pleaFor(
-                  stuck,
-                  "it was so far behind that the present data did not fit on its disk beside the old"));
+      show(pleaOf(table.current()));
     } catch (IOException e) {
       log.warn("reading the members of this node's replicas failed: {}", FailureText.of(e));
     }
   }
 
+  private @Nullable Plea pleaOf(ShardMap shards) throws IOException {
+    List<Integer> missing =
+        shards.routes().shards().stream().filter(shard -> isMissing(shards, shard)).toList();
+    if (!missing.isEmpty()) {
+      return pleaFor(Damage.WHOLE_NODE, "the directories of shards " + missing + " are missing");
+    }
+    List<Integer> stuck =
+        shards.localReplicas().stream()
+            .map(ShardReplica::shard)
+            .filter(shortages::isInTheWay)
+            .toList();
+    // Files that were set aside earlier go first, which may be enough.
+    return stuck.isEmpty() || aside.exists()
+        ? null
+        : pleaFor(
+            stuck,
+            "it was so far behind that the present data did not fit on its disk beside the old");
+  }
+
+  /** With a placement table, a missing shard is copied without any order. */
+  private boolean isMissing(ShardMap shards, int shard) {
+    return shards.replica(shard).isEmpty()
+        && shards.home().hasCaughtUp()
+        && !table.current().hasStoredPlacement()
+        && shards.members().isVoter(shards.self())
+        && CheckedShard.isBlank(DataDirectory.shard(config.storagePath(), shard));
+  }
+
   private void deleteIfOrdered() {
-    if (has(Action.DELETE_OLD_FILES)) {
+    if (has(Action.DELETE_OLD_FILES) && aside.exists()) {
       try {
         aside.delete();
+        roomMeasured = Deadline.after(MEASURING_TIME);
         log.info("deleted {}, since a majority of the other nodes has all data", aside.path());
       } catch (IOException e) {
         log.warn("deleting {} failed; check the disk: {}", aside.path(), FailureText.of(e));

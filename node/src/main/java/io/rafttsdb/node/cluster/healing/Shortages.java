@@ -12,7 +12,11 @@ final class Shortages {
   /** Longer than the pause between two attempts at a download. */
   private static final Duration MEMORY = Duration.ofSeconds(45);
 
-  private record Shortage(boolean fitsInstead, Deadline forgotten) {}
+  /** With their growing pauses they take several seconds, in which a merge may free its space. */
+  private static final int ATTEMPTS = 4;
+
+  /** Counts the attempts in a row at which the replica's own files were in the way. */
+  private record Shortage(int inTheWay, Deadline forgotten) {}
 
   private final DiskRoom disk;
   private final Map<Integer, Shortage> byShard = new ConcurrentHashMap<>();
@@ -37,10 +41,16 @@ final class Shortages {
       public void noteShortage(boolean fitsInstead) {
         byShard.merge(
             shard,
-            new Shortage(fitsInstead, Deadline.after(MEMORY)),
-            // A single block's failure says nothing about the snapshot.
+            new Shortage(fitsInstead ? 1 : 0, Deadline.after(MEMORY)),
             (last, next) ->
-                last.fitsInstead && !fitsInstead && !last.forgotten.isOver() ? last : next);
+                last.forgotten.isOver()
+                    ? next
+                    : new Shortage(last.inTheWay + next.inTheWay, next.forgotten));
+      }
+
+      @Override
+      public void noteEnough() {
+        byShard.remove(shard);
       }
     };
   }
@@ -53,7 +63,7 @@ final class Shortages {
   /** Whether the shard's snapshot fits only in place of its replica. */
   boolean isInTheWay(int shard) {
     Shortage last = byShard.get(shard);
-    return last != null && last.fitsInstead && !last.forgotten.isOver();
+    return last != null && last.inTheWay >= ATTEMPTS && !last.forgotten.isOver();
   }
 
   void clear() {

@@ -54,12 +54,7 @@ public record StartCheck(SelfHealing healing, StartExchange starts, Path directo
       }
       throw first;
     }
-    List<Integer> missing = setups.missingAmong(found, directories);
-    return !missing.isEmpty()
-            && healing.heal(
-                Damage.WHOLE_NODE, "the directories of shards " + missing + " are missing")
-        ? Optional.empty()
-        : Optional.of(new Passed(directories, intact));
+    return Optional.of(new Passed(directories, intact));
   }
 
   /** For one of the node's own files. */

@@ -57,6 +57,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
 
   private volatile Map<String, NodeState> lastAnswers = Map.of();
 
+  private volatile Set<String> successors = Set.of();
+
   /** Member ids by shard, from the last poll. */
   private volatile Map<Integer, String> heardLeaders = Map.of();
 
@@ -269,7 +271,13 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     polled.forEach((voter, state) ->
         states.put(
             voter.httpAddress(), answering.contains(voter.name()) ? state : PeerState.SILENT));
+    successors.forEach(address -> states.replace(address, PeerState.SILENT, PeerState.NOT_READY));
     return states;
+  }
+
+  /** Sets the HTTP addresses at which a node answers that is taking over from a silent voter. */
+  public void noteSuccessors(Set<String> addresses) {
+    successors = addresses;
   }
 
   @Override

@@ -97,8 +97,7 @@ public record StatusEndpoint(
     ShardMap shards = table.current();
     Identity identity = bootstrap.identity();
     Identity.Joined joined = identity instanceof Identity.Joined here ? here : null;
-    String ofReplicas = table.notReadyReason();
-    String reason = ofReplicas.isEmpty() ? Replacements.notReadyReason(shards) : ofReplicas;
+    String reason = Replacements.notReadyReason(table);
     String version = StatusEndpoint.class.getPackage().getImplementationVersion();
     return HttpReply.json(
         new StatusReport(

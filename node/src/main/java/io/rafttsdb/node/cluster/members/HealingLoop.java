@@ -29,7 +29,10 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,9 +86,17 @@ final class HealingLoop implements AutoCloseable {
     if (shards.clusterVersion() < ClusterVersions.HEALING
         || !shards.home().isReadyLeader()
         || shards.members().all().size() == 1) {
+      monitor.noteSuccessors(Set.of());
       return PERIOD;
     }
-    for (var answer : PeerClient.askAll(due(shards), peers::healingReport).entrySet()) {
+    Map<MemberAddress, HealingReport> reports =
+        PeerClient.askAll(due(shards), peers::healingReport);
+    monitor.noteSuccessors(
+        reports.keySet().stream()
+            .filter(node -> replacements.unfinished(node.name()).isPresent())
+            .map(node -> node.http().toString())
+            .collect(Collectors.toSet()));
+    for (var answer : reports.entrySet()) {
       MemberAddress node = answer.getKey();
       HealingReport report = answer.getValue();
       // An address outlives its node, and another cluster may use the same names.
@@ -115,11 +126,12 @@ final class HealingLoop implements AutoCloseable {
       if (begun.isPresent()) {
         due.add(begun.get().node());
         allAsked = Deadline.after(Duration.ZERO); // so that its old files go as soon as it ends
-      } else if (asksAll || monitor.isUnready(member)) {
+      }
+      if (asksAll || monitor.isUnready(member)) {
         due.add(MemberAddress.of(member));
       }
     }
-    return due;
+    return due.stream().distinct().toList();
   }
 
   private void attend(MemberAddress node, HealingReport report)
@@ -132,7 +144,7 @@ final class HealingLoop implements AutoCloseable {
       return;
     }
     if (bootstrap.identity() instanceof Identity.Joined cluster) {
-      changes.resume(node, report.incarnation(), cluster);
+      changes.resume(node, report, cluster);
     }
     if (report.hasOldFiles()) {
       ShardMap shards = table.confirmed(BARRIER_LIMIT);
@@ -160,12 +172,9 @@ final class HealingLoop implements AutoCloseable {
       case Verdict.NotNow(String reason) -> new HealingOrder(Action.WAIT, reason, ticket);
       case Verdict.Heal(Replacements next) -> {
         Optional<Refusal> needed = spare.whyNeeded(node.name(), shards);
-        if (needed.isPresent()) {
-          yield new HealingOrder(Action.WAIT, needed.get().reason(), ticket);
-        }
-        if (!replacements.save(next, shards)) {
-          yield new HealingOrder(
-              Action.WAIT, "another replacement has just begun or ended", ticket);
+        Optional<Refusal> obstacle = needed.isPresent() ? needed : store(next, shards);
+        if (obstacle.isPresent()) {
+          yield new HealingOrder(Action.WAIT, obstacle.get().reason(), ticket);
         }
         log.warn("healing {}, whose disk should be checked: {}", node.name(), damage.reason());
         boolean isWhole = next.of(node.name()).orElseThrow().pending() == Replacement.Pending.NODE;
@@ -173,6 +182,17 @@ final class HealingLoop implements AutoCloseable {
             isWhole ? Action.SET_NODE_ASIDE : Action.SET_SHARDS_ASIDE, "", ticket);
       }
     };
+  }
+
+  private Optional<Refusal> store(Replacements next, ShardMap shards)
+      throws StoreUnavailable, InterruptedException {
+    try {
+      return replacements.save(next, shards)
+          ? Optional.empty()
+          : Refusal.because("another replacement has just begun or ended");
+    } catch (IllegalArgumentException e) {
+      return Refusal.because("the store of rules and settings is full: " + e.getMessage());
+    }
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.leaders.LeadershipTransfer;
 import io.rafttsdb.node.cluster.members.JoinJob.JoinGoal;
+import io.rafttsdb.node.cluster.messages.HealingReport;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.placement.GroupGoal;
@@ -30,7 +31,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,9 +88,11 @@ final class MembershipChanges implements AutoCloseable {
   private final ShardTable table;
   private final ReplicaMoves moves;
   private final ReplacementLog replacements;
+  private final AtomicInteger removals = new AtomicInteger();
 
   // guarded by this
   private @Nullable Running running;
+  private boolean isRequested;
   private Deadline resumed = Deadline.after(Duration.ZERO);
 
   private record Running(JoinJob job, Thread thread, CompletableFuture<ChangeResult> result) {}
@@ -114,6 +119,10 @@ final class MembershipChanges implements AutoCloseable {
     Deadline deadline = Deadline.after(wait);
     Running mine;
     synchronized (this) {
+      giveWay(own ->
+          goal.kind() == JoinGoal.Kind.REPLACE
+              && own.node().name().equals(goal.node().name())
+              && !own.equals(goal));
       Running present = running;
       if (present == null || present.result.isDone()) {
         JoinJob job = new JoinJob(goal, cluster, shards, replacements, peers);
@@ -125,6 +134,7 @@ final class MembershipChanges implements AutoCloseable {
             "another membership change is in progress: " + present.job.text());
       }
       present.job.force(forced);
+      isRequested = true;
       mine = present;
     }
     try {
@@ -133,8 +143,7 @@ final class MembershipChanges implements AutoCloseable {
       return result instanceof ChangeResult.Done
               && node != null
               && table.current().hasStoredPlacement()
-          ? endIfDone(
-              mine.job.recorded(), moves.fill(node, result.text(), mine.job.losses(), deadline))
+          ? fill(mine.job, node, result.text(), deadline)
           : result;
     } catch (StoreUnavailable e) {
       return new ChangeResult.NotNow(goal.text() + ": " + e.getMessage());
@@ -145,20 +154,23 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  private ChangeResult endIfDone(Optional<Replacement> begun, ChangeResult result)
+  private ChangeResult fill(JoinJob job, Member node, String done, Deadline deadline)
       throws StoreUnavailable, InterruptedException {
+    ChangeResult result = moves.fill(node, done, job.losses(), deadline);
     if (result instanceof ChangeResult.Done) {
-      replacements.end(begun);
+      replacements.end(job.recorded());
+    } else if (result instanceof ChangeResult.Refused
+        && replacements.unfinished(node.name()).isPresent()
+        && !table.confirmed(CHANGE_LIMIT).placement().draining().contains(node.id())) {
+      Pause.of(POLL_PAUSE);
+      return new ChangeResult.Underway(
+          node.name() + " has joined, and is checking for old files that take its room");
     }
     return result;
   }
 
-  /**
-   * Continues a node's recorded replacement, if it has one, without force and without waiting.
-   *
-   * @param incarnation that answers at its address; empty if it waits for an invitation
-   */
-  void resume(MemberAddress node, String incarnation, Identity.Joined cluster)
+  /** Continues a node's recorded replacement, if it has one, without force and without waiting. */
+  void resume(MemberAddress node, HealingReport report, Identity.Joined cluster)
       throws StoreUnavailable, InterruptedException {
     ShardMap shards = table.current();
     Optional<Replacement> begun = replacements.unfinished(node.name());
@@ -169,34 +181,54 @@ final class MembershipChanges implements AutoCloseable {
     List<Member> named = now.named(node.name());
     Member member =
         named.stream()
-            .filter(each -> each.incarnation().equals(incarnation))
+            .filter(each -> each.incarnation().equals(report.incarnation()))
             .findFirst()
             .orElse(null);
-    if (member != null && shards.placement().draining().contains(member.id())) {
-      replacements.end(begun); // it is to get no copies
-    } else if (member != null
-        && named.size() == 1
-        && shards.hasStoredPlacement()
-        && (now.isVoter(member) || !HomeVoters.getsVote(shards.placement(), now, member, false))) {
-      var _ = endIfDone(begun, moves.awaitFilled(member, "", "", Deadline.after(Duration.ZERO)));
-    } else if (member != null || !incarnation.equals(begun.get().former())) {
-      startIfIdle(
-          new JoinJob(
-              new JoinGoal(JoinGoal.Kind.REPLACE, node), cluster, shards, replacements, peers));
+    JoinGoal goal = new JoinGoal(JoinGoal.Kind.REPLACE, node);
+    if (member == null) {
+      // Not an earlier incarnation, on an old copy of the disk.
+      if (report.state() != HealingReport.State.VOTING
+          && !report.incarnation().equals(begun.get().former())) {
+        startIfIdle(new JoinJob(goal, cluster, shards, replacements, peers));
+      }
+    } else if (!begun.get().node().equals(node)
+        || shards.placement().draining().contains(member.id())) {
+      replacements.end(begun); // the lost member is back, or the node is to get no copies
+    } else if (named.size() > 1
+        || !shards.hasStoredPlacement()
+        || (!now.isVoter(member) && HomeVoters.getsVote(shards.placement(), now, member, false))) {
+      startIfIdle(new JoinJob(goal, cluster, shards, replacements, peers));
+    } else {
+      ChangeResult filled = moves.awaitFilled(member, "", "", Deadline.after(Duration.ZERO));
+      boolean lacksRoom = filled instanceof ChangeResult.Refused && !report.hasOldFiles();
+      if (filled instanceof ChangeResult.Done || lacksRoom) {
+        replacements.end(begun);
+      }
     }
   }
 
-  /** Looks at the record again, since a removal ends it before it looks for a job to cancel. */
+  /** Looks at the record again, since a removal may just have ended it. */
   private synchronized void startIfIdle(JoinJob job) {
     MemberAddress node = job.goal().node();
-    if (underway().isEmpty()
-        && resumed.isOver()
+    if (underway().isPresent() || removals.get() > 0) {
+      resumed = Deadline.after(RESUME_PAUSE);
+    } else if (resumed.isOver()
         && replacements
             .unfinished(node.name())
             .filter(begun -> begun.node().equals(node))
             .isPresent()) {
       resumed = Deadline.after(RESUME_PAUSE);
       running = start(job);
+      isRequested = false;
+    }
+  }
+
+  /** Stops a job that no operator has asked for, when one has other plans for its node. */
+  private synchronized void giveWay(Predicate<JoinGoal> isInTheWay) throws InterruptedException {
+    Running present = underway().orElse(null);
+    if (present != null && !isRequested && isInTheWay.test(present.job.goal())) {
+      present.thread.interrupt();
+      present.thread.join();
     }
   }
 
@@ -225,13 +257,17 @@ final class MembershipChanges implements AutoCloseable {
    * lost voter stays a member.
    */
   ChangeResult remove(String name, boolean forced, ShardMap shards) throws InterruptedException {
+    removals.incrementAndGet();
     try {
-      if (underway().filter(other -> !other.job.goal().node().name().equals(name)).isEmpty()) {
-        replacements.end(replacements.unfinished(name));
-      }
+      giveWay(goal -> goal.node().name().equals(name));
       Optional<Running> underway = underway();
       if (underway.isEmpty()) {
-        return removeMember(name, forced, shards);
+        ChangeResult result = removeMember(name, forced, shards);
+        boolean isAccepted =
+            result instanceof ChangeResult.Done || result instanceof ChangeResult.Underway;
+        return isAccepted && replacements.unfinished(name).isPresent()
+            ? forget(name).orElse(result)
+            : result;
       }
       JoinJob job = underway.get().job;
       return job.goal().node().name().equals(name)
@@ -239,8 +275,26 @@ final class MembershipChanges implements AutoCloseable {
           : new ChangeResult.Refused("another membership change is in progress: " + job.text());
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
-    } catch (Unavailable | StoreUnavailable e) {
+    } catch (Unavailable e) {
       return new ChangeResult.NotNow("removing " + name + ": " + e.getMessage());
+    } finally {
+      removals.decrementAndGet();
+    }
+  }
+
+  /** A failure is no 503, since a repeated request would remove the lost member too. */
+  private Optional<ChangeResult> forget(String name) throws InterruptedException {
+    try {
+      replacements.cancel(name);
+      return Optional.empty();
+    } catch (StoreUnavailable e) {
+      return Optional.of(
+          new ChangeResult.Refused(
+              "the leader may go on replacing "
+                  + name
+                  + ": "
+                  + e.getMessage()
+                  + "; list the members before you repeat the request"));
     }
   }
 
@@ -378,15 +432,10 @@ final class MembershipChanges implements AutoCloseable {
     JoinGoal goal = running.job.goal();
     Member newcomer = running.job.newcomer();
     String name = goal.node().name();
-    if (goal.kind() == JoinGoal.Kind.REPLACE) {
-      try {
-        replacements.cancel(name);
-      } catch (StoreUnavailable e) { // not a 503: a repeated request would remove the lost member
-        return new ChangeResult.Refused(
-            "cancelling may have failed: "
-                + e.getMessage()
-                + "; list the members before you repeat it");
-      }
+    Optional<ChangeResult> failure =
+        goal.kind() == JoinGoal.Kind.REPLACE ? forget(name) : Optional.empty();
+    if (failure.isPresent()) {
+      return failure.get();
     }
     String done =
         name + (goal.kind() == JoinGoal.Kind.ADD ? " is no longer being added" : REPLACED_NO_MORE);

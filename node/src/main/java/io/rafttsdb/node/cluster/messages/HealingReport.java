@@ -29,6 +29,8 @@ public record HealingReport(
     DAMAGED,
     /** It has set its files aside, and waits for an invitation. */
     VACANT,
-    RUNNING
+    /** It runs, and by its own log has no vote in shard 0. */
+    LISTENING,
+    VOTING
   }
 }

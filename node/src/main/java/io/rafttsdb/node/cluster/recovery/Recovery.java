@@ -67,6 +67,13 @@ public final class Recovery {
       Consumer<String> progress)
       throws IOException, StartRefused, DirectoryRefused {
     List<Path> from = withSetAside(given);
+    from.stream()
+        .filter(each -> each.endsWith(SetAside.NAME))
+        .forEach(each ->
+            progress.accept(
+                "also reading "
+                    + each
+                    + ", which a healing has set aside; a shard that comes from there may be much older than the others"));
     OldMember old = OldMember.of(from, config);
     Map<Integer, List<Path>> found = new TreeMap<>();
     for (Path each : from) {

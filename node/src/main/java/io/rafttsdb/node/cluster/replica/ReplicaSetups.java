@@ -59,28 +59,13 @@ public record ReplicaSetups(
     return shards.stream().map(shard -> of(directories, shard)).toList();
   }
 
-  /** The shards that the node lacks, and that no placement table will bring back. */
-  public List<Integer> missingAmong(List<ShardSetup> found, ReplicaDirectories directories)
-      throws InterruptedException {
-    List<Integer> missing =
-        IntStream.range(0, initialShards())
-            .filter(shard -> found.stream().noneMatch(each -> each.config().shard() == shard))
-            .boxed()
-            .toList();
-    return missing.isEmpty() || directories.hasStarted(Placement.HOME_SHARD) || haveOthersATable()
-        ? List.of()
-        : missing;
-  }
-
   /** A wrong "no" is harmless: a new member has nothing to forget, so it may start empty. */
   private boolean joinsScaledCluster() throws InterruptedException {
-    return !isFounder(joined) && initialShards() > 1 && haveOthersATable();
-  }
-
-  private boolean haveOthersATable() throws InterruptedException {
-    return new PeerClient(transport)
-        .reports(joined.clusterId(), firstMembers(joined)).values().stream()
-            .anyMatch(report -> report.revision() != KeyValue.ABSENT);
+    return !isFounder(joined)
+        && initialShards() > 1
+        && new PeerClient(transport)
+            .reports(joined.clusterId(), firstMembers(joined)).values().stream()
+                .anyMatch(report -> report.revision() != KeyValue.ABSENT);
   }
 
   ShardSetup of(ReplicaDirectories directories, int shard) {
