@@ -53,21 +53,16 @@ public record HealingRules(Membership members, Placement table, Replacements rep
         !table.isStored()
             || damage.shards().contains(Placement.HOME_SHARD)
             || (begun != null && begun.pending() == Pending.NODE);
+    String former = incarnation.isEmpty() ? member.incarnation() : incarnation;
     Pending pending = isWhole ? Pending.NODE : Pending.SHARDS;
     if (begun != null && (incarnation.isEmpty() || incarnation.equals(begun.former()))) {
-      return new Verdict.Heal(replacements.with(node, member.incarnation(), pending));
+      return new Verdict.Heal(replacements.with(node, former, pending));
     }
     String reason = Caller.shortened(damage.reason(), REASON_CHARS_MAX);
     return objection(name, damage.intervalMs(), nowMs)
         .orElseGet(() ->
             new Verdict.Heal(
-                replacements.with(
-                    new Replacement(
-                        node,
-                        incarnation.isEmpty() ? member.incarnation() : incarnation,
-                        pending,
-                        nowMs,
-                        reason))));
+                replacements.with(new Replacement(node, former, pending, nowMs, reason))));
   }
 
   private Optional<Verdict> objection(String name, long intervalMs, long nowMs) {
