@@ -335,7 +335,11 @@ public final class Node implements AutoCloseable {
             RaftLifecycle.limits(config).logRoomBytes(), config.freeBytesMargin()),
         new Ballast(directory.path(), random, System::nanoTime),
         disk,
-        reason -> end(new NodeEnd(NodeEnd.Kind.DISK_FULL, reason)),
+        reason -> {
+          if (!healing.mayFreeSpace()) {
+            end(new NodeEnd(NodeEnd.Kind.DISK_FULL, reason));
+          }
+        },
         System::nanoTime);
   }
 

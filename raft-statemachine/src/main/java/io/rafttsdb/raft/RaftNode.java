@@ -395,6 +395,7 @@ public final class RaftNode implements AutoCloseable {
     }
     shards.values().forEach(ShardReplica::prepareStop);
     readRounds.close();
+    threads.forgetServer();
     IOException failure = null;
     try {
       server.close();

@@ -72,6 +72,12 @@ public final class DiskGauge implements DiskRoom {
       return freeFiles < FILES_RESERVE ? Math.min(0, room) : room;
     }
 
+    /** Like {@link #roomBytes}, but down to a little above {@link Level#FULL}. */
+    public long repairBytes() {
+      long room = freeBytes - reserveBytes / FULL_DIVISOR - reserveBytes / HYSTERESIS_DIVISOR;
+      return freeFiles < FILES_RESERVE / FULL_DIVISOR ? Math.min(0, room) : room;
+    }
+
     /** Like {@link #roomBytes}, but beyond only the minimum that the log needs. */
     public long urgentBytes() {
       long room = freeBytes - LOG_BYTES;
@@ -130,6 +136,11 @@ public final class DiskGauge implements DiskRoom {
   @Override
   public long bytes() {
     return state.roomBytes();
+  }
+
+  @Override
+  public long repairBytes() {
+    return state.repairBytes();
   }
 
   @Override

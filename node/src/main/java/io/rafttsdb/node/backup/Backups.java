@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.admission.DiskGauge;
 import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -59,7 +60,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Backups {
 
-  static final String DIRECTORY = "backups";
+  static final String DIRECTORY = DataDirectory.BACKUPS;
 
   private static final Logger log = LoggerFactory.getLogger(Backups.class);
   private static final Duration KEEP_ALIVE_PERIOD = Duration.ofMinutes(10);

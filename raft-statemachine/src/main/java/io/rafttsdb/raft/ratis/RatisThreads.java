@@ -26,6 +26,11 @@ public final class RatisThreads extends ThreadGroup {
     this.fatal = fatal;
   }
 
+  /** A lasting thread that has inherited this group would keep the closed replicas on the heap. */
+  public void forgetServer() {
+    server = null;
+  }
+
   public void watch(RaftServer owner) {
     server = owner;
   }

@@ -12,6 +12,11 @@ public interface DiskRoom {
    */
   long bytes();
 
+  /** Bytes for what a replica can't go on without: a part of the reserve, but never a full disk. */
+  default long repairBytes() {
+    return bytes();
+  }
+
   /** Bytes for work that frees memory or space: all but what the log needs for such commands. */
   default long urgentBytes() {
     return bytes();

@@ -24,7 +24,7 @@ public final class FilePull {
   private final DiskRoom room;
   public final LongAdder pulledBytes = new LongAdder();
 
-  /** Downloads keep the reserve, since a node that uses half of it has to stop. */
+  /** No block is downloaded that would make the disk full, since the node would have to stop. */
   public FilePull(RateLimiter rate, DiskRoom room) {
     this.rate = rate;
     this.room = room;
@@ -38,7 +38,7 @@ public final class FilePull {
   /** Downloads the rest of a file and forces it; after a failure the next call resumes. */
   public void pull(Path target, long sizeBytes, Opening opening)
       throws IOException, InterruptedException {
-    pull(target, sizeBytes, opening, room::bytes);
+    pull(target, sizeBytes, opening, room::repairBytes);
   }
 
   /**
@@ -81,24 +81,25 @@ public final class FilePull {
   }
 
   /**
-   * Fails unless the rest of a snapshot fits.
+   * Fails unless the rest of a snapshot fits. Its blocks keep the whole reserve, which already
+   * counts an image.
    *
    * @param replacedBytes of the files that are deleted once it is complete
    */
   public void requireRoom(String what, long blockBytes, long imageBytes, long replacedBytes)
       throws IOException {
-    require(
-        what,
-        blockBytes + imageBytes,
-        blockBytes > 0 ? room.bytes() : room.urgentBytes(),
-        replacedBytes);
+    long roomBytes =
+        blockBytes > 0
+            ? Math.min(room.bytes(), room.repairBytes() - imageBytes) + imageBytes
+            : room.urgentBytes();
+    require(what, blockBytes + imageBytes, roomBytes, replacedBytes);
     room.noteEnough();
   }
 
   private void require(Object what, long bytes, long roomBytes, long replacedBytes)
       throws IOException {
     if (bytes > 0 && roomBytes < bytes) {
-      room.noteShortage(room.bytes() + replacedBytes >= bytes);
+      room.noteShortage(replacedBytes >= bytes - roomBytes);
       throw new IOException(
           what + ": not enough disk space for " + bytes + " bytes in addition to the reserve");
     }

@@ -30,6 +30,8 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
   /** Lists the shards that have run here; it exists once the cluster has scaled out. */
   public static final String REPLICAS_FILE = "replicas";
 
+  public static final String BACKUPS = "backups";
+
   static final String SHARD_PREFIX = "shard-";
   static final String IDENTITY = "identity";
   private static final String IDENTITY_TMP = "identity.tmp";

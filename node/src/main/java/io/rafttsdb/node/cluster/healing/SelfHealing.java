@@ -108,6 +108,27 @@ public final class SelfHealing implements MetricSource {
             / 1000);
   }
 
+  /** Whether a node whose disk is full should stay up, since a healing may be about to empty it. */
+  public boolean mayFreeSpace() {
+    return config.healing().isEnabled()
+        && shortages.hasRoomForTheLog()
+        && !has(Action.GIVE_UP)
+        && (aside.exists() || !inTheWay(table.current()).isEmpty());
+  }
+
+  /** None beside local backups, whose links would keep the old blocks on the disk. */
+  private List<Integer> inTheWay(ShardMap shards) {
+    return shards.localReplicas().stream()
+        .map(ShardReplica::shard)
+        .filter(shard -> shortages.isInTheWay(shard) && !hasLocalBackups())
+        .toList();
+  }
+
+  private boolean hasLocalBackups() {
+    String[] backups = config.storagePath().resolve(DataDirectory.BACKUPS).toFile().list();
+    return backups != null && backups.length > 0;
+  }
+
   /** The disk as a shard sees it. */
   public DiskRoom roomOf(int shard) {
     return shortages.roomOf(shard);
@@ -289,11 +310,7 @@ public final class SelfHealing implements MetricSource {
     if (!missing.isEmpty()) {
       return pleaFor(Damage.WHOLE_NODE, "the directories of shards " + missing + " are missing");
     }
-    List<Integer> stuck =
-        shards.localReplicas().stream()
-            .map(ShardReplica::shard)
-            .filter(shortages::isInTheWay)
-            .toList();
+    List<Integer> stuck = inTheWay(shards);
     // Files that were set aside earlier go first, which may be enough.
     return stuck.isEmpty() || aside.exists()
         ? null

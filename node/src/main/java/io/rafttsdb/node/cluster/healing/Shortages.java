@@ -33,6 +33,11 @@ final class Shortages {
       }
 
       @Override
+      public long repairBytes() {
+        return disk.repairBytes();
+      }
+
+      @Override
       public long urgentBytes() {
         return disk.urgentBytes();
       }
@@ -56,14 +61,23 @@ final class Shortages {
   }
 
   boolean isAny() {
-    return disk.bytes() <= 0
-        || byShard.values().stream().anyMatch(each -> !each.forgotten.isOver());
+    return isNearlyFull() || byShard.values().stream().anyMatch(each -> !each.forgotten.isOver());
   }
 
   /** Whether the shard's snapshot fits only in place of its replica. */
   boolean isInTheWay(int shard) {
     Shortage last = byShard.get(shard);
-    return last != null && last.inTheWay >= ATTEMPTS && !last.forgotten.isOver();
+    return last != null
+        && last.inTheWay >= (isNearlyFull() ? 1 : ATTEMPTS)
+        && !last.forgotten.isOver();
+  }
+
+  private boolean isNearlyFull() {
+    return disk.repairBytes() <= 0;
+  }
+
+  boolean hasRoomForTheLog() {
+    return disk.urgentBytes() > 0;
   }
 
   void clear() {

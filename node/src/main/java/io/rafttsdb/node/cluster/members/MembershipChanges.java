@@ -90,6 +90,9 @@ final class MembershipChanges implements AutoCloseable {
   private final ReplacementLog replacements;
   private final AtomicInteger removals = new AtomicInteger();
 
+  /** Whether the node of the resumed replacement lacks room that only an operator can make. */
+  private volatile boolean isStalled;
+
   // guarded by this
   private @Nullable Running running;
   private boolean isRequested;
@@ -120,9 +123,10 @@ final class MembershipChanges implements AutoCloseable {
     Running mine;
     synchronized (this) {
       giveWay(own ->
-          goal.kind() == JoinGoal.Kind.REPLACE
-              && own.node().name().equals(goal.node().name())
-              && !own.equals(goal));
+          !own.equals(goal)
+              && (isStalled
+                  || (goal.kind() == JoinGoal.Kind.REPLACE
+                      && own.node().name().equals(goal.node().name()))));
       Running present = running;
       if (present == null || present.result.isDone()) {
         JoinJob job = new JoinJob(goal, cluster, shards, replacements, peers);
@@ -185,13 +189,14 @@ final class MembershipChanges implements AutoCloseable {
             .findFirst()
             .orElse(null);
     JoinGoal goal = new JoinGoal(JoinGoal.Kind.REPLACE, node);
+    isStalled = report.shortOfRoom() && !report.hasOldFiles();
     if (member == null) {
       // Not an earlier incarnation, on an old copy of the disk.
       if (report.state() != HealingReport.State.VOTING
           && !report.incarnation().equals(begun.get().former())) {
         startIfIdle(new JoinJob(goal, cluster, shards, replacements, peers));
       }
-    } else if (!begun.get().node().equals(node)
+    } else if (!begun.get().node().equals(MemberAddress.of(member))
         || shards.placement().draining().contains(member.id())) {
       replacements.end(begun); // the lost member is back, or the node is to get no copies
     } else if (named.size() > 1
@@ -199,7 +204,7 @@ final class MembershipChanges implements AutoCloseable {
         || (!now.isVoter(member) && HomeVoters.getsVote(shards.placement(), now, member, false))) {
       startIfIdle(new JoinJob(goal, cluster, shards, replacements, peers));
     } else {
-      ChangeResult filled = moves.awaitFilled(member, "", "", Deadline.after(Duration.ZERO));
+      ChangeResult filled = moves.checkRestored(member);
       boolean lacksRoom = filled instanceof ChangeResult.Refused && !report.hasOldFiles();
       if (filled instanceof ChangeResult.Done || lacksRoom) {
         replacements.end(begun);
@@ -223,7 +228,7 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  /** Stops a job that no operator has asked for, when one has other plans for its node. */
+  /** Stops a job that no operator has asked for, when one has other plans. */
   private synchronized void giveWay(Predicate<JoinGoal> isInTheWay) throws InterruptedException {
     Running present = underway().orElse(null);
     if (present != null && !isRequested && isInTheWay.test(present.job.goal())) {
@@ -259,7 +264,7 @@ final class MembershipChanges implements AutoCloseable {
   ChangeResult remove(String name, boolean forced, ShardMap shards) throws InterruptedException {
     removals.incrementAndGet();
     try {
-      giveWay(goal -> goal.node().name().equals(name));
+      giveWay(goal -> isStalled || goal.node().name().equals(name));
       Optional<Running> underway = underway();
       if (underway.isEmpty()) {
         ChangeResult result = removeMember(name, forced, shards);

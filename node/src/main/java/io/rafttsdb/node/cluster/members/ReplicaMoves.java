@@ -68,11 +68,17 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
       throws InterruptedException {
     ChangeResult unmarked = setDraining(node, false, deadline);
     return unmarked instanceof ChangeResult.Done
-        ? awaitFilled(node, done, losses, deadline)
+        ? awaitFilled(node, done, losses, deadline, _ -> true)
         : unmarked;
   }
 
-  ChangeResult awaitFilled(Member node, String done, String losses, Deadline deadline)
+  /** Done if a member has its own copies, whatever moves between other nodes. Does not wait. */
+  ChangeResult checkRestored(Member node) throws InterruptedException {
+    return awaitFilled(node, "", "", Deadline.after(Duration.ZERO), row -> isMovingTo(node, row));
+  }
+
+  private ChangeResult awaitFilled(
+      Member node, String done, String losses, Deadline deadline, Predicate<ShardRow> isAwaited)
       throws InterruptedException {
     AtomicReference<String> putOff = new AtomicReference<>("");
     ChangeResult result =
@@ -89,7 +95,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
               Survey survey = survey(shards);
               putOff.set(putOff(survey, node));
               Optional<String> left =
-                  unfilled(survey, node)
+                  unfilled(survey, node, isAwaited)
                       .or(() -> heldByFormer(node.name(), shards))
                       .map(step -> step + leaderless(survey));
               return left.isPresent() ? left : untaken(survey, node);
@@ -158,7 +164,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     return Optional.empty();
   }
 
-  static Optional<String> unfilled(Survey survey, Member node) {
+  static Optional<String> unfilled(Survey survey, Member node, Predicate<ShardRow> isAwaited) {
     if (!survey.reports().containsKey(node.id())) {
       return Optional.of("it does not answer");
     }
@@ -191,6 +197,7 @@ record ReplicaMoves(ClusterStore store, PeerMonitor monitor) {
     }
     // The end of one move may free the next shard for this node.
     return next.rows().stream()
+        .filter(isAwaited)
         .filter(row -> !next.isOnAllNodes() && (survey.isMoving(row) || isMovingTo(node, row)))
         .findFirst()
         .map(row -> "shard " + row.shard() + " is still moving");

@@ -26,7 +26,7 @@ final class ReplicaMovesTest {
     Survey oneSilent = new Survey(healthy.table(), healthy.members(), reports, Map.of());
     cluster.elect();
     for (Survey survey : List.of(oneSilent, cluster.survey())) {
-      assertThat(ReplicaMoves.unfilled(survey, added)).isEmpty();
+      assertThat(ReplicaMoves.unfilled(survey, added, _ -> true)).isEmpty();
       assertThat(ReplicaMoves.putOff(survey, added)).contains("shards [1, 2]");
     }
   }
@@ -49,7 +49,7 @@ final class ReplicaMovesTest {
               .findFirst()
               .orElseThrow();
       isMoving = row.holders().size() > 3;
-      assertThat(ReplicaMoves.unfilled(survey, added).isPresent())
+      assertThat(ReplicaMoves.unfilled(survey, added, _ -> true).isPresent())
           .as("waits after %d rounds", rounds)
           .isEqualTo(isMoving);
     }
