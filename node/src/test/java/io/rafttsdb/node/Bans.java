@@ -125,7 +125,6 @@ public final class Bans {
                           && !isIn(access, "io.rafttsdb.node.schedule.Pause")
                           // Ratis announces no change of role, and no flush.
                           && !isIn(access, "io.rafttsdb.raft.ratis.ForcedReplies")
-                          && !isIn(access, "io.rafttsdb.raft.ratis.PacedTransport")
                           && !isIn(access, "io.rafttsdb.raft.RaftNode")
                           && !isIn(access, "io.rafttsdb.raft.ShardReplica")))
           .because("wait, with a limit, for the thing itself: a latch, a condition, a future");

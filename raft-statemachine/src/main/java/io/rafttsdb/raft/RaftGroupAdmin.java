@@ -154,11 +154,7 @@ public final class RaftGroupAdmin {
     for (ServerRpcProto follower : role.getLeaderInfo().getFollowerInfoList()) {
       String id = follower.getId().getId().toStringUtf8();
       contacts.put(
-          id,
-          new Contact(
-              commits.getOrDefault(id, -1L),
-              Math.max(
-                  follower.getLastRpcElapsedTimeMs(), PeerWatch.followerSilenceMs(division, id))));
+          id, new Contact(commits.getOrDefault(id, -1L), follower.getLastRpcElapsedTimeMs()));
     }
     return contacts;
   }

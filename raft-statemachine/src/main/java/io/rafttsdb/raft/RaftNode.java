@@ -86,7 +86,6 @@ public final class RaftNode implements AutoCloseable {
             group -> Objects.requireNonNull(starting.get(group)),
             startup,
             threads,
-            () -> isShortOfCpu.getAsBoolean(),
             tls == null ? null : new GrpcTlsConfig(tls.key(), tls.trust(), true),
             tls == null ? _ -> true : tls.isTrusted());
     threads.watch(server);
@@ -242,9 +241,7 @@ public final class RaftNode implements AutoCloseable {
     return false;
   }
 
-  /**
-   * Sets who knows whether this process is short of CPU, which explains late answers of its peers.
-   */
+  /** Sets who knows whether this process is short of CPU, so that reads wait longer. */
   public void watchCpu(BooleanSupplier gauge) {
     isShortOfCpu = gauge;
   }

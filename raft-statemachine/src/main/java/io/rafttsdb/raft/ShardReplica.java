@@ -131,12 +131,7 @@ public final class ShardReplica {
     ShardSettings settings = new ShardSettings(prepared, raft, version::isSettled);
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
-    this.peerWatch =
-        new PeerWatch(
-            raft.division(),
-            raft.reads,
-            membership::handOver,
-            () -> node.isShortOfCpu.getAsBoolean());
+    this.peerWatch = new PeerWatch(raft.division(), raft.reads, membership::handOver);
     DeleteAdmission deletes =
         new DeleteAdmission(
             storage, () -> Runtime.getRuntime().maxMemory() / Math.max(1, node.shards().size()));

@@ -6,7 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -20,7 +19,6 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the leader's log to one follower. */
@@ -41,13 +39,6 @@ final class Appender extends GrpcLogAppender {
   // Ratis has a connection for each, and either may go silent alone.
   final Silence heartbeats;
   final Silence entries;
-
-  /** When the follower really last replied, and what Ratis was told instead. */
-  private record Excuse(Timestamp real, Timestamp told) {}
-
-  private @Nullable Excuse excuse; // guarded by excusing
-  private final Object excusing =
-      new Object(); // Ratis holds the lock of the appender itself for long
 
   /** Whether it replaces one that failed in this term. */
   final boolean isRestarted;
@@ -103,39 +94,6 @@ final class Appender extends GrpcLogAppender {
     return member != null && leader.isFollowerBootstrapping(follower);
   }
 
-  /**
-   * Keeps Ratis from stepping down over this follower's silence, within the {@link LeaderGrace}.
-   */
-  void excuseSilence() {
-    synchronized (excusing) {
-      Timestamp real = lastReply();
-      if (!isOfNewcomer()
-          && real.elapsedTimeMs() < LeaderGrace.SILENCE_MAX.toMillis()
-          && real.elapsedTimeMs() > getServer().properties().minRpcTimeoutMs()) {
-        getFollower().updateLastRpcResponseTime();
-        excuse = new Excuse(real, getFollower().getLastRpcResponseTime());
-      }
-    }
-  }
-
-  Timestamp lastReply() {
-    synchronized (excusing) {
-      Timestamp known = getFollower().getLastRpcResponseTime();
-      Excuse last = excuse;
-      return last != null && last.told.equals(known) ? last.real : known;
-    }
-  }
-
-  /** Ratis counts from the last reply, so an excuse would stop the heartbeats that can end it. */
-  @Override
-  public long getHeartbeatWaitTimeMs() {
-    long usualMs = super.getHeartbeatWaitTimeMs();
-    long intervalMs = getServer().properties().minRpcTimeoutMs() / 2;
-    return lastReply().elapsedTimeMs() < intervalMs
-        ? usualMs
-        : Math.min(usualMs, intervalMs - getFollower().getLastHeartbeatSendTime().elapsedTimeMs());
-  }
-
   boolean isOfNewcomer() {
     return getLeaderState().isFollowerBootstrapping(getFollower());
   }
@@ -188,11 +146,6 @@ final class Appender extends GrpcLogAppender {
         && resendsLeft.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
       super.triggerHeartbeat();
     }
-  }
-
-  @Override
-  public GrpcServicesImpl getServerRpc() {
-    return (GrpcServicesImpl) ((PacedTransport) getServer().getRaftServer().getServerRpc()).grpc();
   }
 
   @Override

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -39,7 +38,6 @@ public final class PeerWatch {
   private final RaftServer.Division division;
   private final Silence reads;
   private final Runnable handOver;
-  private final BooleanSupplier isShortOfCpu;
   private final ReadIndexQuorum quorum;
   private final Reconnects reconnects;
   private final Duration limit;
@@ -51,15 +49,10 @@ public final class PeerWatch {
   private final LongAdder reconnected = new LongAdder();
 
   /** {@code reads} times this follower's requests for the read index. */
-  public PeerWatch(
-      RaftServer.Division division,
-      Silence reads,
-      Runnable handOver,
-      BooleanSupplier isShortOfCpu) {
+  public PeerWatch(RaftServer.Division division, Silence reads, Runnable handOver) {
     this.division = division;
     this.reads = reads;
     this.handOver = handOver;
-    this.isShortOfCpu = isShortOfCpu;
     this.quorum = ReadIndexRpc.Quorums.of(division);
     this.reconnects = ReadIndexRpc.reconnects(division.getRaftServer());
     this.limit = silenceLimit(division);
@@ -74,18 +67,6 @@ public final class PeerWatch {
   /** Time since the replica last heard from a leader; 0 while it leads. */
   public static long leaderSilenceMs(RaftServer.Division division) {
     return RatisInternals.leaderSilenceMs(division).orElse(0L);
-  }
-
-  /**
-   * Time since a follower really replied to this leader. Ratis's own figure lacks what {@link
-   * LeaderGrace} has excused.
-   */
-  public static long followerSilenceMs(RaftServer.Division division, String id) {
-    return ReadIndexQuorum.of(division).appenders().stream()
-        .filter(each -> each.getFollowerId().toString().equals(id))
-        .mapToLong(each -> each.lastReply().elapsedTimeMs())
-        .min()
-        .orElse(0);
   }
 
   /** Call before a change of members, so that its failure cuts off no earlier newcomer. */
@@ -123,9 +104,7 @@ public final class PeerWatch {
    * How long a question about terms may stay without an answer before its connection is replaced.
    */
   public Duration questionLimit() {
-    return isShortOfCpu.getAsBoolean()
-        ? limit.multipliedBy(1 << Silence.SHORT_OF_CPU_DOUBLINGS)
-        : limit;
+    return limit;
   }
 
   /** To be called about twice a second. */
@@ -133,9 +112,6 @@ public final class PeerWatch {
     long now = System.nanoTime();
     List<Appender> appenders = quorum.appenders();
     for (Appender appender : appenders) {
-      if (isShortOfCpu.getAsBoolean()) {
-        appender.excuseSilence();
-      }
       Supplier<List<RaftPeer>> follower =
           () ->
               lacksOnlyThisGroup(appender, now)
@@ -193,8 +169,7 @@ public final class PeerWatch {
   }
 
   private void check(Silence silence, long now, Supplier<List<RaftPeer>> peers, String what) {
-    // A new connection costs CPU time, and drops the answers that were about to come.
-    if (!silence.hasTimedOut(now, isShortOfCpu.getAsBoolean())) {
+    if (!silence.hasTimedOut(now)) {
       return;
     }
     for (RaftPeer peer : peers.get()) {

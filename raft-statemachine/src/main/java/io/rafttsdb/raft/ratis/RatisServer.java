@@ -7,7 +7,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLSession;
@@ -64,7 +63,6 @@ public final class RatisServer {
       Function<RaftGroupId, ? extends StateMachine> machines,
       StartupInterceptor startup,
       RatisThreads threads,
-      BooleanSupplier isShortOfCpu,
       @Nullable GrpcTlsConfig tls,
       Predicate<SSLSession> isTrusted)
       throws IOException {
@@ -78,8 +76,6 @@ public final class RatisServer {
     }
     ReadIndexRpc.Quorums quorums = new ReadIndexRpc.Quorums();
     quorums.putInto(parameters);
-    parameters.put(ReadIndexRpc.SHORT_OF_CPU, isShortOfCpu, BooleanSupplier.class);
-    LeaderGrace grace = new LeaderGrace(isShortOfCpu, System::nanoTime);
     IncarnationInterceptor incarnation = new IncarnationInterceptor(self);
     ReadIndexRpc.Interceptor reads = new ReadIndexRpc.Interceptor(quorums);
     AtomicReference<@Nullable RaftServer> started = new AtomicReference<>();
@@ -102,7 +98,6 @@ public final class RatisServer {
                     startup) // again, since the group may have stopped during the wait for a turn
                 .intercept(new OneAtATime())
                 .intercept(new ForcedReplies(group -> division(started.get(), group)))
-                .intercept(grace)
                 .intercept(reads)
                 .intercept(incarnation)
                 .intercept(startup)

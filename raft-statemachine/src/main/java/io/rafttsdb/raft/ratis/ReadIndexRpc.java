@@ -2,7 +2,6 @@ package io.rafttsdb.raft.ratis;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -36,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadIndexRpc implements RpcType {
   private static final String QUORUMS = "rafttsdb.read-index.quorums";
-  static final String SHORT_OF_CPU = "rafttsdb.short-of-cpu";
 
   static final class Quorums {
     private final Map<RaftGroupId, ReadIndexQuorum> groups = new ConcurrentHashMap<>();
@@ -71,11 +69,9 @@ public final class ReadIndexRpc implements RpcType {
     final Quorums quorums;
     final PeerWatch.Reconnects reconnects = new PeerWatch.Reconnects();
     private final @Nullable SslContext tls;
-    private final BooleanSupplier isShortOfCpu;
 
     Factory(Parameters parameters) {
       super(parameters);
-      this.isShortOfCpu = parameters.getNonNull(SHORT_OF_CPU, BooleanSupplier.class);
       this.quorums = parameters.getNonNull(QUORUMS, Quorums.class);
       GrpcTlsConfig security = GrpcConfigKeys.TLS.conf(parameters);
       this.tls = security == null ? null : GrpcUtil.buildSslContextForClient(security);
@@ -85,12 +81,6 @@ public final class ReadIndexRpc implements RpcType {
       NettyChannelBuilder builder =
           NettyChannelBuilder.forTarget(peer.getAddress()).directExecutor();
       return (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
-    }
-
-    @Override
-    public PacedTransport newRaftServerRpc(RaftServer server) {
-      return new PacedTransport(
-          super.newRaftServerRpc(server), server, isShortOfCpu, new CampaignPace());
     }
 
     @Override

@@ -9,9 +9,6 @@ public final class Silence {
   private static final int SMALL_DOUBLINGS_MAX = 2;
   private static final int LARGE_DOUBLINGS_MAX = 5;
 
-  /** While this process is short of CPU, the fault is probably not the connection's. */
-  static final int SHORT_OF_CPU_DOUBLINGS = 3;
-
   /** Doublings last for so many limits after a time-out, since a busy peer answers now and then. */
   private static final int CALM_LIMITS = 4;
 
@@ -70,10 +67,8 @@ public final class Silence {
   }
 
   /** True once for each time-out; the next request starts a new wait. */
-  synchronized boolean hasTimedOut(long nowNanos, boolean isShortOfCpu) {
-    if (!isWaiting
-        || nowNanos - sinceNanos
-            < limitNanos << Math.max(doublings, isShortOfCpu ? SHORT_OF_CPU_DOUBLINGS : 0)) {
+  synchronized boolean hasTimedOut(long nowNanos) {
+    if (!isWaiting || nowNanos - sinceNanos < limitNanos << doublings) {
       return false;
     }
     isWaiting = false;
