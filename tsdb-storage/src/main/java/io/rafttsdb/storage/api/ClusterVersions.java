@@ -84,6 +84,11 @@ public final class ClusterVersions {
   /** Shard 0 records replacements, and its leader heals damaged nodes. */
   public static final int HEALING = 14;
 
+  /**
+   * Where the other sender of an HA pair has filled a gap, the owner's late samples are dropped.
+   */
+  public static final int HA_FILLED_GAPS = HEALING;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
   public static final int KNOWN = HEALING;
 

@@ -33,6 +33,7 @@ final class Deduplicator {
   private final IngestSettings settings;
   private final long cutUpToMs;
   private final boolean isLegacy;
+  private final boolean marksFilledGaps;
 
   // A row may have many samples, and finding a tenant takes the labels apart.
   private long lastRef = SampleBatch.NO_REF;
@@ -43,6 +44,7 @@ final class Deduplicator {
     this.settings = settings;
     this.cutUpToMs = cutUpToMs;
     this.isLegacy = clusterVersion < ClusterVersions.HA_ANY_INTERVAL;
+    this.marksFilledGaps = clusterVersion >= ClusterVersions.HA_FILLED_GAPS;
   }
 
   /** The newest in-order sample that apply may see, or {@link MemSeries#NO_SAMPLE}. */
@@ -191,6 +193,9 @@ final class Deduplicator {
     }
     long newestMs = newestMs(series);
     if (timestampMs <= newestMs) {
+      if (marksFilledGaps && !senders.isSame(present.owner(), sender)) {
+        present = present.beforeOtherFills(timestampMs);
+      }
       series.setOwnership(
           present.storedOutOfOrder(
               id -> senders.isSame(id, sender),

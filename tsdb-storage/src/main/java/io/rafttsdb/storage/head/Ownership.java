@@ -252,6 +252,28 @@ record Ownership(
     return all.size() > HOLES_MAX ? all.subList(1, all.size()) : all;
   }
 
+  /**
+   * Returns the ownership before another sender stores a sample in a gap. The samples up to there
+   * are no longer all the owner's, but it may still bring those that the other leaves out before
+   * this one.
+   */
+  Ownership beforeOtherFills(long timestampMs) {
+    Hole hole = holeOf(timestampMs, () -> Long.MIN_VALUE);
+    if (hole == null || hole.startMs == Long.MIN_VALUE) {
+      return this;
+    }
+    List<Hole> present = holes;
+    if (timestampMs - hole.frontMs >= 2L * intervalMs) {
+      List<Hole> others = new ArrayList<>(holes);
+      others.remove(hole);
+      others.add(new Hole(hole.startMs, hole.frontMs, timestampMs, hole.owner));
+      present =
+          with(new Hole(timestampMs - 1, timestampMs - 1, hole.endMs, HaSenders.NOBODY), others);
+    }
+    return new Ownership(
+        owner, intervalMs, isMeasured, doubt, Math.max(startMs, hole.endMs - 1), present);
+  }
+
   /** Returns the ownership after a sample older than the newest was accepted. */
   Ownership storedOutOfOrder(
       IntPredicate isSender, int sender, LongSupplier oldestMs, long timestampMs) {

@@ -26,6 +26,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** HA pairs across cuts and restarts. Every entry goes to the Head and to its restored copies. */
@@ -90,6 +91,30 @@ final class DeduplicatorTest {
             .sample(timestampMs, Double.doubleToRawLongBits(value))
             .build();
     return apply(head -> (Applied) head.append(batch)).stored();
+  }
+
+  /** The owner's request had timed out, and arrives after a later one. */
+  @ParameterizedTest
+  @CsvSource({"13, 16", "14, 7"})
+  void anOwnersLateSamplesFillOnlyWhatTheOtherHasLeftOfAGap(int clusterVersion, int expected)
+      throws IOException {
+    begin(clusterVersion);
+    for (int scrape : new int[] {0, 1, 2, 3, 20, 21, 22}) {
+      assertThat(write("a", "m", T0 + scrape * SCRAPE, 1)).isEqualTo(1);
+    }
+    for (int scrape = 8; scrape < 16; scrape++) {
+      assertThat(write("b", "m", T0 + scrape * SCRAPE + 7_000, 1)).isEqualTo(1);
+    }
+    addRestoredCopy();
+
+    int stored = 0;
+    for (int attempt = 0; attempt < 2; attempt++) {
+      for (int scrape = 4; scrape < 20; scrape++) {
+        stored += write("a", "m", T0 + scrape * SCRAPE, 1);
+      }
+    }
+
+    assertThat(stored).as("all, or scrapes 4 to 7 and 17 to 19").isEqualTo(expected);
   }
 
   /** Leaves a series of replica "a" with nothing but an out-of-order sample in the Head. */
