@@ -54,6 +54,7 @@ final class SnapshotInstaller {
   private volatile @Nullable Long resultNanos; // since when a result waits for Ratis
   private volatile boolean needsRestart;
   private volatile long installedIndex = Shard.NOTHING_PUBLISHED; // the log was reset to it
+  private boolean isStopped; // guarded by this
   private int failuresInRow; // owned by the pulls, which come one after the other
 
   final LongAdder installed = new LongAdder();
@@ -102,9 +103,12 @@ final class SnapshotInstaller {
     leaderId = leader == null ? "" : leader.id();
     leaderChange = new CountDownLatch(1);
     synchronized (this) { // no pull begins during keepOnly
+      if (isStopped) {
+        return CompletableFuture.failedFuture(new IOException("the replica is stopping"));
+      }
       puller = thread;
+      thread.start();
     }
-    thread.start();
     return result;
   }
 
@@ -269,6 +273,9 @@ final class SnapshotInstaller {
 
   /** Aborts a running pull and waits for it, so that the directory can be released. */
   void stop() {
+    synchronized (this) {
+      isStopped = true; // Ratis runs a little longer, and asks again at once
+    }
     Thread thread = puller;
     if (thread != null) {
       thread.interrupt();

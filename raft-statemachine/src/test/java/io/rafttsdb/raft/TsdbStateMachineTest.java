@@ -78,6 +78,15 @@ class TsdbStateMachineTest {
     assertThat(machine.queryStale(Message.EMPTY, Long.MAX_VALUE)).isCompletedExceptionally();
   }
 
+  /** It would write into a directory that is by then another replica's. */
+  @Test
+  void noDownloadBeginsWhileTheReplicaStops() {
+    prepared.installer.stop();
+
+    assertThat(prepared.installer.install(null, 5)).isCompletedExceptionally();
+    assertThat(prepared.installer.failed.sum()).isZero();
+  }
+
   /** As a value, by which no leader is deposed. */
   @Test
   void entriesOfClientsAreRefused() {
