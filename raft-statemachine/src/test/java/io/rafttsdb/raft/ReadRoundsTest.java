@@ -55,6 +55,14 @@ class ReadRoundsTest {
   void everyNodeSeesTheLastWrite() throws Exception {
     try (TestCluster cluster = withoutHeartbeats(3)) {
       cluster.startAll();
+      // A follower asks nobody before it knows its members to be committed, and only entries say so
+      // here.
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> {
+            cluster.write(TestCluster.batch("a", 1, 1));
+            return cluster.running().stream().allMatch(each -> each.status().commitIndex() >= 0);
+          });
       for (int written = 1; written <= 20; written++) {
         cluster.write(TestCluster.batch("a", written, 1));
         for (ShardReplica replica : cluster.running()) {
