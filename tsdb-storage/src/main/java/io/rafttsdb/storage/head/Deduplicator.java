@@ -75,6 +75,12 @@ final class Deduplicator {
     if (newestMs == NO_SAMPLE && !isLegacy) {
       return HaVerdict.TAKEN; // the series was dropped just now, so nothing is a duplicate
     }
+    if (marksFilledGaps
+        && timestampMs < newestMs
+        && present.isFilledByOther(timestampMs)
+        && senders.isSame(present.owner(), sender)) {
+      return HaVerdict.DUPLICATE;
+    }
     return present.judge(
         id -> senders.isSame(id, sender),
         settings.prefers(sender, timestampMs),
@@ -193,8 +199,8 @@ final class Deduplicator {
     }
     long newestMs = newestMs(series);
     if (timestampMs <= newestMs) {
-      if (marksFilledGaps && !senders.isSame(present.owner(), sender)) {
-        present = present.beforeOtherFills(timestampMs);
+      if (marksFilledGaps) {
+        present = present.beforeFilling(timestampMs, senders.isSame(present.owner(), sender));
       }
       series.setOwnership(
           present.storedOutOfOrder(

@@ -252,26 +252,40 @@ record Ownership(
     return all.size() > HOLES_MAX ? all.subList(1, all.size()) : all;
   }
 
+  /** Whether another sender than the owner has filled a gap with the scrape of this time. */
+  boolean isFilledByOther(long timestampMs) {
+    for (Hole hole : holes) {
+      if (isOfOther(hole)
+          && timestampMs > hole.startMs - scrapeMs()
+          && timestampMs < hole.frontMs + scrapeMs()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isOfOther(Hole hole) {
+    return hole.owner != HaSenders.NOBODY && hole.owner != owner && hole.startMs != Long.MIN_VALUE;
+  }
+
   /**
-   * Returns the ownership before another sender stores a sample in a gap. The samples up to there
-   * are no longer all the owner's, but it may still bring those that the other leaves out before
-   * this one.
+   * Returns the ownership before a sample is stored in a gap. A hole is divided where another
+   * sender leaves scrapes out, or the owner continues, so that {@link #isFilledByOther} stays
+   * exact.
    */
-  Ownership beforeOtherFills(long timestampMs) {
+  Ownership beforeFilling(long timestampMs, boolean isOwn) {
     Hole hole = holeOf(timestampMs, () -> Long.MIN_VALUE);
-    if (hole == null || hole.startMs == Long.MIN_VALUE) {
+    if (hole == null
+        || hole.startMs == Long.MIN_VALUE
+        || timestampMs <= hole.frontMs
+        || (isOwn ? !isOfOther(hole) : timestampMs - hole.frontMs < 3L * intervalMs)) {
       return this;
     }
-    List<Hole> present = holes;
-    if (timestampMs - hole.frontMs >= 2L * intervalMs) {
-      List<Hole> others = new ArrayList<>(holes);
-      others.remove(hole);
-      others.add(new Hole(hole.startMs, hole.frontMs, timestampMs, hole.owner));
-      present =
-          with(new Hole(timestampMs - 1, timestampMs - 1, hole.endMs, HaSenders.NOBODY), others);
-    }
-    return new Ownership(
-        owner, intervalMs, isMeasured, doubt, Math.max(startMs, hole.endMs - 1), present);
+    List<Hole> others = new ArrayList<>(holes);
+    others.remove(hole);
+    others.add(new Hole(hole.startMs, hole.frontMs, timestampMs, hole.owner));
+    Hole rest = new Hole(timestampMs - 1, timestampMs - 1, hole.endMs, HaSenders.NOBODY);
+    return new Ownership(owner, intervalMs, isMeasured, doubt, startMs, with(rest, others));
   }
 
   /** Returns the ownership after a sample older than the newest was accepted. */

@@ -117,6 +117,22 @@ final class DeduplicatorTest {
     assertThat(stored).as("all, or scrapes 4 to 7 and 17 to 19").isEqualTo(expected);
   }
 
+  @Test
+  void aFilledGapCostsTheOwnerNoLateSampleElsewhere() {
+    begin(ClusterVersions.HA_FILLED_GAPS);
+    for (int scrape : new int[] {1, 2, 3, 5, 6, 7, 30, 31, 32, 14, 15, 16}) {
+      assertThat(write("a", "m", T0 + scrape * SCRAPE, 1)).isEqualTo(1);
+    }
+    for (int scrape = 8; scrape < 29; scrape++) {
+      write("b", "m", T0 + scrape * SCRAPE + 10_000, 1);
+    }
+
+    for (int scrape : new int[] {0, 4, 8, 9, 10, 11, 12, 13}) {
+      assertThat(write("a", "m", T0 + scrape * SCRAPE, 1)).as("scrape %d", scrape).isEqualTo(1);
+    }
+    assertThat(write("a", "m", T0 + 20 * SCRAPE, 1)).isZero();
+  }
+
   /** Leaves a series of replica "a" with nothing but an out-of-order sample in the Head. */
   private void cutOffAllInOrder(String name, double value) {
     for (int scrape : new int[] {1, 2, 3, 0}) {
