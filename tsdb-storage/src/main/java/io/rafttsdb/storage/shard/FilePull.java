@@ -99,7 +99,7 @@ public final class FilePull {
   private void require(Object what, long bytes, long roomBytes, long replacedBytes)
       throws IOException {
     if (bytes > 0 && roomBytes < bytes) {
-      room.noteShortage(replacedBytes >= bytes - roomBytes);
+      room.noteShortage(replacedBytes >= bytes - Math.min(roomBytes, room.repairBytes()));
       throw new IOException(
           what + ": not enough disk space for " + bytes + " bytes in addition to the reserve");
     }

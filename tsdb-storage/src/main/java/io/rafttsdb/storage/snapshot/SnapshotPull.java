@@ -168,6 +168,8 @@ public final class SnapshotPull {
     List<SnapshotBlock> missing = missing(manifest);
     requireRoom(manifest, missing);
     for (SnapshotBlock block : missing) {
+      // Again, since other shards download too.
+      blocks.files.requireRoom("block " + block.ulid(), bytesToFetch(block), 0, 0);
       try {
         blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       } catch (IOException e) {
@@ -189,12 +191,16 @@ public final class SnapshotPull {
         manifest.files().stream().mapToLong(SnapshotFile::sizeBytes).sum()
             - BlockFiles.bytesIn(files);
     for (SnapshotBlock block : missing) {
-      if (!blocks.isPulling(block.ulid())) {
-        blockBytes += blocks.bytesToFetch(block.ulid(), block.checksum(), block.sizeBytes());
-      }
+      blockBytes += bytesToFetch(block);
     }
     blocks.files.requireRoom(
         "snapshot " + manifest.name(), blockBytes, imageBytes, bytesReplacedBy(manifest));
+  }
+
+  private long bytesToFetch(SnapshotBlock block) throws IOException {
+    return blocks.isPulling(block.ulid())
+        ? 0
+        : blocks.bytesToFetch(block.ulid(), block.checksum(), block.sizeBytes());
   }
 
   /** The blocks that it no longer has, and this node's own image. */

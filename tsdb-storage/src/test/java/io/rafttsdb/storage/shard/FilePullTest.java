@@ -2,6 +2,7 @@ package io.rafttsdb.storage.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.RateLimiter;
@@ -9,10 +10,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A file of another node, on a disk with more or less room. */
 final class FilePullTest {
@@ -69,6 +74,56 @@ final class FilePullTest {
                 }))
         .hasMessageContaining("not enough disk space");
     assertThat(file).isEmptyFile();
+  }
+
+  /** The reserve is 800 bytes, of which repairs may take 300, and images 790. */
+  @ParameterizedTest
+  @CsvSource({
+    "900, 100, 300,   0, fits",
+    "900, 101,   0,   0, too large",
+    "900, 100, 301,   0, too large",
+    "900, 200,   0, 100, fits instead",
+    "600,   0, 590,   0, fits",
+    "100,   0, 150, 140, too large",
+    "100,   0, 150, 550, fits instead"
+  })
+  void aSnapshotsBlocksKeepTheReserveAndItsImageMayUseIt(
+      long free, long blocks, long image, long replaced, String expected) {
+    List<String> noted = new ArrayList<>();
+    DiskRoom room =
+        new DiskRoom() {
+          @Override
+          public long bytes() {
+            return free - 800;
+          }
+
+          @Override
+          public long repairBytes() {
+            return free - 500;
+          }
+
+          @Override
+          public long urgentBytes() {
+            return free - 10;
+          }
+
+          @Override
+          public void noteShortage(boolean fitsInstead) {
+            noted.add(fitsInstead ? "fits instead" : "too large");
+          }
+
+          @Override
+          public void noteEnough() {
+            noted.add("fits");
+          }
+        };
+    FilePull files = new FilePull(new RateLimiter(1 << 20, System::nanoTime), room);
+
+    Throwable refusal =
+        catchThrowable(() -> files.requireRoom("a snapshot", blocks, image, replaced));
+
+    assertThat(noted).containsExactly(expected);
+    assertThat(refusal == null).isEqualTo(expected.equals("fits"));
   }
 
   /** Linux would report a second fsync as a success. Forcing a device file fails there. */

@@ -113,7 +113,14 @@ public final class SelfHealing implements MetricSource {
     return config.healing().isEnabled()
         && shortages.hasRoomForTheLog()
         && !has(Action.GIVE_UP)
-        && (aside.exists() || !inTheWay(table.current()).isEmpty());
+        && (hasOldFiles()
+            || (table.clusterVersion() >= ClusterVersions.HEALING
+                && !inTheWay(table.current()).isEmpty())
+            || isOrdered());
+  }
+
+  private boolean hasOldFiles() {
+    return aside.exists() || !roomMeasured.isOver();
   }
 
   /** None beside local backups, whose links would keep the old blocks on the disk. */
@@ -160,7 +167,7 @@ public final class SelfHealing implements MetricSource {
         needsAddress ? config.self().http().toString() : "",
         ClusterVersions.KNOWN,
         damage,
-        config.healing().isEnabled() && (aside.exists() || !roomMeasured.isOver()),
+        config.healing().isEnabled() && hasOldFiles(),
         shortages.isAny(),
         System.nanoTime());
   }
