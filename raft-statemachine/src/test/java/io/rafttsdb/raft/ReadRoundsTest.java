@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,34 @@ class ReadRoundsTest {
     return cluster;
   }
 
+  private static boolean elects(TestCluster cluster) {
+    try {
+      await()
+          .atMost(Duration.ofSeconds(15))
+          .until(() ->
+              cluster.running().stream()
+                  .anyMatch(each -> each.status().ready() && each.takesWrites()));
+      return true;
+    } catch (ConditionTimeoutException e) {
+      return false;
+    }
+  }
+
+  /** Repeats one sample, since a follower asks nobody before it has heard of any commit. */
+  private static void startWith(TestCluster cluster, int time) throws Exception {
+    // After a split vote, the next election would be tomorrow.
+    for (int starts = 1; !elects(cluster.startAll()); starts++) {
+      assertThat(starts).as("starts without a leader").isLessThan(5);
+      cluster.stopAtOnce(0, 1, 2);
+    }
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() -> {
+          cluster.write(TestCluster.batch("a", time, 1));
+          return cluster.running().stream().allMatch(each -> each.status().commitIndex() >= 0);
+        });
+  }
+
   @Test
   void aMajorityConfirmsAndAMinorityDoesNot() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 5)) {
@@ -54,15 +83,7 @@ class ReadRoundsTest {
   @Test
   void everyNodeSeesTheLastWrite() throws Exception {
     try (TestCluster cluster = withoutHeartbeats(3)) {
-      cluster.startAll();
-      // A follower asks nobody before it knows its members to be committed, and only entries say so
-      // here.
-      await()
-          .atMost(TestCluster.PATIENCE)
-          .until(() -> {
-            cluster.write(TestCluster.batch("a", 1, 1));
-            return cluster.running().stream().allMatch(each -> each.status().commitIndex() >= 0);
-          });
+      startWith(cluster, 1);
       for (int written = 1; written <= 20; written++) {
         cluster.write(TestCluster.batch("a", written, 1));
         for (ShardReplica replica : cluster.running()) {
@@ -108,7 +129,7 @@ class ReadRoundsTest {
   @Test
   void aNodeThatIsShortOfCpuWaitsForItsSlowApply() throws Exception {
     try (TestCluster cluster = withoutHeartbeats(3)) {
-      cluster.startAll().write(TestCluster.batch("a", 0, 1));
+      startWith(cluster, 0);
       cluster.isShortOfCpu = true;
       ShardReplica follower = cluster.replica((cluster.leaderIndex() + 1) % 3);
       awaitConfirmed(follower);
