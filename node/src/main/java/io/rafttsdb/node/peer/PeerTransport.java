@@ -193,7 +193,10 @@ public final class PeerTransport implements AutoCloseable {
     Optional<String> found = impostor(asked, from, status);
     if (found.isPresent()) {
       String message = "expected " + asked + ", got " + found.get();
-      if (!message.equals(lastLogged.getAndSet(message))) {
+      // The polls report a node without a cluster. Two messages in turn would defeat the check for
+      // repeats.
+      boolean isReported = asked.name().member().isEmpty() && from != null && from.startsWith("- ");
+      if (!isReported && !message.equals(lastLogged.getAndSet(message))) {
         // Callers only report that the node does not answer.
         if (PeerName.called(asked.name().member()).toString().equals(from)) {
           log.info("{} is running, but has not joined the cluster yet", asked);

@@ -21,8 +21,9 @@ public abstract sealed class DirectoryRefused extends Exception {
 
   /** The advice for a replica whose files can no longer be trusted. */
   static final String REBUILD =
-      "If the other members form a majority, they have this data: stop this node,"
-          + " move its directory aside, start it empty with join = true, and replace it (raft-tsdb replace-node). If this"
+      "If other members are only down, start them and then this node, which may heal itself."
+          + " If the other members form a majority, they have this data: stop this node,"
+          + " move its directory aside, start it empty with the others in members or with join = true, and replace it (raft-tsdb replace-node). If this"
           + " is the only node, raft-tsdb repair shows what is left."
           + " If the majority is lost, use raft-tsdb recover.";
 

@@ -397,7 +397,7 @@ public final class BlockKeeper {
     known.put(ulid, certified);
     unbuildable.remove(ulid);
     counts.fetched.increment();
-    LOG.info("block {} was fetched from another node", ulid);
+    LOG.info("block {} was fetched, and is in use", ulid);
   }
 
   /** Quarantines a block directory that could not be opened, to make way for a good copy. */
