@@ -110,7 +110,11 @@ groups:
           summary: Samples are refused
           description: Run `raft-tsdb senders` to see whose they are, and why.
       - alert: RaftTsdbSeriesLimitNear
-        expr: max by (job, limit) (raft_tsdb_series_limit_used / raft_tsdb_series_limit) > 0.8
+        expr: |-
+          max by (job, limit) (
+            raft_tsdb_series_limit_used / raft_tsdb_series_limit
+            unless on (job, instance) up{job="raft-tsdb"} == 0
+          ) > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -141,7 +145,11 @@ groups:
           summary: "The nodes accept different {{ $labels.files }}"
           description: A sender may lose the samples that reach one of them. raft-tsdb status names the nodes.
       - alert: RaftTsdbLoginsRefused
-        expr: sum by (job, reason) (rate(raft_tsdb_logins_refused_total[2m])) > 0
+        expr: |-
+          sum by (job, reason) (
+            rate(raft_tsdb_logins_refused_total[2m])
+            unless on (job, instance) up{job="raft-tsdb"} == 0
+          ) > 0
         for: 3m
         labels: { severity: warning }
         annotations:
@@ -149,7 +157,11 @@ groups:
           description: The nodes' logs have the client's address.
       # One is enough. A write without a secret is left to the alert above, since some clients send theirs only when asked.
       - alert: RaftTsdbSenderLockedOut
-        expr: sum by (job) (increase(raft_tsdb_logins_refused_total{request="write", reason!="no_secret"}[15m])) > 0
+        expr: |-
+          sum by (job) (
+            increase(raft_tsdb_logins_refused_total{request="write", reason!="no_secret"}[15m])
+            unless on (job, instance) up{job="raft-tsdb"} == 0
+          ) > 0
         labels: { severity: critical }
         annotations:
           summary: A write was refused for its secret or role
