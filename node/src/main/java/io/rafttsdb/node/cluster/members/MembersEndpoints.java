@@ -96,7 +96,8 @@ public final class MembersEndpoints implements AutoCloseable {
         .post(PeerPaths.MEMBERS, Access.ADMIN, request -> answer(request, Repeat.SAFE, this::add))
         .get(STATUS_PATH, Access.READ, this::status)
         .getOrPost(VERIFY_PATH, Access.ADMIN, this::verify)
-        // A second removal could hit a namesake, and a second move could undo the first.
+        // A second removal could hit a namesake, and a second move to no named node could undo the
+        // first.
         .add(
             "DELETE",
             MEMBER_PATH,
@@ -110,7 +111,13 @@ public final class MembersEndpoints implements AutoCloseable {
             Access.ADMIN,
             request -> answer(request, Repeat.SAFE, this::drain))
         .post(
-            LEADER_PATH, Access.ADMIN, request -> answer(request, Repeat.NEVER, this::moveLeader));
+            LEADER_PATH,
+            Access.ADMIN,
+            request ->
+                answer(
+                    request,
+                    request.parameter("to") == null ? Repeat.NEVER : Repeat.SAFE,
+                    this::moveLeader));
   }
 
   /** The identity and the replicas of this node, once it has joined a cluster. */
