@@ -33,7 +33,7 @@ final class Deduplicator {
   private final IngestSettings settings;
   private final long cutUpToMs;
   private final boolean isLegacy;
-  private final boolean marksFilledGaps;
+  private final int clusterVersion;
 
   // A row may have many samples, and finding a tenant takes the labels apart.
   private long lastRef = SampleBatch.NO_REF;
@@ -44,7 +44,7 @@ final class Deduplicator {
     this.settings = settings;
     this.cutUpToMs = cutUpToMs;
     this.isLegacy = clusterVersion < ClusterVersions.HA_ANY_INTERVAL;
-    this.marksFilledGaps = clusterVersion >= ClusterVersions.HA_FILLED_GAPS;
+    this.clusterVersion = clusterVersion;
   }
 
   /** The newest in-order sample that apply may see, or {@link MemSeries#NO_SAMPLE}. */
@@ -75,19 +75,13 @@ final class Deduplicator {
     if (newestMs == NO_SAMPLE && !isLegacy) {
       return HaVerdict.TAKEN; // the series was dropped just now, so nothing is a duplicate
     }
-    if (marksFilledGaps
-        && timestampMs < newestMs
-        && present.isFilledByOther(timestampMs)
-        && senders.isSame(present.owner(), sender)) {
-      return HaVerdict.DUPLICATE;
-    }
     return present.judge(
         id -> senders.isSame(id, sender),
         settings.prefers(sender, timestampMs),
         newestMs,
         () -> oldestMs(series),
         timestampMs,
-        isLegacy);
+        clusterVersion);
   }
 
   /**
@@ -199,8 +193,8 @@ final class Deduplicator {
     }
     long newestMs = newestMs(series);
     if (timestampMs <= newestMs) {
-      if (marksFilledGaps) {
-        present = present.beforeFilling(timestampMs, senders.isSame(present.owner(), sender));
+      if (clusterVersion >= ClusterVersions.HA_FILLED_GAPS) {
+        present = present.beforeFilling(id -> senders.isSame(id, sender), timestampMs);
       }
       series.setOwnership(
           present.storedOutOfOrder(

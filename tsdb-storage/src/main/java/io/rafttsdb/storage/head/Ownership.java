@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HaVerdict;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -82,7 +83,6 @@ record Ownership(
    * @param isSender tests whether an id is the sender's
    * @param isPreferred whether the sender takes over even if the owner is not late
    * @param oldestMs timestamp before which the series has a hole
-   * @param isLegacy whether to decide as release 0.1.0 does
    */
   HaVerdict judge(
       IntPredicate isSender,
@@ -90,7 +90,9 @@ record Ownership(
       long newestMs,
       LongSupplier oldestMs,
       long timestampMs,
-      boolean isLegacy) {
+      int clusterVersion) {
+    boolean isLegacy = clusterVersion < ClusterVersions.HA_ANY_INTERVAL;
+    boolean marksFilledGaps = clusterVersion >= ClusterVersions.HA_FILLED_GAPS;
     boolean isOwn = isSender.test(owner);
     if (timestampMs > newestMs) {
       if (isOwn) {
@@ -99,6 +101,12 @@ record Ownership(
       return isPreferred || timestampMs - newestMs > lateMs()
           ? HaVerdict.TAKES_OVER
           : HaVerdict.DUPLICATE;
+    }
+    if (marksFilledGaps
+        && isOwn
+        && timestampMs < newestMs
+        && isFilledByOther(isSender, timestampMs)) {
+      return HaVerdict.DUPLICATE;
     }
     if (isOwn && startMs == Long.MIN_VALUE) {
       return HaVerdict.TAKEN; // no other sender ever wrote the series
@@ -116,7 +124,10 @@ record Ownership(
     if (isSender.test(hole.owner)) {
       // A retry brings again what was dropped for being too close to the sample before the gap.
       return taken(
-          isLegacy || hole.startMs == Long.MIN_VALUE || timestampMs - hole.startMs > scrapeMs());
+          isLegacy
+              || (marksFilledGaps && timestampMs > hole.frontMs)
+              || hole.startMs == Long.MIN_VALUE
+              || timestampMs - hole.startMs > scrapeMs());
     }
     long distanceMs = hole.owner == HaSenders.NOBODY ? scrapeMs() : lateMs();
     return taken(hole.frontMs == Long.MIN_VALUE || timestampMs - hole.frontMs > distanceMs);
@@ -252,10 +263,10 @@ record Ownership(
     return all.size() > HOLES_MAX ? all.subList(1, all.size()) : all;
   }
 
-  /** Whether another sender than the owner has filled a gap with the scrape of this time. */
-  boolean isFilledByOther(long timestampMs) {
+  /** Whether another sender has filled a gap with the scrape of this time. */
+  private boolean isFilledByOther(IntPredicate isSender, long timestampMs) {
     for (Hole hole : holes) {
-      if (isOfOther(hole)
+      if (isOfOther(isSender, hole)
           && timestampMs > hole.startMs - scrapeMs()
           && timestampMs < hole.frontMs + scrapeMs()) {
         return true;
@@ -264,21 +275,25 @@ record Ownership(
     return false;
   }
 
-  private boolean isOfOther(Hole hole) {
-    return hole.owner != HaSenders.NOBODY && hole.owner != owner && hole.startMs != Long.MIN_VALUE;
+  private static boolean isOfOther(IntPredicate isSender, Hole hole) {
+    return hole.owner != HaSenders.NOBODY
+        && !isSender.test(hole.owner)
+        && hole.startMs != Long.MIN_VALUE;
   }
 
   /**
    * Returns the ownership before a sample is stored in a gap. A hole is divided where another
-   * sender leaves scrapes out, or the owner continues, so that {@link #isFilledByOther} stays
+   * sender leaves room for a scrape, or the owner continues, so that {@link #isFilledByOther} stays
    * exact.
    */
-  Ownership beforeFilling(long timestampMs, boolean isOwn) {
+  Ownership beforeFilling(IntPredicate isSender, long timestampMs) {
     Hole hole = holeOf(timestampMs, () -> Long.MIN_VALUE);
     if (hole == null
         || hole.startMs == Long.MIN_VALUE
         || timestampMs <= hole.frontMs
-        || (isOwn ? !isOfOther(hole) : timestampMs - hole.frontMs < 3L * intervalMs)) {
+        || (isSender.test(owner)
+            ? !isOfOther(isSender, hole)
+            : timestampMs - hole.frontMs < 2 * scrapeMs())) {
       return this;
     }
     List<Hole> others = new ArrayList<>(holes);

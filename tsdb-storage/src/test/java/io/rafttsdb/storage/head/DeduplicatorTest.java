@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,6 +116,45 @@ final class DeduplicatorTest {
     }
 
     assertThat(stored).as("all, or scrapes 4 to 7 and 17 to 19").isEqualTo(expected);
+  }
+
+  /** The first sample after a gap doubles the estimate of the interval, until the next one. */
+  @Test
+  void aBacklogRightAfterTheGapLeavesNoScrapeOut() {
+    begin(ClusterVersions.HA_FILLED_GAPS);
+    assertThat(scrapes("c", "a", 0, 0, 1, 2, 3, 20)).isEqualTo(5);
+    assertThat(scrapes("c", "b", 7_000, 8, 9, 10, 11)).isEqualTo(4);
+    assertThat(scrapes("c", "a", 0, 21, 22)).isEqualTo(2);
+
+    assertThat(scrapes("c", "a", 0, 4, 5, 6, 7)).isEqualTo(4);
+    assertThat(scrapes("c", "a", 0, 8, 9, 10, 11)).isZero();
+  }
+
+  @Test
+  void anOwnersLateSampleIsKeptWhereTheOtherHasMissedOneScrape() {
+    begin(ClusterVersions.HA_FILLED_GAPS);
+    assertThat(scrapes("c", "a", 0, 0, 1, 2, 3, 20, 21, 22)).isEqualTo(7);
+    assertThat(scrapes("c", "b", 500, 4, 5, 7, 8)).isEqualTo(4);
+
+    assertThat(scrapes("c", "a", 0, 4, 5, 7, 8)).isZero();
+    assertThat(scrapes("c", "a", 0, 6)).isEqualTo(1);
+  }
+
+  /** It gets a second id when the label of clusters, or of tenants, is changed. */
+  @Test
+  void anOwnerWithANewIdIsNotAnotherReplica() {
+    begin(ClusterVersions.HA_FILLED_GAPS);
+    assertThat(scrapes("c", "a", 0, 0, 1, 2, 3, 20, 21, 22)).isEqualTo(7);
+
+    assertThat(scrapes("renamed", "a", 0, 19, 4, 5, 18)).isEqualTo(4);
+  }
+
+  /** Returns how many of them were stored. */
+  private int scrapes(String cluster, String replica, long offsetMs, int... scrapes) {
+    Sender sender = new Sender(new HaSender(cluster, replica), false);
+    return IntStream.of(scrapes)
+        .map(scrape -> write(sender, "m", T0 + scrape * SCRAPE + offsetMs, 1))
+        .sum();
   }
 
   @Test
