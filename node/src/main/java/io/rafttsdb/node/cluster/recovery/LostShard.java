@@ -1,5 +1,7 @@
 package io.rafttsdb.node.cluster.recovery;
 
+import io.rafttsdb.node.cluster.bootstrap.SetAside;
+import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
@@ -9,12 +11,14 @@ import io.rafttsdb.node.shard.ReplicaReport.State;
 import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.ShardSplit;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,12 +49,7 @@ record LostShard(Survey survey, ShardRow row) {
     List<String> silent =
         holders().stream().filter(node -> !survey.reports().containsKey(node)).toList();
     if (!silent.isEmpty()) {
-      return Refusal.because(
-          "no answer from "
-              + names(silent)
-              + ", which may still have shard "
-              + shard
-              + ". Start each node, or if it is lost for good, run raft-tsdb remove-node NAME --force");
+      return noAnswerFrom(names(silent));
     }
     List<String> voters = voters();
     List<String> left = voters.stream().filter(this::mayVote).toList();
@@ -81,6 +80,39 @@ record LostShard(Survey survey, ShardRow row) {
               + " Wait for it, or use raft-tsdb recover, which can split the parent again");
     }
     return hasNumberLeft() ? Optional.empty() : Refusal.because(NO_NUMBER);
+  }
+
+  /**
+   * What a healing node has set aside is deleted as soon as the shard has a successor, however
+   * little that has.
+   *
+   * @param hasOldFiles by the members that have answered
+   */
+  Optional<Refusal> refusalForOldFiles(
+      Replacements replacements, Map<Member, Boolean> hasOldFiles) {
+    for (Member member : survey.members().all()) {
+      if (!hasOldFiles.containsKey(member) && replacements.unfinished(member.name()).isPresent()) {
+        return noAnswerFrom(member.name());
+      }
+      if (hasOldFiles.getOrDefault(member, false)) {
+        return Refusal.because(
+            member.name()
+                + " has set files aside, which may have more of this shard than any replica."
+                + " Move the directory "
+                + SetAside.NAME
+                + " out of its data directory, keep it for raft-tsdb recover, and repeat the request");
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<Refusal> noAnswerFrom(String names) {
+    return Refusal.because(
+        "no answer from "
+            + names
+            + ", which may still have shard "
+            + row.shard()
+            + ". Start each node, or if it is lost for good, run raft-tsdb remove-node NAME --force");
   }
 
   private boolean electsNobody() {

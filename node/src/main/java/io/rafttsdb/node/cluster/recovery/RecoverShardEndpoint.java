@@ -1,12 +1,12 @@
 package io.rafttsdb.node.cluster.recovery;
 
-import io.rafttsdb.node.cluster.bootstrap.SetAside;
 import io.rafttsdb.node.cluster.messages.PeerClient;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.ClusterStore;
 import io.rafttsdb.node.shard.Placement;
@@ -15,7 +15,6 @@ import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardRebuild;
 import io.rafttsdb.node.shard.ShardRow;
 import io.rafttsdb.node.shard.StoreUnavailable;
-import io.rafttsdb.raft.Membership;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.Refusal;
 import java.time.Duration;
@@ -77,7 +76,12 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
       throws StoreUnavailable, InterruptedException {
     Optional<Refusal> refusal = lost.refusal(store.clusterVersion());
     if (refusal.isEmpty() && store.clusterVersion() >= ClusterVersions.HEALING) {
-      refusal = ofOldFiles(lost.survey().members());
+      refusal =
+          lost.refusalForOldFiles(
+              Replacements.in(store.table().current()),
+              PeerClient.askAll(
+                  lost.survey().members().all(),
+                  member -> peers.healingReport(MemberAddress.of(member)).hasOldFiles()));
     }
     if (refusal.isPresent()) {
       return HttpReply.text(409, refusal.get().reason());
@@ -126,23 +130,6 @@ public record RecoverShardEndpoint(ClusterStore store, PeerClient peers) {
         ? recovering(
             survey, Objects.requireNonNull(ordered.row(lost.row().shard()).orElseThrow().rebuild()))
         : HttpReply.unavailable("the placement table has just changed; try again");
-  }
-
-  /** They are deleted as soon as the shard has a successor, however little that has. */
-  private Optional<Refusal> ofOldFiles(Membership members) throws InterruptedException {
-    return PeerClient.askAll(members.all(), member -> peers.healingReport(MemberAddress.of(member)))
-        .entrySet()
-        .stream()
-        .filter(answer -> answer.getValue().hasOldFiles())
-        .findFirst()
-        .flatMap(answer ->
-            Refusal.because(
-                answer.getKey().name()
-                    + " has set files aside, which may have more of this shard than any replica."
-                    + " Move the directory "
-                    + SetAside.NAME
-                    + " out of its data directory, keep it"
-                    + " for raft-tsdb recover, and repeat the request"));
   }
 
   private static HttpReply preview(LostShard lost, Optional<String> survivor) {

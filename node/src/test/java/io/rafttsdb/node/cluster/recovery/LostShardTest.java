@@ -2,6 +2,9 @@ package io.rafttsdb.node.cluster.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.placement.Replacement;
+import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.placement.Survey;
 import io.rafttsdb.node.shard.NodeReport;
 import io.rafttsdb.node.shard.Placement;
@@ -64,6 +67,20 @@ final class LostShardTest {
     report("c-1", idle(1, State.LOST));
     assertThat(lost().refusal(ClusterVersions.KNOWN)).isEmpty();
     assertThat(lost().survivors()).containsExactly("b-1", "a-1");
+  }
+
+  @Test
+  void aShardIsNotRecoveredWhileAHealingNodeMayHaveSetItAside() {
+    Member c = MEMBERS.all().getLast();
+    Replacements healing =
+        Replacements.NONE.with(MemberAddress.of(c), "0", Replacement.Pending.NODE);
+
+    assertThat(lost().refusalForOldFiles(healing, Map.of(c, true)).orElseThrow().reason())
+        .contains("c has set files aside");
+    assertThat(lost().refusalForOldFiles(healing, Map.of()).orElseThrow().reason())
+        .contains("no answer from c");
+    assertThat(lost().refusalForOldFiles(healing, Map.of(c, false))).isEmpty();
+    assertThat(lost().refusalForOldFiles(Replacements.NONE, Map.of())).isEmpty();
   }
 
   @Test
