@@ -28,7 +28,9 @@ record BlockCopies(Set<String> blocks, Map<String, Predicate<String>> voters) {
           node.name(),
           ulid ->
               there.contains(ulid)
-                  || node.output().substring(printed).contains("BlockKeeper: built block " + ulid));
+                  || node.output()
+                      .substring(printed)
+                      .contains("BlockKeeper: shard 0: built block " + ulid));
     }
     return new BlockCopies(blocks, voters);
   }

@@ -59,11 +59,16 @@ final class LyingDisks {
 
   private static void cutAndRestorePower(
       List<NodeProcess> nodes, Disks disks, Map<Path, byte[]> marks) throws IOException {
+    for (NodeProcess node : nodes) {
+      Path starts = node.data().resolve("starts");
+      marks.put(starts, Files.readAllBytes(starts));
+    }
     nodes.forEach(node -> disks.cutPower(node.data()));
     nodes.forEach(NodeProcess::kill);
     nodes.forEach(node -> disks.restorePower(node.name(), node.data()));
     // The rename of a later mark may have reached the disk without the file's content. The node
-    // would rightly refuse to start, and leave the checkers nothing to see.
+    // would rightly refuse to start, and leave the checkers nothing to see. So would one that has
+    // lost a start which the others remember.
     for (Map.Entry<Path, byte[]> mark : marks.entrySet()) {
       Files.write(mark.getKey(), mark.getValue());
     }
