@@ -159,6 +159,7 @@ public final class BlockWork {
               .puller
               .checksumOf(directory.store.directory().of(ulid))
               .equals(facts.checksum())) {
+        directory.puller.requireRoom(ulid, facts.checksum(), facts.sizeBytes());
         directory.puller.pull(ulid, facts, List.of(from));
       }
     } finally {

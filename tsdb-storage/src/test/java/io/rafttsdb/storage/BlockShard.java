@@ -95,6 +95,11 @@ final class BlockShard implements AutoCloseable {
               }
 
               @Override
+              public long repairBytes() {
+                return roomBytes - Math.ceilDiv(reserveBytes, 2);
+              }
+
+              @Override
               public long urgentBytes() {
                 return roomBytes;
               }

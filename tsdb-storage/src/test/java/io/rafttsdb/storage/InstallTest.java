@@ -184,6 +184,32 @@ class InstallTest {
     }
   }
 
+  @Test
+  void aBlockThatAppearsDuringTheDownloadKeepsTheReserveToo() throws Exception {
+    try (BlockShard follower = follower();
+        BlockShard later = shard("later", 11)) {
+      SnapshotManifest _ = later.snapshot();
+      RemoteShard ahead = source.of("leader", later.tsdb().servedFiles());
+      RemoteShard changing =
+          (RemoteShard)
+              Proxy.newProxyInstance(
+                  getClass().getClassLoader(),
+                  new Class<?>[] {RemoteShard.class},
+                  (_, method, arguments) -> {
+                    if (method.getName().equals("pinSnapshot")) {
+                      follower.reserveBytes = 1 << 20;
+                      follower.roomBytes = follower.reserveBytes;
+                    }
+                    boolean isFirstRound = method.getName().equals("snapshotManifest");
+                    return method.invoke(isFirstRound ? remoteLeader() : ahead, arguments);
+                  });
+
+      assertThatThrownBy(() -> follower.install(changing, List.of(ahead)))
+          .hasMessageContaining("not enough disk space");
+      assertThat(source.given()).isEqualTo(allBytes() - fileBytes());
+    }
+  }
+
   private long neededBytes(int blocksPresent) {
     return fileBytes()
         + snapshot.blocks().stream().skip(blocksPresent).mapToLong(SnapshotBlock::sizeBytes).sum();

@@ -1,7 +1,9 @@
 package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -51,6 +53,26 @@ class StagedBlockTest {
       work.sweep();
 
       assertThat(work.has(block)).isFalse();
+    }
+  }
+
+  /** Otherwise an import could make the cluster refuse live samples. */
+  @Test
+  void anImportedBlockLeavesTheWholeReserveFree() throws Exception {
+    try (BlockShard other = BlockShard.open(root.resolve("other"));
+        BlockShard here = BlockShard.open(root.resolve("here"))) {
+      Ulid block = other.block(0);
+      BlockFacts facts =
+          Objects.requireNonNull(other.tsdb().manifest().part(block).orElseThrow().facts());
+      RemoteShard source = new FaultySource().of("other", other.tsdb().servedFiles());
+      here.reserveBytes = 1 << 20;
+      here.roomBytes = here.reserveBytes + facts.sizeBytes() - 1;
+
+      assertThatThrownBy(() -> here.tsdb().blocks().stage(block, facts, source))
+          .hasMessageContaining("not enough disk space");
+      here.roomBytes++;
+      here.tsdb().blocks().stage(block, facts, source);
+      assertThat(here.tsdb().blocks().has(block)).isTrue();
     }
   }
 

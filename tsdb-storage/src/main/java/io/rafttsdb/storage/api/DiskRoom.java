@@ -23,6 +23,14 @@ public interface DiskRoom {
   }
 
   /**
+   * Replaces this shard's claim on the room, unless it does not fit beside the claims of others.
+   * Two downloads that fit one after the other would otherwise both get stuck halfway.
+   */
+  default boolean claim(long bytes) {
+    return true;
+  }
+
+  /**
    * Tells the disk's owner that a download does not fit.
    *
    * @param fitsInstead whether it would, were it not for the files that it replaces

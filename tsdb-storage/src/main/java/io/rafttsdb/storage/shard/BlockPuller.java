@@ -117,8 +117,18 @@ public final class BlockPuller {
     }
   }
 
+  /**
+   * Fails unless the block fits beside the whole reserve, of which only a repair may take a part.
+   */
+  public void requireRoom(Ulid ulid, Digest checksum, long sizeBytes) throws IOException {
+    files.requireRoom("block " + ulid, bytesToFetch(ulid, checksum, sizeBytes), 0, 0);
+  }
+
   /** How much {@link #fetch} would still download. A former replica's intact block is taken now. */
   public long bytesToFetch(Ulid ulid, Digest checksum, long sizeBytes) throws IOException {
+    if (isPulling(ulid)) {
+      return 0;
+    }
     begin(ulid);
     try {
       return isFetchedOrReused(ulid, checksum)

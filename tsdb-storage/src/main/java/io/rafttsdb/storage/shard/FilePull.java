@@ -96,6 +96,19 @@ public final class FilePull {
     room.noteEnough();
   }
 
+  /** See {@link DiskRoom#claim}. */
+  public void claim(String what, long bytes) throws IOException {
+    if (!room.claim(bytes)) {
+      throw new IOException(
+          what
+              + " waits for another shard's download, since the disk has no room for both at once");
+    }
+  }
+
+  public void releaseClaim() {
+    boolean _ = room.claim(0);
+  }
+
   private void require(Object what, long bytes, long roomBytes, long replacedBytes)
       throws IOException {
     if (bytes > 0 && roomBytes < bytes) {

@@ -94,6 +94,7 @@ public final class SnapshotPull {
     try {
       return pullLocked(leader, peers, firstIndex, lastIndex);
     } finally {
+      blocks.files.releaseClaim();
       pullLock.unlock();
     }
   }
@@ -115,6 +116,7 @@ public final class SnapshotPull {
           "snapshot " + manifest.name() + " is ahead of this node, which is at entry " + lastIndex);
     }
     keepBlocks(manifest, lastIndex);
+    requireRoom(manifest, missing(manifest)); // the leader may have merged blocks meanwhile
     // Files before blocks: should the pin expire, only they are available nowhere else.
     Path pulled = pullFiles(leader, manifest);
     List<SnapshotBlock> missing = missing(manifest);
@@ -168,8 +170,8 @@ public final class SnapshotPull {
     List<SnapshotBlock> missing = missing(manifest);
     requireRoom(manifest, missing);
     for (SnapshotBlock block : missing) {
-      // Again, since other shards download too.
-      blocks.files.requireRoom("block " + block.ulid(), bytesToFetch(block), 0, 0);
+      // Again, since other shards write too.
+      blocks.requireRoom(block.ulid(), block.checksum(), block.sizeBytes());
       try {
         blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       } catch (IOException e) {
@@ -191,16 +193,11 @@ public final class SnapshotPull {
         manifest.files().stream().mapToLong(SnapshotFile::sizeBytes).sum()
             - BlockFiles.bytesIn(files);
     for (SnapshotBlock block : missing) {
-      blockBytes += bytesToFetch(block);
+      blockBytes += blocks.bytesToFetch(block.ulid(), block.checksum(), block.sizeBytes());
     }
+    blocks.files.claim("snapshot " + manifest.name(), blockBytes);
     blocks.files.requireRoom(
         "snapshot " + manifest.name(), blockBytes, imageBytes, bytesReplacedBy(manifest));
-  }
-
-  private long bytesToFetch(SnapshotBlock block) throws IOException {
-    return blocks.isPulling(block.ulid())
-        ? 0
-        : blocks.bytesToFetch(block.ulid(), block.checksum(), block.sizeBytes());
   }
 
   /** The blocks that it no longer has, and this node's own image. */

@@ -32,12 +32,15 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.api.FailureText;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -127,13 +130,15 @@ public final class SelfHealing implements MetricSource {
   private List<Integer> inTheWay(ShardMap shards) {
     return shards.localReplicas().stream()
         .map(ShardReplica::shard)
-        .filter(shard -> shortages.isInTheWay(shard) && !hasLocalBackups())
+        .filter(shard -> shortages.isInTheWay(shard) && !hasLocalBackups(config.storagePath()))
         .toList();
   }
 
-  private boolean hasLocalBackups() {
-    String[] backups = config.storagePath().resolve(DataDirectory.BACKUPS).toFile().list();
-    return backups != null && backups.length > 0;
+  /** A backup that went elsewhere leaves an empty directory behind. */
+  static boolean hasLocalBackups(Path storage) {
+    File[] entries = storage.resolve(DataDirectory.BACKUPS).toFile().listFiles();
+    return entries != null
+        && Stream.of(entries).map(File::list).anyMatch(files -> files != null && files.length > 0);
   }
 
   /** The disk as a shard sees it. */

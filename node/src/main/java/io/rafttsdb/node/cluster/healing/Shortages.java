@@ -3,10 +3,14 @@ package io.rafttsdb.node.cluster.healing;
 import io.rafttsdb.node.admission.Deadline;
 import io.rafttsdb.storage.api.DiskRoom;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Remembers the shards whose downloads have lately not fitted on the disk. Thread-safe. */
+/**
+ * Shares the disk among the shards' downloads, and remembers those that have lately not fitted.
+ * Thread-safe.
+ */
 final class Shortages {
 
   /** Longer than the pause between two attempts at a download. */
@@ -20,6 +24,7 @@ final class Shortages {
 
   private final DiskRoom disk;
   private final Map<Integer, Shortage> byShard = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> claims = new HashMap<>(); // guarded by this
 
   Shortages(DiskRoom disk) {
     this.disk = disk;
@@ -43,6 +48,11 @@ final class Shortages {
       }
 
       @Override
+      public boolean claim(long bytes) {
+        return claimFor(shard, bytes);
+      }
+
+      @Override
       public void noteShortage(boolean fitsInstead) {
         byShard.merge(
             shard,
@@ -58,6 +68,16 @@ final class Shortages {
         byShard.remove(shard);
       }
     };
+  }
+
+  private synchronized boolean claimFor(int shard, long bytes) {
+    claims.remove(shard);
+    long others = claims.values().stream().mapToLong(Long::longValue).sum();
+    if (bytes > 0 && others > 0 && others + bytes > disk.bytes()) {
+      return false;
+    }
+    claims.put(shard, bytes);
+    return true;
   }
 
   boolean isAny() {
