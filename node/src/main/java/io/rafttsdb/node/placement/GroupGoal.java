@@ -145,8 +145,9 @@ public record GroupGoal(
   }
 
   /**
-   * Nobody leaves before all successors are ready. Then a voter that is down goes before the
-   * promotion, since it would only raise the majority, and one that runs goes after it.
+   * Nobody leaves before all successors are ready, or its own next incarnation votes. Then a voter
+   * that is down goes before the promotion, since it would only raise the majority, and one that
+   * runs goes after it.
    */
   private List<Change> voterChanges(GroupView group) {
     List<String> ready = ready(group);
@@ -157,6 +158,11 @@ public record GroupGoal(
           .filter(node ->
               ready.isEmpty() || replaced.contains(node) || (hasAllSeats && !group.runs(node)))
           .sorted(Comparator.comparing(group::state).thenComparing(group.leader()::equals))
+          .forEach(node -> changes.add(removal(group, node)));
+    } else {
+      // Another newcomer may be damaged, and can't heal until this replacement has ended.
+      List<String> succeeded = Ids.names(only(voters, group.voters()::contains));
+      only(without(group.voters(), voters), node -> succeeded.contains(Member.nameOf(node)))
           .forEach(node -> changes.add(removal(group, node)));
     }
     if (!ready.isEmpty() && Collections.disjoint(replaced, group.voters())) {

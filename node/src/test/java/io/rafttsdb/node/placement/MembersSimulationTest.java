@@ -23,7 +23,7 @@ final class MembersSimulationTest {
     cluster.awaitWhole();
   }
 
-  @SeededTest(value = 18, quick = 6)
+  @SeededTest(value = 18, quick = 6, regressions = 436905148)
   void damagedNodesHealOneAtATimeAndGiveUpOnlySpareFiles(long seed) {
     Random random = new Random(seed);
     SimulatedMembers cluster = new SimulatedMembers(layout(seed), random);
