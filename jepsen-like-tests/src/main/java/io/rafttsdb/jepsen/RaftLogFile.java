@@ -27,6 +27,15 @@ public final class RaftLogFile {
     }
   }
 
+  /** A segment is missing, or its header or a record is not whole. */
+  static final class IncompleteException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    IncompleteException(String message) {
+      super(message);
+    }
+  }
+
   private static final byte[] HEADER = {'R', 'a', 'f', 't', 'L', 'o', 'g', '1'};
   private static final int CHECKSUM_BYTES = 4;
   private static final int ENTRY_INDEX = 2 << 3 | WireFormat.WIRETYPE_VARINT;
@@ -38,8 +47,8 @@ public final class RaftLogFile {
   private RaftLogFile(Path path, byte[] bytes) throws IOException {
     this.path = path;
     this.bytes = bytes;
-    if (!Arrays.equals(bytes, 0, HEADER.length, HEADER, 0, HEADER.length)) {
-      throw new IOException(path + " has no Raft log header");
+    if (!Arrays.equals(Arrays.copyOf(bytes, HEADER.length), HEADER)) {
+      throw new IncompleteException(path + " has no Raft log header");
     }
     int offset = HEADER.length;
     while (offset < bytes.length && bytes[offset] != 0) {
@@ -109,11 +118,14 @@ public final class RaftLogFile {
     CodedInputStream in = CodedInputStream.newInstance(bytes, offset, bytes.length - offset);
     int entryLength = in.readRawVarint32();
     int checked = in.getTotalBytesRead() + entryLength;
+    if (offset + checked + CHECKSUM_BYTES > bytes.length) {
+      throw new IncompleteException(path + " ends within the record at " + offset);
+    }
     CRC32C checksum = new CRC32C();
     checksum.update(bytes, offset, checked);
     int found = ByteBuffer.wrap(bytes).getInt(offset + checked);
     if (found != (int) checksum.getValue()) {
-      throw new IOException(path + " has a bad record at " + offset);
+      throw new IncompleteException(path + " has a bad record at " + offset);
     }
     int limit = in.pushLimit(entryLength);
     long index = -1;

@@ -11,6 +11,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -65,7 +66,16 @@ public record RaftLogFiles(Path data, int shard) {
     return files().stream()
         .filter(file -> file.getFileName().toString().startsWith("log_inprogress_"))
         .max(Comparator.comparing(Path::toString))
-        .orElseThrow(() -> new IOException("no open log segment in " + data));
+        .orElseThrow(() -> new RaftLogFile.IncompleteException("no open log segment in " + data));
+  }
+
+  /** Empty if the node was killed between two segments, before a first record, or within one. */
+  public Optional<RaftLogFile> openSegmentWithWholeRecords() throws IOException {
+    try {
+      return Optional.of(RaftLogFile.read(openSegment())).filter(log -> !log.records().isEmpty());
+    } catch (RaftLogFile.IncompleteException _) {
+      return Optional.empty();
+    }
   }
 
   /** The commit index that the node has persisted, or -1 if there is none yet. */

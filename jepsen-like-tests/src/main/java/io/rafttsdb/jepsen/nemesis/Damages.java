@@ -23,6 +23,14 @@ final class Damages {
   private static final int KILLS_MAX = 5;
   private static final Pattern SNAPSHOT = Pattern.compile("\\d+_\\d+");
 
+  /** A stopped node, one of its shards, and that shard's open segment. */
+  private record Killed(NodeProcess node, RaftLogFiles files, RaftLogFile log) {}
+
+  @FunctionalInterface
+  private interface Suitable {
+    boolean test(RaftLogFiles files, RaftLogFile log) throws IOException;
+  }
+
   private Damages() {}
 
   static List<Fault> all() {
@@ -44,59 +52,53 @@ final class Damages {
 
   /** Simulates a power loss during a write. The node must truncate the torn record itself. */
   private static Remedy tear(Scene scene, RandomGenerator random) throws IOException {
-    NodeProcess node = scene.follower(random);
-    node.kill();
-    RaftLogFiles files = anyShard(node, random);
-    if (hasOpenSegment(files)) {
-      RaftLogFile.read(files.openSegment()).tearNextRecord();
-    }
-    return node::start;
+    Killed killed = killFollower(scene, random, (_, _) -> true);
+    killed.log.tearNextRecord();
+    return killed.node::start;
   }
 
   private static Remedy leaveHole(Scene scene, RandomGenerator random) throws IOException {
-    NodeProcess node = scene.follower(random);
-    node.kill();
-    RaftLogFiles files = anyShard(node, random);
-    if (hasOpenSegment(files)) {
-      RaftLogFile.read(files.openSegment()).leaveHoleBeforeNextRecord();
-    }
-    return node::start;
-  }
-
-  /** A node that is killed between two segments has none. It must start from that state, too. */
-  private static boolean hasOpenSegment(RaftLogFiles files) throws IOException {
-    return files.segments().stream().anyMatch(each -> name(each).startsWith("log_inprogress_"));
+    Killed killed = killFollower(scene, random, (_, _) -> true);
+    killed.log.leaveHoleBeforeNextRecord();
+    return killed.node::start;
   }
 
   /** Committed entries must not be truncated: the node has to heal itself. */
   private static Remedy rotInLog(Scene scene, RandomGenerator random) throws IOException {
     scene.healings().awaitFullCopies();
+    Killed killed = killFollower(scene, random, Damages::hasNeededEntry);
+    long mark = killed.files.commitMark();
+    killed.log.flipBit(
+        killed.log.records().stream().filter(each -> each.index() <= mark).toList().getLast());
+    return () -> scene.healings().startAndDemand(killed.node);
+  }
+
+  /** Whether the segment has a committed entry, and no snapshot can stand in for all. */
+  private static boolean hasNeededEntry(RaftLogFiles files, RaftLogFile log) throws IOException {
+    long mark = files.commitMark();
+    return log.records().getFirst().index() <= mark
+        && snapshots(files).stream().noneMatch(each -> index(each) >= mark);
+  }
+
+  /**
+   * Kills a follower until it leaves an open segment that can take the damage. The node must start
+   * from whatever else a kill leaves, too.
+   */
+  private static Killed killFollower(Scene scene, RandomGenerator random, Suitable suitable)
+      throws IOException {
     NodeProcess node = scene.follower(random);
     for (int kills = 0; kills < KILLS_MAX; kills++) {
       node.kill();
-      if (flipCommitted(anyShard(node, random))) {
-        return () -> scene.healings().startAndDemand(node);
+      RaftLogFiles files = anyShard(node, random);
+      Optional<RaftLogFile> log = files.openSegmentWithWholeRecords();
+      if (log.isPresent() && suitable.test(files, log.get())) {
+        return new Killed(node, files, log.get());
       }
       node.start();
       node.awaitReady();
       scene.demandProgress(List.of(node));
     }
-    throw new AssertionError(node.name() + " never had a committed entry in its open segment");
-  }
-
-  /** False if the open segment has no committed entry, or a snapshot can stand in for all. */
-  private static boolean flipCommitted(RaftLogFiles files) throws IOException {
-    long mark = files.commitMark();
-    if (!hasOpenSegment(files) || snapshots(files).stream().anyMatch(each -> index(each) >= mark)) {
-      return false;
-    }
-    RaftLogFile log = RaftLogFile.read(files.openSegment());
-    Optional<RaftLogFile.LogRecord> committed =
-        log.records().stream().filter(record -> record.index() <= mark).reduce((a, b) -> b);
-    if (committed.isPresent()) {
-      log.flipBit(committed.get());
-    }
-    return committed.isPresent();
+    throw new AssertionError(node.name() + " never had an open segment that could be damaged");
   }
 
   /**

@@ -233,6 +233,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     try {
       lastChecks(stage, load);
     } catch (Exception | AssertionError e) {
+      e.printStackTrace(System.out);
       failure = e.toString();
     }
     long endNs = stage.recorder().nowNs();
@@ -257,6 +258,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
         checkAfterChange(stage, load);
       }
     } catch (Exception | AssertionError e) {
+      e.printStackTrace(System.out);
       // A timeout is often caused by a node that has ended.
       failure = e + stage.scene().ended().map(node -> "\nnot running: " + node.name()).orElse("");
     }
