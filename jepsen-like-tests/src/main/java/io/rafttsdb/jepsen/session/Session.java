@@ -183,6 +183,7 @@ final class Session implements Callable<Integer> {
                 ? withHealings(
                     scaling.schedule(possible(machine, Scaling.NODES), own), Scaling.NODES, own)
                 : Schedule.parse(Files.readString(schedule));
+        long startNs = System.nanoTime();
         run(
             name,
             own,
@@ -190,6 +191,10 @@ final class Session implements Callable<Integer> {
             1,
             new Site(machine, network, started),
             run -> run.scale(steps, earlier, time));
+        if (scaling != Scaling.STAY) {
+          // Such a run can't be cut short, so another begins only if half of it fits.
+          lastRunNs = endNs - (System.nanoTime() - startNs) / 2;
+        }
         continue;
       }
       if (changesMembers) {
