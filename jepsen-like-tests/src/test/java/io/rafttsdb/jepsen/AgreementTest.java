@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** No known difference excuses a wrong answer beside it. */
@@ -178,6 +179,21 @@ class AgreementTest {
     assertThat(agreeAtOnce("rate(g[1m:])", warned(vector(), "mixed"), vector())).isFalse();
   }
 
+  @Test
+  void onlyASortExcusesOneMoreOmittedWarning() {
+    String omitted = " more warning annotations omitted";
+    ApiAnswer theirs = tenWarnings("w");
+    assertThat(range("sort(a)", theirs, tenWarnings("w", 1 + omitted)).agrees()).isTrue();
+    assertThat(range("sort(a)", theirs, tenWarnings("w", 2 + omitted)).agrees()).isFalse();
+    assertThat(range("sort(a)", theirs, tenWarnings("other", 1 + omitted)).agrees()).isFalse();
+    assertThat(range("abs(a)", theirs, tenWarnings("w", 1 + omitted)).agrees()).isFalse();
+  }
+
+  private static ApiAnswer tenWarnings(String text, String... more) {
+    Stream<String> ten = IntStream.rangeClosed(1, 10).mapToObj(text::repeat);
+    return warned(matrix("1"), Stream.concat(ten, Stream.of(more)).toArray(String[]::new));
+  }
+
   private void assertOnlyTheFirstPointMayDiffer(String query, Known change) {
     assertThat(range(query, matrix("1", "2"), matrix("9", "2")))
         .isEqualTo(new Agreement(true, Set.of(change)));
@@ -225,9 +241,9 @@ class AgreementTest {
     return new ApiAnswer(200, Map.of("data", Map.of("resultType", type, "result", series)));
   }
 
-  private static ApiAnswer warned(ApiAnswer answer, String warning) {
+  private static ApiAnswer warned(ApiAnswer answer, String... warnings) {
     Map<String, Object> body = new HashMap<>(answer.body());
-    body.put("warnings", List.of(warning));
+    body.put("warnings", List.of(warnings));
     return new ApiAnswer(answer.status(), body);
   }
 

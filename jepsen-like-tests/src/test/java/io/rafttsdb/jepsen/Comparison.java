@@ -77,7 +77,7 @@ final class Comparison {
   private boolean others(ApiAnswer theirs, ApiAnswer ours) {
     return theirs.isSuccess()
         && ours.isSuccess()
-        && Remarks.agree(0, theirs, ours, by)
+        && Remarks.agree(0, 0, theirs, ours, by)
         && (theirs.hasDataOf(ours)
             || needs(Known.NEWER_TREE, theirs.hasDataOf(ours.withoutNewerKeys())));
   }
@@ -141,7 +141,7 @@ final class Comparison {
       return needs(Known.EQUAL_SERIES, refusesEqualSeries(theirs) && stepsAlone(ours));
     }
     return (theirs.hasDataOf(ours) ? order(theirs, ours) : steps(theirs, ours))
-        && (Remarks.agree(subqueryDepth(expr()), theirs, ours, by)
+        && (remarksAgree(theirs, ours)
             || needs(
                 Known.NEGATED_HISTOGRAM,
                 negatesInSubquery(expr(), false) && remarksAgreeForAGauge(theirs, ours))
@@ -156,8 +156,20 @@ final class Comparison {
 
   private boolean remarksAgreeForAGauge(ApiAnswer theirs, ApiAnswer ours) {
     String kind = "this native histogram metric is not a ";
-    return Remarks.agree(
-        subqueryDepth(expr()), theirs.withoutWarnings(kind), ours.withoutWarnings(kind), by);
+    return remarksAgree(theirs.withoutWarnings(kind), ours.withoutWarnings(kind));
+  }
+
+  private boolean remarksAgree(ApiAnswer theirs, ApiAnswer ours) {
+    int sorts = sortsInRange(expr(), question.containsKey("step"));
+    return Remarks.agree(subqueryDepth(expr()), sorts, theirs, ours, by);
+  }
+
+  private static int sortsInRange(Expr expr, boolean isInRange) {
+    boolean sorts = expr instanceof Expr.Call call && call.function().startsWith("sort");
+    return (isInRange && sorts ? 1 : 0)
+        + expr.children().stream()
+            .mapToInt(child -> sortsInRange(child, isInRange || expr instanceof Expr.Subquery))
+            .sum();
   }
 
   private boolean errors(ApiAnswer theirs, ApiAnswer ours) {

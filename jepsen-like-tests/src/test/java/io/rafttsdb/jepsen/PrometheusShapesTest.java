@@ -314,7 +314,9 @@ class PrometheusShapesTest {
                 List.of("Accept-Encoding", "gzip"),
                 List.of("Accept-Encoding", "gzip;q=0"),
                 List.of("Accept-Encoding", "identity"))) {
-          HttpResponse<String> expected = send(theirs, method, path, sent);
+          // A node answers a probe by OPTIONS, which is HAProxy's default, as one by GET.
+          HttpResponse<String> expected =
+              send(theirs, path.equals("/-/healthy") ? "GET" : method, path, sent);
           HttpResponse<String> actual = send(ours, method, path, sent);
           for (String header :
               List.of(

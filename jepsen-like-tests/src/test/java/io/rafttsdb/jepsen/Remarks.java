@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 final class Remarks {
 
   private static final int REMARKS_MAX = 10;
+  private static final Pattern OMITTED = Pattern.compile("(\\d+) more \\w+ annotations omitted");
   private static final Pattern PLACE = Pattern.compile(" \\(\\d+:\\d+\\)$");
   private static final Pattern INCOMPATIBLE =
       Pattern.compile("incompatible (sample types|bucket layout) encountered for binary operator");
@@ -26,15 +27,17 @@ final class Remarks {
    * Whether they agree.
    *
    * @param subqueryDepth how many subqueries lie within each other
+   * @param sorts how many calls sort at several steps, each of which a node warns about
    * @param by gets the differences that it took
    */
-  static boolean agree(int subqueryDepth, ApiAnswer theirs, ApiAnswer ours, Set<Known> by) {
-    return agree("warnings", subqueryDepth, theirs, ours, by)
-        && agree("infos", subqueryDepth, theirs, ours, by);
+  static boolean agree(
+      int subqueryDepth, int sorts, ApiAnswer theirs, ApiAnswer ours, Set<Known> by) {
+    return agree("warnings", subqueryDepth, sorts, theirs, ours, by)
+        && agree("infos", subqueryDepth, 0, theirs, ours, by);
   }
 
   private static boolean agree(
-      String kind, int subqueryDepth, ApiAnswer theirs, ApiAnswer ours, Set<Known> by) {
+      String kind, int subqueryDepth, int sorts, ApiAnswer theirs, ApiAnswer ours, Set<Known> by) {
     if (theirs.remarks(kind).equals(ours.remarks(kind))) {
       return true;
     }
@@ -43,6 +46,15 @@ final class Remarks {
     if (expected.equals(actual)) {
       by.add(Known.NEWER_REMARKS);
       return true;
+    }
+    // The warnings about sorting may be among those that are left out, or push others out.
+    if (sorts > 0
+        && total(ours.remarks(kind)) > REMARKS_MAX
+        && total(ours.remarks(kind)) == total(theirs.remarks(kind)) + sorts) {
+      by.add(Known.NEWER_REMARKS);
+      by.add(Known.MANY_REMARKS);
+      actual.removeAll(counts(actual));
+      return expected.size() > REMARKS_MAX || rounded(expected).containsAll(rounded(actual));
     }
     if (expected.size() > REMARKS_MAX && actual.size() > REMARKS_MAX) {
       by.add(Known.MANY_REMARKS);
@@ -93,9 +105,18 @@ final class Remarks {
     return remarks.stream().map(ApiAnswer::rounded).collect(Collectors.toSet());
   }
 
+  private static int total(Set<String> remarks) {
+    return remarks.stream()
+        .map(OMITTED::matcher)
+        .mapToInt(omitted -> omitted.matches() ? Integer.parseInt(omitted.group(1)) : 1)
+        .sum();
+  }
+
   /** What stands for the remarks that are left out. */
   private static Set<String> counts(Set<String> remarks) {
-    return remarks.stream().filter(text -> text.contains("omitted")).collect(Collectors.toSet());
+    return remarks.stream()
+        .filter(text -> OMITTED.matcher(text).matches())
+        .collect(Collectors.toSet());
   }
 
   private static Set<String> withoutNames(Set<String> remarks) {
