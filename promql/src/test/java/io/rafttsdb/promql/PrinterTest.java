@@ -9,6 +9,7 @@ import io.rafttsdb.promql.parse.Parser;
 import io.rafttsdb.testing.SeededTest;
 import java.util.EnumSet;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,6 +24,11 @@ class PrinterTest {
     for (int i = 0; i < 100; i++) {
       roundTrip(queries.vector(i % 5));
     }
+  }
+
+  @Test
+  void anInvalidLabelNameStaysInvalid() {
+    roundTrip("count_values('a\\222', x)");
   }
 
   private static void roundTrip(String query) {

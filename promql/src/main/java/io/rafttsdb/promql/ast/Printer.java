@@ -65,7 +65,7 @@ public final class Printer {
     chargeAhead();
     switch (expr) {
       case NumberLiteral number -> number(number);
-      case StringLiteral string -> out.append(Quoting.quote(string.value()));
+      case StringLiteral string -> out.append(quoted(string));
       case VectorSelector selector -> {
         selector(selector);
         modifiers(selector.modifiers());
@@ -124,6 +124,12 @@ public final class Printer {
       }
     }
     out.append(braces);
+  }
+
+  /** The parser has replaced invalid bytes. Any such byte keeps the string invalid as a name. */
+  private static String quoted(StringLiteral string) {
+    String quoted = Quoting.quote(string.value());
+    return string.unicode() ? quoted : quoted.replace("\uFFFD", "\\xff");
   }
 
   private static boolean isOfName(Matcher matcher) {
