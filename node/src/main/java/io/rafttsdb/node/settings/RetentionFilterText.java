@@ -62,7 +62,7 @@ public final class RetentionFilterText {
     return filter.matchers().stream().allMatch(Matcher::matchesEmpty)
         ? withMatcher(
             filter.selector(), new Matcher(Matcher.Type.NOT_EQUAL, Labels.METRIC_NAME, ""))
-        : filter.selector();
+        : withoutClosingBrace(filter.selector()) + "}";
   }
 
   private List<RetentionFilter> filters() {
@@ -157,8 +157,13 @@ public final class RetentionFilterText {
   }
 
   private static String withMatcher(String selector, Matcher last) {
-    String open = selector.substring(0, selector.length() - 1).stripTrailing();
+    String open = withoutClosingBrace(selector);
     return open + (open.endsWith("{") || open.endsWith(",") ? "" : ",") + last + "}";
+  }
+
+  /** Also without the white space before it, not all kinds of which PromQL accepts. */
+  private static String withoutClosingBrace(String selector) {
+    return selector.substring(0, selector.length() - 1).stripTrailing();
   }
 
   private IllegalArgumentException malformed(int start) {
