@@ -448,6 +448,10 @@ final class RouteRows {
   }
 
   private static String target(String route) {
-    return route.substring(route.indexOf(' ') + 1).replace("{name}", "id").replace("{ulid}", ULID);
+    return route
+        .substring(route.indexOf(' ') + 1)
+        .replace("{name}", "id")
+        .replace("{ulid}", ULID)
+        .replace("{step}", "status");
   }
 }
