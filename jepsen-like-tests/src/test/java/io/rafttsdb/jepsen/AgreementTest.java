@@ -187,6 +187,8 @@ class AgreementTest {
     assertThat(range("sort(a)", theirs, tenWarnings("w", 2 + omitted)).agrees()).isFalse();
     assertThat(range("sort(a)", theirs, tenWarnings("other", 1 + omitted)).agrees()).isFalse();
     assertThat(range("abs(a)", theirs, tenWarnings("w", 1 + omitted)).agrees()).isFalse();
+    answers.put("vector(1)", matrix("1")); // a single step is sorted without a warning
+    assertThat(range("sort(a)", theirs, tenWarnings("w", 1 + omitted)).agrees()).isFalse();
   }
 
   private static ApiAnswer tenWarnings(String text, String... more) {

@@ -160,7 +160,8 @@ final class Comparison {
   }
 
   private boolean remarksAgree(ApiAnswer theirs, ApiAnswer ours) {
-    int sorts = sortsInRange(expr(), question.containsKey("step"));
+    boolean mayDependOnSteps = question.containsKey("step") && sortsInRange(expr(), true) > 0;
+    int sorts = sortsInRange(expr(), mayDependOnSteps && stepsMs().size() > 1);
     return Remarks.agree(subqueryDepth(expr()), sorts, theirs, ours, by);
   }
 
