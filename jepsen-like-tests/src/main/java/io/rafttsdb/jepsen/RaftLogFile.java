@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and corrupts a segment of a stopped node's Raft log, relying only on the file format: an
@@ -27,15 +28,6 @@ public final class RaftLogFile {
     }
   }
 
-  /** A segment is missing, or its header or a record is not whole. */
-  static final class IncompleteException extends IOException {
-    private static final long serialVersionUID = 1;
-
-    IncompleteException(String message) {
-      super(message);
-    }
-  }
-
   private static final byte[] HEADER = {'R', 'a', 'f', 't', 'L', 'o', 'g', '1'};
   private static final int CHECKSUM_BYTES = 4;
   private static final int ENTRY_INDEX = 2 << 3 | WireFormat.WIRETYPE_VARINT;
@@ -43,19 +35,12 @@ public final class RaftLogFile {
   private final Path path;
   private final byte[] bytes;
   private final List<LogRecord> records = new ArrayList<>();
+  private final boolean isWhole;
 
   private RaftLogFile(Path path, byte[] bytes) throws IOException {
     this.path = path;
     this.bytes = bytes;
-    if (!Arrays.equals(Arrays.copyOf(bytes, HEADER.length), HEADER)) {
-      throw new IncompleteException(path + " has no Raft log header");
-    }
-    int offset = HEADER.length;
-    while (offset < bytes.length && bytes[offset] != 0) {
-      LogRecord record = read(offset);
-      records.add(record);
-      offset = record.end();
-    }
+    this.isWhole = Arrays.equals(Arrays.copyOf(bytes, HEADER.length), HEADER) && readRecords();
   }
 
   /** The open segment in a node's data directory. */
@@ -76,7 +61,12 @@ public final class RaftLogFile {
     return Arrays.copyOfRange(bytes, record.offset(), record.end());
   }
 
-  /** The complete records, in file order. */
+  /** False if the header or a record is incomplete, as a kill may leave it, or damaged. */
+  public boolean isWhole() {
+    return isWhole;
+  }
+
+  /** The records before the first flaw, in file order. */
   public List<LogRecord> records() {
     return records;
   }
@@ -114,18 +104,32 @@ public final class RaftLogFile {
     }
   }
 
-  private LogRecord read(int offset) throws IOException {
+  /** False if it stopped at a flaw. */
+  private boolean readRecords() throws IOException {
+    int offset = HEADER.length;
+    while (offset < bytes.length && bytes[offset] != 0) {
+      LogRecord record = read(offset);
+      if (record == null) {
+        return false;
+      }
+      records.add(record);
+      offset = record.end();
+    }
+    return true;
+  }
+
+  private @Nullable LogRecord read(int offset) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes, offset, bytes.length - offset);
     int entryLength = in.readRawVarint32();
     int checked = in.getTotalBytesRead() + entryLength;
     if (offset + checked + CHECKSUM_BYTES > bytes.length) {
-      throw new IncompleteException(path + " ends within the record at " + offset);
+      return null;
     }
     CRC32C checksum = new CRC32C();
     checksum.update(bytes, offset, checked);
     int found = ByteBuffer.wrap(bytes).getInt(offset + checked);
     if (found != (int) checksum.getValue()) {
-      throw new IncompleteException(path + " has a bad record at " + offset);
+      return null;
     }
     int limit = in.pushLimit(entryLength);
     long index = -1;

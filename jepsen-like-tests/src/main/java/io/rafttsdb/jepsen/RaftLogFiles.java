@@ -37,15 +37,22 @@ public record RaftLogFiles(Path data, int shard) {
 
   /** Index of the last entry that a stopped node has. */
   public long lastIndex() throws IOException {
-    RaftLogFile open = RaftLogFile.read(openSegment());
-    if (!open.records().isEmpty()) {
-      return open.records().getLast().index();
+    RaftLogFile last = RaftLogFile.read(segments().getLast());
+    return firstIndex(last.path()) + last.records().size() - 1;
+  }
+
+  /** Reads a stopped node's segment. Only the log's uncommitted end may be incomplete. */
+  public RaftLogFile readChecked(Path segment) throws IOException {
+    RaftLogFile log = RaftLogFile.read(segment);
+    long next = firstIndex(segment) + log.records().size();
+    if (!log.isWhole() && (!isOpen(segment) || next <= commitMark())) {
+      throw new IOException(segment + " is damaged at entry " + next);
     }
-    Matcher name = SEGMENT.matcher(open.path().getFileName().toString());
-    if (!name.matches()) {
-      throw new IOException(open.path() + " is not a valid segment name");
-    }
-    return Long.parseLong(name.group(1)) - 1;
+    return log;
+  }
+
+  private static boolean isOpen(Path file) {
+    return file.getFileName().toString().startsWith("log_inprogress_");
   }
 
   /** All segments, oldest first. */
@@ -64,18 +71,18 @@ public record RaftLogFiles(Path data, int shard) {
   /** The segment that was written to last. */
   public Path openSegment() throws IOException {
     return files().stream()
-        .filter(file -> file.getFileName().toString().startsWith("log_inprogress_"))
+        .filter(RaftLogFiles::isOpen)
         .max(Comparator.comparing(Path::toString))
-        .orElseThrow(() -> new RaftLogFile.IncompleteException("no open log segment in " + data));
+        .orElseThrow(() -> new IOException("no open log segment in " + data));
   }
 
   /** Empty if the node was killed between two segments, before a first record, or within one. */
   public Optional<RaftLogFile> openSegmentWithWholeRecords() throws IOException {
-    try {
-      return Optional.of(RaftLogFile.read(openSegment())).filter(log -> !log.records().isEmpty());
-    } catch (RaftLogFile.IncompleteException _) {
+    if (segments().stream().noneMatch(RaftLogFiles::isOpen)) {
       return Optional.empty();
     }
+    return Optional.of(readChecked(openSegment()))
+        .filter(log -> log.isWhole() && !log.records().isEmpty());
   }
 
   /** The commit index that the node has persisted, or -1 if there is none yet. */

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,6 +30,7 @@ class RaftLogFilesTest {
       for (byte[] left : List.of(written, Arrays.copyOf(written, PREALLOCATED_BYTES))) {
         Files.write(segment, left);
         assertThat(files.openSegmentWithWholeRecords()).as("%d bytes", length).isEmpty();
+        assertThat(files.lastIndex()).isEqualTo(6);
       }
     }
 
@@ -36,6 +38,27 @@ class RaftLogFilesTest {
     assertThat(files.openSegmentWithWholeRecords().orElseThrow().records())
         .extracting(RaftLogFile.LogRecord::index)
         .containsExactly(7L);
+  }
+
+  @Test
+  void aFlawInAClosedSegmentOrACommittedEntryIsDamage(@TempDir Path data) throws IOException {
+    Path shard = Files.createDirectories(data.resolve("shard-0"));
+    RaftLogFiles files = new RaftLogFiles(data);
+    byte[] flawed = segmentWithEntry7();
+    flawed[flawed.length - 1]++;
+
+    Path closed = Files.write(shard.resolve("log_7-7"), flawed);
+    assertThatThrownBy(() -> files.readChecked(closed)).hasMessageEndingWith("at entry 7");
+
+    Path open = Files.move(closed, shard.resolve("log_inprogress_7"));
+    Files.write(files.commitMarkFile(), commitMark(6));
+    assertThat(files.readChecked(open).records()).isEmpty();
+    Files.write(files.commitMarkFile(), commitMark(7));
+    assertThatThrownBy(() -> files.readChecked(open)).hasMessageEndingWith("at entry 7");
+  }
+
+  private static byte[] commitMark(long index) {
+    return ByteBuffer.allocate(24).putLong(16, index).array();
   }
 
   private static byte[] segmentWithEntry7() {

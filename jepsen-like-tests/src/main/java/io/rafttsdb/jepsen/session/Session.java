@@ -102,7 +102,9 @@ final class Session implements Callable<Integer> {
   @Option(
       names = "--duration",
       paramLabel = "MINUTES",
-      description = "how long to run (default: set by the mode)")
+      description =
+          "how long to run (default: set by the mode); with --scale split or grow, rounded to"
+              + " whole runs")
   private @Nullable Integer minutes;
 
   @Option(

@@ -281,7 +281,7 @@ public final class Observations {
     long committed = files.commitMark();
     Map<Long, List<byte[]>> groups = new TreeMap<>();
     for (Path segment : files.segments()) {
-      RaftLogFile log = RaftLogFile.read(segment);
+      RaftLogFile log = files.readChecked(segment);
       for (RaftLogFile.LogRecord each : log.records()) {
         if (each.index() <= committed) {
           long first = each.index() / ENTRIES_TOGETHER * ENTRIES_TOGETHER;
