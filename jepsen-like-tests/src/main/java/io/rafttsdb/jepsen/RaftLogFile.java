@@ -45,10 +45,11 @@ public final class RaftLogFile {
 
   /** The open segment in a node's data directory. */
   public static RaftLogFile open(Path data) throws IOException {
-    return read(new RaftLogFiles(data).openSegment());
+    RaftLogFiles files = new RaftLogFiles(data);
+    return files.readChecked(files.openSegment());
   }
 
-  public static RaftLogFile read(Path segment) throws IOException {
+  static RaftLogFile read(Path segment) throws IOException {
     return new RaftLogFile(segment, Files.readAllBytes(segment));
   }
 

@@ -37,7 +37,7 @@ public record RaftLogFiles(Path data, int shard) {
 
   /** Index of the last entry that a stopped node has. */
   public long lastIndex() throws IOException {
-    RaftLogFile last = RaftLogFile.read(segments().getLast());
+    RaftLogFile last = readChecked(segments().getLast());
     return firstIndex(last.path()) + last.records().size() - 1;
   }
 

@@ -55,6 +55,8 @@ class RaftLogFilesTest {
     assertThat(files.readChecked(open).records()).isEmpty();
     Files.write(files.commitMarkFile(), commitMark(7));
     assertThatThrownBy(() -> files.readChecked(open)).hasMessageEndingWith("at entry 7");
+    assertThatThrownBy(files::lastIndex).hasMessageEndingWith("at entry 7");
+    assertThatThrownBy(() -> RaftLogFile.open(data)).hasMessageEndingWith("at entry 7");
   }
 
   private static byte[] commitMark(long index) {
