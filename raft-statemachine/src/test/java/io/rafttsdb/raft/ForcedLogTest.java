@@ -4,13 +4,11 @@ import static io.rafttsdb.raft.TestCluster.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.raft.ratis.Elections;
+import io.rafttsdb.testing.ForcedFiles;
 import io.rafttsdb.testing.Integration;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
-import jdk.jfr.Recording;
-import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,14 +20,10 @@ class ForcedLogTest {
 
   @Test
   void acknowledgedEntriesAreFsyncedOnAMajority() throws Exception {
-    try (TestCluster cluster = new TestCluster(root, 3);
-        Recording recording = new Recording()) {
+    try (TestCluster cluster = new TestCluster(root, 3)) {
       cluster.startAll().awaitReady();
       cluster.write(batch("before", 0, 0));
-      recording.enable("jdk.FileForce").withoutThreshold().withoutStackTrace();
-      recording.start();
-      cluster.write(batch("written", 0, 0));
-      List<String> forced = forcedFiles(recording);
+      List<Path> forced = ForcedFiles.during(() -> cluster.write(batch("written", 0, 0)));
       assertThat(IntStream.range(0, 3))
           .filteredOn(node -> forced.stream().anyMatch(file -> isLog(cluster, node, file)))
           .as("nodes of which the log is among %s", forced)
@@ -39,28 +33,18 @@ class ForcedLogTest {
 
   @Test
   void aVoteIsFsyncedWithItsDirectory() throws Exception {
-    try (TestCluster cluster = new TestCluster(root, 2);
-        Recording recording = new Recording()) {
+    try (TestCluster cluster = new TestCluster(root, 2)) {
       cluster.startAll().awaitReady();
-      recording.enable("jdk.FileForce").withoutThreshold().withoutStackTrace();
-      recording.start();
-      Elections.stepDown(cluster.leader().raft().division());
-      cluster.write(batch("written", 0, 0));
-      assertThat(forcedFiles(recording))
-          .contains(cluster.log(0).toString(), cluster.log(1).toString());
+      List<Path> forced =
+          ForcedFiles.during(() -> {
+            Elections.stepDown(cluster.leader().raft().division());
+            return cluster.write(batch("written", 0, 0));
+          });
+      assertThat(forced).contains(cluster.log(0), cluster.log(1));
     }
   }
 
-  private List<String> forcedFiles(Recording recording) throws IOException {
-    recording.stop();
-    Path events = root.resolve("events.jfr");
-    recording.dump(events);
-    return RecordingFile.readAllEvents(events).stream()
-        .map(event -> event.getString("path"))
-        .toList();
-  }
-
-  private static boolean isLog(TestCluster cluster, int node, String file) {
-    return file.startsWith(cluster.log(node).resolve("log_inprogress").toString());
+  private static boolean isLog(TestCluster cluster, int node, Path file) {
+    return file.toString().startsWith(cluster.log(node).resolve("log_inprogress").toString());
   }
 }

@@ -17,9 +17,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
@@ -221,24 +223,31 @@ public final class BackupTurn {
       String name = file.getKey();
       Path to = target.resolve(name);
       boolean isFixed = name.equals("index") || name.startsWith(Block.CHUNKS);
-      if (isFixed && hasSize(to, file.getValue())) {
+      if (isFixed && reuseFile(to, file.getValue(), earlier.map(from -> from.resolve(name)))) {
         isReused = true;
-        continue;
+      } else {
+        disk.delete(to);
+        copy(block, name, source, to);
       }
-      disk.delete(to);
-      Optional<Path> from = earlier.map(directory -> directory.resolve(name));
-      if (isFixed
-          && from.isPresent()
-          && hasSize(from.get(), file.getValue())
-          && link(from.get(), to)) {
-        isReused = true;
-        continue;
-      }
-      copy(block, name, source, to);
     }
     disk.forceDirectory(target.resolve(Block.CHUNKS));
     disk.forceDirectory(target);
     return isReused;
+  }
+
+  /** Keeps the file of an earlier attempt, or links that of an earlier backup. */
+  private boolean reuseFile(Path file, long sizeBytes, Optional<Path> earlier) throws IOException {
+    if (!hasSize(file, sizeBytes)) {
+      disk.delete(file);
+      if (earlier.isEmpty() || !hasSize(earlier.get(), sizeBytes) || !link(earlier.get(), file)) {
+        return false;
+      }
+    }
+    // A killed attempt has not forced it, nor has whoever may have copied the earlier backup here.
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+    return true;
   }
 
   private static boolean hasSize(Path file, long sizeBytes) throws IOException {

@@ -9,6 +9,7 @@ import io.rafttsdb.node.config.BackupEncoding;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.testing.ForcedFiles;
 import io.rafttsdb.testing.Integration;
 import java.io.IOException;
 import java.io.InputStream;
@@ -124,6 +125,15 @@ final class BackupCopiesTest {
         .contains(Instant.parse("2026-11-12T08:15:00Z"));
     assertThat(copies.newest("another")).isEmpty();
     assertThat(list(archive)).hasSize(2);
+  }
+
+  /** A killed attempt, or whoever copied the earlier backup, may not have synced them. */
+  @Test
+  void reusedFilesAreOnTheDiskBeforeABackupIsComplete() throws Exception {
+    copy(1);
+    assertThat(ForcedFiles.during(() -> copy(2)))
+        .anyMatch(file -> file.endsWith(block.resolve("index")))
+        .anyMatch(file -> file.endsWith(block.resolve("chunks/000001")));
   }
 
   /** Names of one second say no order. */

@@ -4,10 +4,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileVisitOption;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +31,53 @@ public final class DurableFiles {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       channel.force(true);
     }
+  }
+
+  /**
+   * Forces a file, or a directory with all that is in it, also behind symbolic links. What can't be
+   * opened is left to whoever needs it, who can tell damage from wrong permissions.
+   */
+  public static void forceAll(Path root) throws IOException {
+    Set<Object> forced = new HashSet<>(); // snapshots are hard links
+    Files.walkFileTree(
+        root,
+        Set.of(FileVisitOption.FOLLOW_LINKS),
+        Integer.MAX_VALUE,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
+              throws IOException {
+            return forceOnce(directory, attributes)
+                ? FileVisitResult.CONTINUE
+                : FileVisitResult.SKIP_SUBTREE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
+            // Closing any descriptor of a lock file would release this process's lock on it.
+            var _ =
+                attributes.isRegularFile()
+                    && !file.endsWith(DirectoryLock.FILE_NAME)
+                    && forceOnce(file, attributes);
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFileFailed(Path file, IOException failure) {
+            return FileVisitResult.CONTINUE;
+          }
+
+          private boolean forceOnce(Path path, BasicFileAttributes attributes) throws IOException {
+            boolean isNew =
+                Files.isReadable(path)
+                    && forced.add(Objects.requireNonNullElse(attributes.fileKey(), path));
+            if (isNew) {
+              force(path);
+            }
+            return isNew;
+          }
+        });
   }
 
   /** Forces the directory that has the name of this file or directory. */

@@ -57,7 +57,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     this.lock = lock;
   }
 
-  /** Creates the directory if it is missing, and locks it. */
+  /** Creates the directory if it is missing, locks it, and forces what it holds. */
   public static DataDirectory open(Path path, String name) throws IOException, StartRefused {
     DirectoryLock lock;
     try {
@@ -68,11 +68,26 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     try {
       DurableFiles.forceParent(path);
       Files.deleteIfExists(path.resolve(IDENTITY_TMP));
-      return new DataDirectory(path, name, lock);
+      DataDirectory directory = new DataDirectory(path, name, lock);
+      directory.force();
+      return directory;
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;
     }
+  }
+
+  /**
+   * A node vouches for whatever it finds here, although an operator may have copied it in a moment
+   * ago. Reading can't tell whether a file is on the disk or only in the page cache.
+   */
+  public void force() throws IOException {
+    for (String file : dataFiles()) {
+      if (!file.equals(BACKUPS)) {
+        DurableFiles.forceAll(path.resolve(file));
+      }
+    }
+    DurableFiles.forceParent(path.resolve(IDENTITY));
   }
 
   public Path path() {
@@ -103,7 +118,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
   public Identity load() throws IOException, StartRefused {
     Path file = path.resolve(IDENTITY);
     if (!Files.exists(file)) {
-      Set<String> found = foreignFiles();
+      Set<String> found = dataFiles();
       if (!found.isEmpty()) {
         throw new StartRefused(
             "data directory "
@@ -158,7 +173,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     }
   }
 
-  private Set<String> foreignFiles() throws IOException {
+  private Set<String> dataFiles() throws IOException {
     try (Stream<Path> files = Files.list(path)) {
       Set<String> names = new TreeSet<>();
       files.map(file -> file.getFileName().toString()).forEach(names::add);

@@ -11,6 +11,7 @@ import io.rafttsdb.node.cluster.identity.Identity.IdentityText;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.testing.ForcedFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -93,6 +94,30 @@ final class DataDirectoryTest {
           .isInstanceOf(StartRefused.class)
           .hasMessageContaining("holds [wal]");
     }
+  }
+
+  /** Otherwise a power loss could take blocks that the cluster counts as this node's copies. */
+  @Test
+  void filesThatSomebodyCopiedHereAreOnTheDiskBeforeTheyAreUsed() throws Exception {
+    Path data = temporary.resolve("data");
+    Path block = Files.createDirectories(data.resolve("shard-0/blocks/block"));
+    Path index = Files.writeString(block.resolve("index"), "copied");
+    Path volume = Files.createDirectory(temporary.resolve("volume"));
+    Files.writeString(volume.resolve("log"), "copied");
+    Path linked = Files.createSymbolicLink(data.resolve("shard-1"), volume);
+    Files.createSymbolicLink(data.resolve("dangling"), temporary.resolve("gone"));
+    Files.createSymbolicLink(volume.resolve("loop"), data);
+
+    List<Path> forced =
+        ForcedFiles.during(() -> {
+          try (DataDirectory directory = DataDirectory.open(data, "node2")) {
+            return directory;
+          }
+        });
+
+    assertThat(forced).contains(index, block, block.getParent(), data);
+    assertThat(forced).anyMatch(file -> file.endsWith(linked.getFileName().resolve("log")));
+    assertThat(forced).as("closing it would unlock it").noneMatch(file -> file.endsWith("lock"));
   }
 
   @Test
