@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.command.ExitCode;
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.recovery.Recovery;
 import io.rafttsdb.node.config.ConfigError;
@@ -57,6 +58,7 @@ final class RepairCommand implements Callable<Integer> {
       DirectoryOwner owner = DirectoryOwner.of(directory);
       try (DirectoryLock _ = DirectoryLock.take(directory);
           ReplicaRepair repair = ReplicaRepair.examine(node, OfflineOptions.progress(err))) {
+        DataDirectory.force(directory); // a repaired shard links the old one's blocks
         return repair(spec.commandLine().getOut(), repair.shards());
       } finally {
         owner.takeNew(directory);

@@ -243,11 +243,16 @@ public final class BackupTurn {
         return false;
       }
     }
-    // A killed attempt has not forced it, nor has whoever may have copied the earlier backup here.
+    // Whoever may have copied the earlier backup here has not forced it, nor has a killed attempt.
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       channel.force(true);
+      return true;
+    } catch (ClosedByInterruptException e) {
+      throw e;
+    } catch (IOException e) {
+      log.warn("can't reuse {}; copying it again: {}", file, FailureText.of(e));
+      return false;
     }
-    return true;
   }
 
   private static boolean hasSize(Path file, long sizeBytes) throws IOException {
@@ -283,6 +288,9 @@ public final class BackupTurn {
         copiedBytes.addAndGet(read);
       }
       out.force();
+    } catch (IOException e) {
+      disk.delete(to); // Linux would report the next attempt's fsync as a success
+      throw e;
     }
     // The block's checksum does not cover the tombstones.
     if (name.equals(Block.TOMBSTONES)) {

@@ -101,6 +101,7 @@ public final class ConversionTarget implements Closeable {
     Path target = root.resolve(name);
     Optional<BackupBlock> resumed = converter.resume(target, source);
     if (resumed.isPresent()) {
+      disk.forceDirectory(root); // a kill may have come right after the rename
       return resumed;
     }
     clearScratch();

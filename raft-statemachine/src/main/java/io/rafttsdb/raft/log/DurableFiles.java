@@ -4,15 +4,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileVisitOption;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -35,49 +33,41 @@ public final class DurableFiles {
 
   /**
    * Forces a file, or a directory with all that is in it, also behind symbolic links. What can't be
-   * opened is left to whoever needs it, who can tell damage from wrong permissions.
+   * opened or listed is left to whoever needs it, who can tell damage from wrong permissions.
    */
   public static void forceAll(Path root) throws IOException {
-    Set<Object> forced = new HashSet<>(); // snapshots are hard links
-    Files.walkFileTree(
-        root,
-        Set.of(FileVisitOption.FOLLOW_LINKS),
-        Integer.MAX_VALUE,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
-              throws IOException {
-            return forceOnce(directory, attributes)
-                ? FileVisitResult.CONTINUE
-                : FileVisitResult.SKIP_SUBTREE;
-          }
+    forceAll(root, new HashSet<>());
+  }
 
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            // Closing any descriptor of a lock file would release this process's lock on it.
-            var _ =
-                attributes.isRegularFile()
-                    && !file.endsWith(DirectoryLock.FILE_NAME)
-                    && forceOnce(file, attributes);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFileFailed(Path file, IOException failure) {
-            return FileVisitResult.CONTINUE;
-          }
-
-          private boolean forceOnce(Path path, BasicFileAttributes attributes) throws IOException {
-            boolean isNew =
-                Files.isReadable(path)
-                    && forced.add(Objects.requireNonNullElse(attributes.fileKey(), path));
-            if (isNew) {
-              force(path);
-            }
-            return isNew;
-          }
-        });
+  /** Snapshots are hard links, and symbolic links may form a circle, so each file is noted. */
+  private static void forceAll(Path path, Set<Object> forced) throws IOException {
+    List<Path> entries = List.of();
+    FileChannel channel;
+    try {
+      BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
+      // Closing any descriptor of a lock file would release this process's lock on it.
+      if (file.isOther()
+          || path.endsWith(DirectoryLock.FILE_NAME)
+          || !forced.add(Objects.requireNonNullElse(file.fileKey(), path))) {
+        return;
+      }
+      if (file.isDirectory()) {
+        try (Stream<Path> listed = Files.list(path)) {
+          entries = listed.toList();
+        }
+      }
+      channel = FileChannel.open(path, StandardOpenOption.READ);
+    } catch (IOException | UncheckedIOException unreadable) {
+      return;
+    }
+    try (channel) {
+      channel.force(true);
+    } catch (IOException e) {
+      throw new IOException(path + " can't be synced to its disk: " + e.getMessage(), e);
+    }
+    for (Path entry : entries) {
+      forceAll(entry, forced);
+    }
   }
 
   /** Forces the directory that has the name of this file or directory. */

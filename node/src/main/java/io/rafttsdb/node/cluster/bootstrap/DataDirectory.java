@@ -7,6 +7,7 @@ import io.rafttsdb.node.cluster.identity.CheckedText.Malformed;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.Identity.IdentityText;
 import io.rafttsdb.node.cluster.identity.StartRefused;
+import io.rafttsdb.node.cluster.identity.StartsFile;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
@@ -57,7 +58,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     this.lock = lock;
   }
 
-  /** Creates the directory if it is missing, locks it, and forces what it holds. */
+  /** Creates the directory if it is missing, and locks it. */
   public static DataDirectory open(Path path, String name) throws IOException, StartRefused {
     DirectoryLock lock;
     try {
@@ -68,9 +69,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     try {
       DurableFiles.forceParent(path);
       Files.deleteIfExists(path.resolve(IDENTITY_TMP));
-      DataDirectory directory = new DataDirectory(path, name, lock);
-      directory.force();
-      return directory;
+      return new DataDirectory(path, name, lock);
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;
@@ -81,13 +80,15 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
    * A node vouches for whatever it finds here, although an operator may have copied it in a moment
    * ago. Reading can't tell whether a file is on the disk or only in the page cache.
    */
-  public void force() throws IOException {
-    for (String file : dataFiles()) {
-      if (!file.equals(BACKUPS)) {
-        DurableFiles.forceAll(path.resolve(file));
-      }
+  public static void force(Path dataDirectory) throws IOException {
+    for (String file : List.of(IDENTITY, REPLICAS_FILE, StartsFile.FILE)) {
+      DurableFiles.forceAll(dataDirectory.resolve(file));
     }
-    DurableFiles.forceParent(path.resolve(IDENTITY));
+    for (int shard : shardNumbers(dataDirectory)) {
+      DurableFiles.forceAll(shard(dataDirectory, shard));
+    }
+    DurableFiles.forceAll(new SetAside(dataDirectory).path()); // its blocks may be reused
+    DurableFiles.forceParent(dataDirectory.resolve(IDENTITY));
   }
 
   public Path path() {
@@ -118,7 +119,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
   public Identity load() throws IOException, StartRefused {
     Path file = path.resolve(IDENTITY);
     if (!Files.exists(file)) {
-      Set<String> found = dataFiles();
+      Set<String> found = foreignFiles();
       if (!found.isEmpty()) {
         throw new StartRefused(
             "data directory "
@@ -173,7 +174,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     }
   }
 
-  private Set<String> dataFiles() throws IOException {
+  private Set<String> foreignFiles() throws IOException {
     try (Stream<Path> files = Files.list(path)) {
       Set<String> names = new TreeSet<>();
       files.map(file -> file.getFileName().toString()).forEach(names::add);

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster.healing;
 
+import io.rafttsdb.node.cluster.bootstrap.DataDirectory;
 import io.rafttsdb.node.cluster.bootstrap.StartExchange;
 import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.cluster.replica.ReplicaDirectories;
@@ -25,6 +26,7 @@ public record StartCheck(SelfHealing healing, StartExchange starts, Path directo
   /** Empty if files were set aside, so that the start has to begin again. */
   public Optional<Passed> run(ReplicaSetups setups)
       throws IOException, StartRefused, DirectoryRefused, InterruptedException {
+    DataDirectory.force(directory);
     ReplicaDirectories directories;
     List<ShardSetup> found;
     try {

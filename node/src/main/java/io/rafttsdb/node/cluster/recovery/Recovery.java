@@ -164,7 +164,7 @@ public final class Recovery {
         reports =
             replicas.finish(choose(replicas, found.keySet(), initialShards, node), acceptLoss);
       }
-      directory.force(); // blocks are links to the old directory's files
+      DataDirectory.force(directory.path()); // blocks are links to the old directory's files
       directory.save(
           new Identity.Joined(
               clusterId,

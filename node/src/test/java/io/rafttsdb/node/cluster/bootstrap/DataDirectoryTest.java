@@ -3,6 +3,7 @@ package io.rafttsdb.node.cluster.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.cluster.identity.CheckedText;
 import io.rafttsdb.node.cluster.identity.Identity;
 import io.rafttsdb.node.cluster.identity.Identity.ClusterMember;
@@ -12,6 +13,7 @@ import io.rafttsdb.node.cluster.identity.StartRefused;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.testing.ForcedFiles;
+import io.rafttsdb.testing.Integration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -98,26 +100,29 @@ final class DataDirectoryTest {
 
   /** Otherwise a power loss could take blocks that the cluster counts as this node's copies. */
   @Test
-  void filesThatSomebodyCopiedHereAreOnTheDiskBeforeTheyAreUsed() throws Exception {
-    Path data = temporary.resolve("data");
-    Path block = Files.createDirectories(data.resolve("shard-0/blocks/block"));
-    Path index = Files.writeString(block.resolve("index"), "copied");
-    Path volume = Files.createDirectory(temporary.resolve("volume"));
-    Files.writeString(volume.resolve("log"), "copied");
-    Path linked = Files.createSymbolicLink(data.resolve("shard-1"), volume);
-    Files.createSymbolicLink(data.resolve("dangling"), temporary.resolve("gone"));
-    Files.createSymbolicLink(volume.resolve("loop"), data);
+  @Integration
+  void filesThatSomebodyCopiedHereAreOnTheDiskBeforeTheNodeServes() throws Exception {
+    try (NodesInProcess node = new NodesInProcess(temporary, 1, "")) {
+      node.startAll();
+      node.stop(0);
+      Path data = node.dataOf(0);
+      Path block = Files.createDirectories(data.resolve("damaged/shard-0/blocks/block"));
+      Path index = Files.writeString(block.resolve("index"), "copied");
+      Path volume = Files.createDirectory(temporary.resolve("volume"));
+      Files.writeString(volume.resolve("copied"), "copied");
+      Path linked = Files.createSymbolicLink(data.resolve("shard-0/volume"), volume);
+      Files.createSymbolicLink(volume.resolve("dangling"), temporary.resolve("gone"));
+      Files.createSymbolicLink(volume.resolve("circle"), volume);
 
-    List<Path> forced =
-        ForcedFiles.during(() -> {
-          try (DataDirectory directory = DataDirectory.open(data, "node2")) {
-            return directory;
-          }
-        });
+      List<Path> forced =
+          ForcedFiles.during(() -> {
+            node.startAll();
+            return node;
+          });
 
-    assertThat(forced).contains(index, block, block.getParent(), data);
-    assertThat(forced).anyMatch(file -> file.endsWith(linked.getFileName().resolve("log")));
-    assertThat(forced).as("closing it would unlock it").noneMatch(file -> file.endsWith("lock"));
+      assertThat(forced).contains(index, block, linked.resolve("copied"), data.resolve("identity"));
+      assertThat(forced).as("closing it would unlock it").noneMatch(file -> file.endsWith("lock"));
+    }
   }
 
   @Test
