@@ -73,7 +73,7 @@ final class PrometheusSender implements AutoCloseable {
   }
 
   /** Returns the time up to which everything is sent. */
-  private long awaitSent() {
+  long awaitSent() {
     long nowMs = InstantSource.system().millis();
     process.await(
         "it has sent what it scraped",

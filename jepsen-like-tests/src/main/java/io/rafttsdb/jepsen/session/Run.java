@@ -106,7 +106,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
         Workloads load = stage.load(new SplittableRandom(seed).nextLong())) {
       load.addFeatures();
       load.addAlerts(site.alertmanagerHost());
-      List<Round> rounds = rounds(schedule, stage, load, time);
+      List<Round> rounds = rounds(schedule, stage, load, time, () -> {});
       load.awaitFirstAlerts();
       load.stop();
       return check(stage, load, rounds, List.of());
@@ -133,7 +133,8 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       load.addFeatures();
       load.addAlerts(site.alertmanagerHost());
       load.awaitFirstAlerts();
-      List<Round> rounds = rounds(schedule, stage, load, time);
+      // Or several outages would add up to a backlog beyond the run's short out-of-order window.
+      List<Round> rounds = rounds(schedule, stage, load, time, prometheus::awaitSent);
       load.stop();
       return check(
           stage,
@@ -158,7 +159,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       load.addAlerts(site.alertmanagerHost());
       load.awaitFirstAlerts();
       Duration time = Duration.ofNanos(lastRoundNs - System.nanoTime());
-      List<Round> rounds = rounds(schedule, stage, load, time);
+      List<Round> rounds = rounds(schedule, stage, load, time, () -> {});
       load.stop();
       return check(stage, load, rounds, List.of());
     }
@@ -199,7 +200,8 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
         name, seed, nodes, shards, List.of(), verdicts, history, stage.watch().states());
   }
 
-  private List<Round> rounds(Schedule schedule, Stage stage, Workloads load, Duration time)
+  private List<Round> rounds(
+      Schedule schedule, Stage stage, Workloads load, Duration time, Runnable awaitSenders)
       throws InterruptedException {
     long endNs = System.nanoTime() + time.toNanos();
     List<Round> rounds = new ArrayList<>();
@@ -214,7 +216,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       Scene.pause(CALM_MS);
       load.observations().groupCommits();
       load.observations().blockEncodings();
-      Round round = round(planned, stage, load);
+      Round round = round(planned, stage, load, awaitSenders);
       rounds.add(round);
       print(rounds.size(), round);
       if (Scaling.steps().contains(Faults.named(planned.fault()))) {
@@ -242,7 +244,8 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     return round;
   }
 
-  private Round round(Schedule.Planned planned, Stage stage, Workloads load) {
+  private Round round(
+      Schedule.Planned planned, Stage stage, Workloads load, Runnable awaitSenders) {
     Fault fault = Faults.named(planned.fault());
     long startNs = stage.recorder().nowNs();
     long healedNs = startNs;
@@ -254,6 +257,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       remedy.heal();
       healedNs = stage.recorder().nowNs();
       stage.awaitRecovery();
+      awaitSenders.run();
       if (MemberChanges.all().contains(fault)) {
         checkAfterChange(stage, load);
       }
