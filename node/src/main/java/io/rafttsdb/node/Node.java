@@ -65,6 +65,7 @@ import io.rafttsdb.node.ingest.WriteEndpoint;
 import io.rafttsdb.node.ingest.exposition.ImportEndpoint;
 import io.rafttsdb.node.ingest.influx.InfluxEndpoint;
 import io.rafttsdb.node.ingest.otlp.OtlpEndpoint;
+import io.rafttsdb.node.monitor.AbsentNodes;
 import io.rafttsdb.node.monitor.HostMetrics;
 import io.rafttsdb.node.monitor.HostMetrics.HostDevices;
 import io.rafttsdb.node.monitor.Instruments;
@@ -79,6 +80,7 @@ import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.peer.PeerTransport;
 import io.rafttsdb.node.placement.Replacements;
 import io.rafttsdb.node.query.AdminEndpoints;
+import io.rafttsdb.node.query.LeftoverSeries;
 import io.rafttsdb.node.query.ReadEndpoints;
 import io.rafttsdb.node.query.ServerStatusEndpoints;
 import io.rafttsdb.node.read.RetentionLoop;
@@ -117,10 +119,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -602,13 +606,21 @@ public final class Node implements AutoCloseable {
           new SelfMonitor(
               metrics,
               self.httpAddress(),
-              monitor::ledVoters,
+              new AbsentNodes(this::memberAddresses, monitor::ledVoters),
               clock,
               () -> table.isReady(),
               request -> write.writeOwn(request.body()),
+              new LeftoverSeries(queries, table::settings),
               instruments);
       selfMonitor.start(interval, loopFailures);
     }
+  }
+
+  private Set<String> memberAddresses() {
+    ShardMap shards = table.current();
+    return shards.isEmpty()
+        ? Set.of()
+        : shards.members().all().stream().map(Member::httpAddress).collect(Collectors.toSet());
   }
 
   /** Makes {@link #awaitEnd} return; the first reason wins. */

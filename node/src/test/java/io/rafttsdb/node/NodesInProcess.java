@@ -12,6 +12,7 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.cluster.split.ScaleOutEndpoint;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.query.LeftoverSeries;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardSet;
@@ -348,6 +349,11 @@ public final class NodesInProcess implements AutoCloseable {
 
   public RuleQueries ruleQueries(int node) {
     return Objects.requireNonNull(nodes[node]).queries().ofRules();
+  }
+
+  public LeftoverSeries leftovers(int node) {
+    return new LeftoverSeries(
+        Objects.requireNonNull(nodes[node]).queries(), () -> shards(node).settings());
   }
 
   private IntStream running() {

@@ -79,7 +79,7 @@ public record NodeConfig(
   static final long HEAD_BYTES_MIN = 16L << 20;
   static final long SNAPSHOT_LOG_BYTES_MIN = 64L << 10;
   static final long SNAPSHOT_LOG_BYTES_MAX = 16L << 30;
-  static final Duration SELF_MONITORING_MIN = Duration.ofSeconds(1);
+  public static final Duration SELF_MONITORING_MIN = Duration.ofSeconds(1);
   static final Duration SELF_MONITORING_MAX = Duration.ofHours(1);
 
   public NodeConfig {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.monitor;
 
+import io.rafttsdb.client.MetricMetadata;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
@@ -10,12 +11,13 @@ import io.rafttsdb.storage.api.FailureText;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +25,8 @@ import org.slf4j.LoggerFactory;
  * Writes the node's own metrics into the cluster, as a Prometheus scraping this node would: one
  * sample per series, all with the timestamp of the round, and with the labels job and instance.
  *
- * <p>A node that is down or not ready writes nothing, and its last {@code up} would stay 1. So the
- * leader writes {@code up} and {@code raft_tsdb_ready} for such a voter, as a scrape would find
- * them.
+ * <p>A node that is down or not ready writes nothing, and its last values would stay for five
+ * minutes. So the leader writes for the {@link AbsentNodes}, and marks their other series stale.
  *
  * <p>Rounds run one after another on one thread, so nothing piles up while the cluster is
  * unavailable. The samples of a failed round are lost.
@@ -34,27 +35,37 @@ public final class SelfMonitor implements AutoCloseable {
 
   public static final String JOB = "raft-tsdb";
 
+  /** A metric that every round has, and that only the node itself writes. */
+  public static final String ROUNDS = "raft_tsdb_self_monitoring_rounds_total";
+
+  /** For how long queries find a series that has ended without a stale marker. */
+  public static final long LOOKBACK_MS = Duration.ofMinutes(5).toMillis();
+
+  static final String UP = "up";
+
   private static final Logger log = LoggerFactory.getLogger(SelfMonitor.class);
-  private static final String UP = "up";
-  private static final String READY = "raft_tsdb_ready";
+
+  /** A round that is late by less than this may still come, even if its node seems absent. */
+  private static final Duration GRACE = Duration.ofSeconds(5);
+
   private static final long LOG_EVERY_NANOS = Duration.ofMinutes(1).toNanos();
   private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
 
   private final NodeMetrics metrics;
   private final String instance;
-  private final Supplier<@Nullable Map<String, PeerState>> ledVoters;
+  private final AbsentNodes absent;
   private final InstantSource clock;
   private final BooleanSupplier begun;
   private final Target target;
+  private final Leftovers leftovers;
   private final Instruments instruments;
   private final Rounds thread = new Rounds("self-monitor", this::round);
   private Duration interval = Duration.ZERO; // set before the thread starts
 
-  private final DepartedShards departed = new DepartedShards();
+  private final VanishedSeries vanished = new VanishedSeries();
+  private final Set<String> described = new HashSet<>();
+  private boolean hasEndedEarlierRun;
   private long lastLogNanos = System.nanoTime() - LOG_EVERY_NANOS;
-
-  /** The other voters as of the last round; empty if this node did not lead then. */
-  private Map<String, PeerState> lastVoters = Map.of();
 
   /** How another voter answers this node. */
   public enum PeerState {
@@ -71,25 +82,31 @@ public final class SelfMonitor implements AutoCloseable {
     String write(RemoteWriteRequest request) throws Exception;
   }
 
-  /**
-   * Rounds are skipped while {@code begun} is false.
-   *
-   * @param ledVoters the other voters by instance; null while this node does not lead
-   */
+  /** Finds the series that nodes have left behind in the cluster. */
+  @FunctionalInterface
+  public interface Leftovers {
+
+    /** Stale markers for those series of the instances whose last sample is older than a time. */
+    List<TimeSeries> markers(List<String> instances, long beforeMs) throws Exception;
+  }
+
+  /** Rounds are skipped while {@code begun} is false. */
   public SelfMonitor(
       NodeMetrics metrics,
       String instance,
-      Supplier<@Nullable Map<String, PeerState>> ledVoters,
+      AbsentNodes absent,
       InstantSource clock,
       BooleanSupplier begun,
       Target target,
+      Leftovers leftovers,
       Instruments instruments) {
     this.metrics = metrics;
     this.instance = instance;
-    this.ledVoters = ledVoters;
+    this.absent = absent;
     this.clock = clock;
     this.begun = begun;
     this.target = target;
+    this.leftovers = leftovers;
     this.instruments = instruments;
   }
 
@@ -107,77 +124,105 @@ public final class SelfMonitor implements AutoCloseable {
   }
 
   private void write() throws InterruptedException {
-    String failure;
+    instruments.counter(ROUNDS, "Rounds of self-monitoring.").inc();
+    long nowMs = clock.millis();
+    AbsentNodes.Round others = absent.round(instance, nowMs);
+    String own = failureOf(() -> writeOwn(others.series(), nowMs));
+    // Also after a failure, which may be that of a few new series at a limit.
+    long overdueMs = nowMs - interval.plus(GRACE).toMillis();
+    String ofOthers = failureOf(() -> end(others.instances(), overdueMs));
+    if (!own.isEmpty() || !ofOthers.isEmpty()) {
+      report(own.isEmpty() ? ofOthers : own);
+    }
+  }
+
+  private static String failureOf(Callable<String> write) throws InterruptedException {
     try {
-      failure = target.write(request());
+      return write.call();
     } catch (InterruptedException e) {
       throw e;
     } catch (Exception e) {
-      failure = FailureText.of(e);
-    }
-    count("raft_tsdb_self_monitoring_rounds_total", "Rounds of self-monitoring.");
-    if (failure.isEmpty()) {
-      departed.stored();
-    } else {
-      count(
-          "raft_tsdb_self_monitoring_failures_total",
-          "Rounds of self-monitoring in which not all samples were stored.");
-      if (System.nanoTime() - lastLogNanos >= LOG_EVERY_NANOS) {
-        lastLogNanos = System.nanoTime();
-        log.warn(
-            "self-monitoring failed to write this node's metrics, and continues with the"
-                + " next round (logged at most once a minute): {}",
-            failure);
-      }
+      return FailureText.of(e);
     }
   }
 
-  private void count(String name, String help) {
-    instruments.counter(name, help).inc();
+  private void report(String failure) {
+    instruments
+        .counter(
+            "raft_tsdb_self_monitoring_failures_total",
+            "Rounds of self-monitoring in which not all samples were stored.")
+        .inc();
+    if (System.nanoTime() - lastLogNanos >= LOG_EVERY_NANOS) {
+      lastLogNanos = System.nanoTime();
+      log.warn(
+          "self-monitoring failed to write this node's metrics, and continues with the"
+              + " next round (logged at most once a minute): {}",
+          failure);
+    }
   }
 
-  private RemoteWriteRequest request() {
-    long now = clock.millis();
+  private String writeOwn(List<TimeSeries> ofOthers, long nowMs) throws Exception {
+    List<MetricFamily> families = new ArrayList<>(metrics.collect());
+    families.add(
+        new MetricFamily(
+            UP,
+            "Whether the target answers.",
+            MetricFamily.Type.GAUGE,
+            List.of(new MetricFamily.Point("", Map.of(), 1))));
     List<TimeSeries> series = new ArrayList<>();
-    series.add(series(instance, UP, Map.of(), Sample.of(now, 1)));
-    addOtherVoters(series, now);
-    for (MetricFamily family : metrics.collect()) {
+    for (MetricFamily family : families) {
       for (MetricFamily.Point point : family.points()) {
         String name = family.name() + point.suffix();
-        series.add(series(instance, name, point.labels(), Sample.of(now, point.value())));
+        series.add(series(instance, name, point.labels(), Sample.of(nowMs, point.value())));
       }
     }
-    series.addAll(departed.markers(series, now));
-    return RemoteWriteRequest.of(series);
+    series.addAll(vanished.markers(series, nowMs));
+    series.addAll(ofOthers);
+    String failure = target.write(RemoteWriteRequest.of(series));
+    if (!failure.isEmpty()) {
+      return failure;
+    }
+    vanished.stored();
+    failure = describe(families);
+    if (failure.isEmpty() && !hasEndedEarlierRun) {
+      // After a quick restart, the leader has not ended what only the earlier process exported.
+      failure = end(List.of(instance), nowMs);
+      hasEndedEarlierRun = failure.isEmpty();
+    }
+    return failure;
   }
 
-  /**
-   * A ready voter writes for itself. Its return is written once, since its own self-monitoring may
-   * be off.
-   */
-  private void addOtherVoters(List<TimeSeries> series, long now) {
-    Map<String, PeerState> voters = ledVoters.get();
-    if (voters == null) {
-      lastVoters = Map.of();
-      return;
+  /** Only once for each metric, so that it does not keep replacing what senders say of theirs. */
+  private String describe(List<MetricFamily> families) throws Exception {
+    List<MetricMetadata> fresh =
+        families.stream()
+            .filter(family -> !described.contains(family.name()))
+            .map(SelfMonitor::metadata)
+            .toList();
+    String failure = fresh.isEmpty() ? "" : target.write(RemoteWriteRequest.describing(fresh));
+    if (failure.isEmpty()) {
+      fresh.forEach(each -> described.add(each.family()));
     }
-    voters.forEach((voter, state) -> {
-      boolean isReady = state == PeerState.READY;
-      if (!isReady || lastVoters.getOrDefault(voter, state) != state) {
-        series.add(series(voter, UP, Map.of(), Sample.of(now, state == PeerState.SILENT ? 0 : 1)));
-        series.add(series(voter, READY, Map.of(), Sample.of(now, isReady ? 1 : 0)));
-      }
-    });
-    for (String voter : lastVoters.keySet()) {
-      if (!voters.containsKey(voter)) { // removed, so neither up nor down
-        series.add(series(voter, UP, Map.of(), new Sample(now, Sample.STALE_BITS)));
-        series.add(series(voter, READY, Map.of(), new Sample(now, Sample.STALE_BITS)));
-      }
-    }
-    lastVoters = voters;
+    return failure;
   }
 
-  private static TimeSeries series(
+  private static MetricMetadata metadata(MetricFamily family) {
+    MetricMetadata.Type type =
+        switch (family.type()) {
+          case COUNTER -> MetricMetadata.Type.COUNTER;
+          case GAUGE -> MetricMetadata.Type.GAUGE;
+          case SUMMARY -> MetricMetadata.Type.SUMMARY;
+        };
+    return new MetricMetadata(family.name(), type, family.help(), "");
+  }
+
+  private String end(List<String> instances, long beforeMs) throws Exception {
+    List<TimeSeries> markers =
+        instances.isEmpty() ? List.of() : leftovers.markers(instances, beforeMs);
+    return markers.isEmpty() ? "" : target.write(RemoteWriteRequest.of(markers));
+  }
+
+  static TimeSeries series(
       String instance, String name, Map<String, String> labels, Sample sample) {
     Map<String, String> all = new LinkedHashMap<>(labels);
     all.put(TimeSeries.METRIC_NAME, name);

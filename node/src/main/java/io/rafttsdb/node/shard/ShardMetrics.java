@@ -3,7 +3,9 @@ package io.rafttsdb.node.shard;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.usage.TenantUsage;
+import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.RaftGroupAdmin.Contact;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
@@ -15,6 +17,8 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
@@ -52,6 +56,7 @@ public record ShardMetrics(
       own.gauge(PREFIX + "raft_voters", "Members that vote.", present.voters().size());
       own.gauge(
           PREFIX + "raft_listeners", "Members that do not vote yet.", present.listeners().size());
+      followers(own, replica, present);
       ShardReader storage = replica.storage();
       if (ownsSeries) {
         head(own, storage.stats());
@@ -98,6 +103,27 @@ public record ShardMetrics(
         PREFIX + "raft_snapshot_index",
         "Last entry of the newest snapshot on this disk; -1 without one.",
         status.snapshotIndex());
+  }
+
+  /** Only the leader knows both indexes at one moment. A lag that it can't know is left out. */
+  private static void followers(MetricSink sink, ShardReplica replica, Membership present) {
+    long committed = replica.status().commitIndex();
+    Map<String, Contact> contacts = replica.membership().contacts();
+    // A node that is being replaced is a member twice under one name.
+    Map<String, Long> lags = new TreeMap<>();
+    for (Member member : present.all()) {
+      Contact contact = contacts.get(member.id());
+      if (contact != null && contact.commitIndex() >= 0) {
+        lags.merge(member.name(), Math.max(0, committed - contact.commitIndex()), Math::min);
+      }
+    }
+    lags.forEach((name, lag) ->
+        sink.gauge(
+            PREFIX + "raft_follower_lag_entries",
+            "Entries that this leader has committed, and the member has not.",
+            lag,
+            "member",
+            name));
   }
 
   private static void head(MetricSink sink, HeadStats stats) {

@@ -9,8 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Missing copies and moves, from the planner's surveys. Nodes that do not lead shard 0 report 0
- * rather than nothing, since self-monitoring would keep showing a former leader's last values.
+ * Missing copies and moves, from the planner's surveys. Nodes that do not lead shard 0 report 0.
  */
 public final class PlacementMetrics implements MetricSource {
 

@@ -8,25 +8,25 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class DepartedShardsTest {
+class VanishedSeriesTest {
   private static TimeSeries series(String name, int shard) {
     return TimeSeries.of(Map.of("__name__", "raft_tsdb_" + name, "shard", "" + shard), 0, 1);
   }
 
   @Test
-  void aParentsSeriesEndOnceEvenIfARoundFails() {
-    DepartedShards departed = new DepartedShards();
-    assertThat(departed.markers(List.of(series("head_series", 0), series("raft_term", 0)), 1))
+  void aSeriesEndsOnceEvenIfARoundFails() {
+    VanishedSeries vanished = new VanishedSeries();
+    assertThat(vanished.markers(List.of(series("head_series", 0), series("raft_term", 0)), 1))
         .isEmpty();
-    departed.stored();
+    vanished.stored();
     List<TimeSeries> after = List.of(series("head_series", 1), series("raft_term", 0));
 
-    assertThat(departed.markers(after, 2)).hasSize(1);
-    assertThat(departed.markers(after, 3))
+    assertThat(vanished.markers(after, 2)).hasSize(1);
+    assertThat(vanished.markers(after, 3))
         .containsExactly(
             new TimeSeries(
                 series("head_series", 0).labels(), List.of(new Sample(3, Sample.STALE_BITS))));
-    departed.stored();
-    assertThat(departed.markers(after, 4)).isEmpty();
+    vanished.stored();
+    assertThat(vanished.markers(after, 4)).isEmpty();
   }
 }
