@@ -119,8 +119,6 @@ test("a metric is asked for by its type", () => {
   assert.equal(page.usualQuery("requests_total", "counter"), "rate(requests_total[5m])");
   assert.equal(page.usualQuery("queue", "gauge"), "queue");
   assert.equal(page.usualQuery("a.b", "gauge"), '{"a.b"}');
-  const families = page.ownFamilies("# HELP a Two\\\\n lines.\n# TYPE a counter\na 1\n");
-  assert.deepEqual(families.get("a"), { type: "counter", help: "Two\\n lines." });
 });
 
 test("numbers shown together have one notation", () => {

@@ -24,9 +24,11 @@ export class Outages {
     this.lookedUp.add(name);
     // Not `up` or `raft_tsdb_ready`: the cluster keeps writing those for a dead member.
     const sampled = `timestamp(raft_tsdb_disk_size_bytes{instance=${JSON.stringify(http)}})`;
+    // The series is marked stale a second after that sample, which only fine steps find.
+    const query = `max(max_over_time(${sampled}[1h:1s]) or max_over_time(${sampled}[7d:1m]))`;
     try {
       // A stale read, since the outage may have cost the majority.
-      const [last] = await values(`max(${sampled} or max_over_time(${sampled}[7d:1m]))`, { consistency: "stale" });
+      const [last] = await values(query, { consistency: "stale" });
       if (last) this.lastSeen.set(name, Math.max(last.value, this.lastSeen.get(name) ?? 0));
     } catch {
       this.lookedUp.delete(name); // the next refresh tries again

@@ -1,5 +1,5 @@
-/** Type and help of metrics: what senders have told of them, and what this node says of its own. */
-import { askData, get } from "../lib/api";
+/** Type and help of metrics, as the cluster has stored them. */
+import { askData } from "../lib/api";
 
 export interface Family {
   type: string;
@@ -19,28 +19,8 @@ export function families(): Promise<Families> {
 }
 
 async function load(): Promise<Families> {
-  const [told, own] = await Promise.all([
-    askData<Record<string, Family[]>>("metadata"),
-    get("metrics").then(
-      (answer) => answer.text(),
-      () => "",
-    ),
-  ]);
-  const found = ownFamilies(own);
-  for (const [name, [family]] of Object.entries(told)) found.set(name, family);
-  return found;
-}
-
-/** From `# HELP` and `# TYPE` of a text in Prometheus's format. */
-export function ownFamilies(text: string): Families {
-  const found: Families = new Map();
-  for (const [, what, name, rest] of text.matchAll(/^# (HELP|TYPE) (\S+) (.*)$/gm)) {
-    const family = found.get(name) ?? { type: "", help: "" };
-    if (what === "HELP") family.help = rest.replace(/\\(.)/g, (_, sign) => (sign === "n" ? "\n" : sign));
-    else family.type = rest;
-    found.set(name, family);
-  }
-  return found;
+  const told = await askData<Record<string, Family[]>>("metadata");
+  return new Map(Object.entries(told).map(([name, [family]]) => [name, family]));
 }
 
 const PARTS = /_(bucket|sum|count|total|created|info)$/;
