@@ -2,7 +2,7 @@
 #     raft-tsdb rules load deploy/prometheus/alerts.yaml deploy/rules/watchdog.yaml
 # A cluster that can't commit evaluates nothing, which only the watchdog reveals. docs/operations.md says what to do about each alert.
 #
-# "unless ... up == 0" leaves a dead node to RaftTsdbNodeDown: in the cluster, its last values stay visible for five minutes.
+# "unless ... up == 0" leaves a dead node to RaftTsdbNodeDown where stale markers do not: in a long range, and in raft_tsdb_ready.
 # A range is shorter than its alert's "for", so that one short event does not fire it. Samples must be at most 30 s apart.
 groups:
   - name: raft-tsdb
@@ -37,11 +37,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} began to heal itself {{ $value | humanizeDuration }} ago"
           description: The other nodes had all data. raft-tsdb overview gives the cause. Check its disk, which may be failing.
-      # A dead node may have had a shard that was split since. Only the leader of shard 0 knows of a shard whose nodes are all down.
+      # Only the leader of shard 0 knows of a shard whose nodes are all down.
       - alert: RaftTsdbNoLeader
-        expr: |-
-          max by (job, shard) (raft_tsdb_raft_leader unless on (job, instance) up{job="raft-tsdb"} == 0) == 0
-          or on (job) max by (job) (raft_tsdb_placement_leaderless_shards unless on (job, instance) up{job="raft-tsdb"} == 0) > 0
+        expr: max by (job, shard) (raft_tsdb_raft_leader) == 0 or on (job) max by (job) (raft_tsdb_placement_leaderless_shards) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -56,17 +54,18 @@ groups:
         annotations:
           summary: "The leader of shard {{ $labels.shard }} changes frequently"
           description: Check the network, the load, the disks and jvm_gc_collection_seconds.
+      # The leader knows what a follower has yet to commit, and only the follower what it has yet to apply.
       - alert: RaftTsdbFollowerLags
         expr: |-
-          max by (job, shard) (raft_tsdb_raft_commit_index) - on (job, shard) group_right () raft_tsdb_raft_applied_index > 10000
-          unless on (job, instance) up{job="raft-tsdb"} == 0
+          max by (job, shard, member) (raft_tsdb_raft_follower_lag_entries unless on (job, instance, member) raft_tsdb_member_reachable == 0) > 10000
+          or raft_tsdb_raft_apply_lag_entries > 10000
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is {{ $value }} entries behind in shard {{ $labels.shard }}"
+          summary: "{{ with $labels.member }}{{ . }}{{ else }}{{ $labels.instance }}{{ end }} is {{ $value }} entries behind in shard {{ $labels.shard }}"
           description: Unless it is still copying its data, it can't keep up, or is cut off from the leader. Check its CPU, disk and network.
       - alert: RaftTsdbReplicaDown
-        expr: raft_tsdb_replicas_lost + raft_tsdb_replicas_stopped > 0 unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: raft_tsdb_replicas_lost + raft_tsdb_replicas_stopped > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -81,22 +80,20 @@ groups:
           summary: "Copies of shards are missing: {{ $value }}"
           description: These shards tolerate fewer failures. raft-tsdb placement shows which, and why.
       - alert: RaftTsdbMoveStuck
-        expr: max by (job) (raft_tsdb_placement_move_stalled_seconds unless on (job, instance) up{job="raft-tsdb"} == 0) > 900
+        expr: max by (job) (raft_tsdb_placement_move_stalled_seconds) > 900
         labels: { severity: warning }
         annotations:
           summary: "The move of a replica has made no progress for {{ $value | humanizeDuration }}"
           description: raft-tsdb placement shows its step. Check the logs of the receiving node and of the shard's leader. If it shows no move, a drain can't continue; repeat drain-node to see why.
       # If the pause keeps the cluster from storing its own metrics, RaftTsdbMetricsMissing fires instead, and this one when writes resume.
       - alert: RaftTsdbSplitPausesWrites
-        expr: max by (job) (raft_tsdb_split_pause_seconds unless on (job, instance) up{job="raft-tsdb"} == 0) > 120
+        expr: max by (job) (raft_tsdb_split_pause_seconds) > 120
         labels: { severity: critical }
         annotations:
           summary: "A split has paused writes for {{ $value | humanizeDuration }}"
           description: Senders get 503 and retry. raft-tsdb placement shows what the split waits for, and raft-tsdb scale-out --cancel undoes it.
       - alert: RaftTsdbWritesTurnedAway
-        expr: |-
-          sum by (instance) (rate(raft_tsdb_write_requests_total{status="503"}[1m])) > 0
-          unless on (instance) up{job="raft-tsdb"} == 0
+        expr: sum by (instance) (rate(raft_tsdb_write_requests_total{status="503"}[1m])) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -110,46 +107,34 @@ groups:
           summary: Samples are refused
           description: Run `raft-tsdb senders` to see whose they are, and why.
       - alert: RaftTsdbSeriesLimitNear
-        expr: |-
-          max by (job, limit) (
-            raft_tsdb_series_limit_used / raft_tsdb_series_limit
-            unless on (job, instance) up{job="raft-tsdb"} == 0
-          ) > 0.8
+        expr: max by (job, limit) (raft_tsdb_series_limit_used / raft_tsdb_series_limit) > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Over 80 % of {{ $labels.limit }} is used"
           description: At the limit, new series are refused. Those of replaced pods count for up to five hours.
       - alert: RaftTsdbCertificateEnds
-        expr: |-
-          raft_tsdb_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-          unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: raft_tsdb_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
           summary: "The certificate or the CA of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Nodes and clients will then reject it. docs/security.md says how to renew it."
       - alert: RaftTsdbSecurityReloadFails
-        expr: raft_tsdb_security_reload_failing == 1 unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: raft_tsdb_security_reload_failing == 1
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has a fault in the files of its {{ $labels.files }}"
           description: Do not restart it, since it may run on the previous files. raft-tsdb status says what is wrong.
       - alert: RaftTsdbSecurityFilesDiffer
-        expr: |-
-          count by (job, files) (count_values by (job, files) ("checksum",
-            raft_tsdb_security_checksum unless on (job, instance) up{job="raft-tsdb"} == 0)) > 1
+        expr: count by (job, files) (count_values by (job, files) ("checksum", raft_tsdb_security_checksum)) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The nodes accept different {{ $labels.files }}"
           description: A sender may lose the samples that reach one of them. raft-tsdb status names the nodes.
       - alert: RaftTsdbLoginsRefused
-        expr: |-
-          sum by (job, reason) (
-            rate(raft_tsdb_logins_refused_total[2m])
-            unless on (job, instance) up{job="raft-tsdb"} == 0
-          ) > 0
+        expr: sum by (job, reason) (rate(raft_tsdb_logins_refused_total[2m])) > 0
         for: 3m
         labels: { severity: warning }
         annotations:
@@ -182,9 +167,7 @@ groups:
           description: Allow the process more open files (LimitNOFILE of systemd, ulimit -n), or reduce the number of client connections. If its log says that it was too slow to accept them, give it more CPU.
       # An idle log, such as that of shard 0 after a split, keeps its last percentile.
       - alert: RaftTsdbDiskSlow
-        expr: |-
-          raft_tsdb_raft_fsync_p99_seconds > 0.1 unless increase(raft_tsdb_raft_fsyncs_total[5m]) == 0
-          unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: raft_tsdb_raft_fsync_p99_seconds > 0.1 unless increase(raft_tsdb_raft_fsyncs_total[5m]) == 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -226,7 +209,7 @@ groups:
           summary: "Shard {{ $labels.shard }} still has samples that a retention filter should have deleted"
           description: Check the clocks, that shard 0 has a leader, that no block ends in the future, and that the disks have room to rewrite a block.
       - alert: RaftTsdbCpuStarved
-        expr: raft_tsdb_cpu_wait_ratio > 0.4 unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: raft_tsdb_cpu_wait_ratio > 0.4
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -240,9 +223,7 @@ groups:
           summary: "The clock of {{ $labels.instance }} is out of sync with the other nodes"
           description: A node more than 60 s from the median gives up leadership, and rejects writes if no other node can lead. Check its time synchronization.
       - alert: RaftTsdbClockDrifts
-        expr: |-
-          abs(raft_tsdb_clock_offset_seconds) > 5
-          unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: abs(raft_tsdb_clock_offset_seconds) > 5
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -300,9 +281,7 @@ groups:
           summary: "{{ $labels.instance }} has not checked all its blocks for {{ $value | humanizeDuration }}"
           description: Damage may go unnoticed. Search its log for blocks that it failed to read, or raise storage.background-bytes-per-second.
       - alert: RaftTsdbBackupOld
-        expr: |-
-          time() - raft_tsdb_backup_newest_timestamp_seconds > 2 * raft_tsdb_backup_interval_seconds
-          unless on (job, instance) up{job="raft-tsdb"} == 0
+        expr: time() - raft_tsdb_backup_newest_timestamp_seconds > 2 * raft_tsdb_backup_interval_seconds
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -321,7 +300,7 @@ groups:
       - alert: RaftTsdbRulesFail
         expr: |-
           sum by (job) (increase(prometheus_rule_evaluation_failures_total{job="raft-tsdb"}[5m])) > 0
-          or max by (job) (raft_tsdb_rule_groups{health="err"} unless on (job, instance) up{job="raft-tsdb"} == 0) > 0
+          or max by (job) (raft_tsdb_rule_groups{health="err"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -334,7 +313,7 @@ groups:
           summary: Rule evaluations were skipped
           description: A group takes longer than its interval, or the cluster was down for longer than rules_catch_up.
       - alert: RaftTsdbRuleGroupsLate
-        expr: max by (job) (raft_tsdb_rule_groups{health="late"} unless on (job, instance) up{job="raft-tsdb"} == 0) > 0
+        expr: max by (job) (raft_tsdb_rule_groups{health="late"}) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -354,7 +333,7 @@ groups:
           summary: Rule results were rejected
           description: Recorded series have gaps. raft-tsdb rules list shows which rule, and why.
       - alert: RaftTsdbAlertsOmitted
-        expr: max by (job) (raft_tsdb_rule_alerts_omitted unless on (job, instance) up{job="raft-tsdb"} == 0) > 0
+        expr: max by (job) (raft_tsdb_rule_alerts_omitted) > 0
         labels: { severity: warning }
         annotations:
           summary: "Alerts are omitted, because there are too many: {{ $value }}"

@@ -1,6 +1,7 @@
 # Histories for BundledAlertsTest. Each key is the one alert that its series fire, or "quiet: ..." if they fire none.
-# Values are 30 s apart, as for promtool: 4+2x3 is 4 6 8 10, 7x2 is 7 7 7, _x2 two gaps. Series get job="raft-tsdb", and instance="a"
-# unless they name one. Without a series up, node a is up throughout. A *_timestamp_seconds other than 0 counts from the first value.
+# Values are 30 s apart, as for promtool: 4+2x3 is 4 6 8 10, 7x2 is 7 7 7, _x2 two gaps, stale a stale marker.
+# Series get job="raft-tsdb", and instance="a" unless they name one.
+# Without a series up, node a is up throughout. A *_timestamp_seconds other than 0 counts from the first value.
 RaftTsdbNodeDown: { up: 1 1 0x4 }
 RaftTsdbMetricsMissing: { up: 1 1 _x8 1 }
 RaftTsdbNodeNotReady: { raft_tsdb_ready: 1 0x12 }
@@ -10,9 +11,11 @@ RaftTsdbNodeHealed: { raft_tsdb_healed_timestamp_seconds: 0 20x2 }
 "quiet: never healed": { raft_tsdb_healed_timestamp_seconds: "0x2" }
 RaftTsdbNoLeader: { 'raft_tsdb_raft_leader{shard="0"}': 1 0x4 }
 RaftTsdbElections: { 'raft_tsdb_raft_term{shard="0"}': 1+1x7, 'raft_tsdb_raft_voters{shard="0"}': 3x7 }
-RaftTsdbFollowerLags:
-  raft_tsdb_raft_commit_index{shard="0",instance="b"}: 20000+100x12
-  raft_tsdb_raft_applied_index{shard="0"}: 5x12
+RaftTsdbFollowerLags: { 'raft_tsdb_raft_follower_lag_entries{shard="0",member="b"}': 20000+100x12, 'raft_tsdb_member_reachable{member="b"}': 1x12 }
+"RaftTsdbFollowerLags: across a change of the leader":
+  raft_tsdb_raft_follower_lag_entries{shard="0",member="b"}: 20000x6 stale
+  raft_tsdb_raft_follower_lag_entries{shard="0",member="b",instance="c"}: _x7 20000x6
+"RaftTsdbFollowerLags: in applying what it has committed": { 'raft_tsdb_raft_apply_lag_entries{shard="0"}': 20000x12 }
 RaftTsdbReplicaDown: { raft_tsdb_replicas_lost: 0 1x12, raft_tsdb_replicas_stopped: 0 0x12 }
 RaftTsdbCopiesMissing: { raft_tsdb_placement_missing_copies: 0 2x32 }
 RaftTsdbMoveStuck: { raft_tsdb_placement_move_stalled_seconds: 0+30x32 }
@@ -74,10 +77,13 @@ RaftTsdbUndecodableEntry: { 'raft_tsdb_raft_entries_malformed_total{shard="0"}':
 "RaftTsdbNodeDown: and nothing else for the last values of the dead node":
   up: 1 1 0x14
   raft_tsdb_ready: 1 1 0x14
-  raft_tsdb_cpu_wait_ratio: 0.9 0.9
-  raft_tsdb_rule_groups{health="late"}: 1 1
-  raft_tsdb_raft_applied_index{shard="0"}: 5 5
-  raft_tsdb_raft_commit_index{shard="0",instance="b"}: 20000+100x16
+  raft_tsdb_cpu_wait_ratio: 0.9 0.9 stale
+  raft_tsdb_rule_groups{health="late"}: 1 1 stale
+  raft_tsdb_disk_low: 0 1 stale
+  prometheus_notifications_errors_total: 0 1 stale
+  prometheus_notifications_sent_total: 7 7 stale
+  raft_tsdb_raft_follower_lag_entries{shard="0",member="a",instance="b"}: 20000+100x16
+  raft_tsdb_member_reachable{member="a",instance="b"}: 1 1 0x14
 
 "quiet: a rolling restart in which every node loses the leadership and gets it back":
   up: 1 1 0 1x27
@@ -112,7 +118,7 @@ RaftTsdbUndecodableEntry: { 'raft_tsdb_raft_entries_malformed_total{shard="0"}':
 "RaftTsdbNoLeader: a shard that no running node has": { raft_tsdb_placement_leaderless_shards: 0 1x4, 'raft_tsdb_raft_leader{shard="0"}': 1x5 }
 "RaftTsdbNodeDown: and nothing else for the dead node's retired shard":
   up: 1 0x8
-  raft_tsdb_raft_leader{shard="3"}: 0 _x8
+  raft_tsdb_raft_leader{shard="3"}: 0 stale _x7
 "quiet: a short split, and a copy that is soon replaced":
   raft_tsdb_split_pause_seconds: 0 20 25 25 0x30
   raft_tsdb_placement_leaderless_shards: 0 0 4 0x31

@@ -35,6 +35,7 @@ import org.yaml.snakeyaml.Yaml;
 final class BundledAlertsTest {
 
   private static final String ALERTS = "prometheus/alerts.yaml";
+  private static final double STALE = Double.NEGATIVE_INFINITY;
   private static final long SAMPLE_MS = 30_000;
   private static final Duration INTERVAL = Duration.ofSeconds(15);
   private static final Pattern METRIC = Pattern.compile("\\b(up|(raft_tsdb|prometheus)_\\w+)\\b");
@@ -43,7 +44,7 @@ final class BundledAlertsTest {
 
   @TempDir Path directory;
 
-  /** NaN is a gap. */
+  /** NaN is a gap, and {@link #STALE} a stale marker. */
   private record Series(String name, Map<String, String> labels, List<Double> values) {
 
     static Series parse(String selector, String text) {
@@ -51,6 +52,10 @@ final class BundledAlertsTest {
       LABEL.matcher(selector).results().forEach(each -> labels.put(each.group(1), each.group(2)));
       List<Double> values = new ArrayList<>();
       for (String word : text.split(" ", -1)) {
+        if (word.equals("stale")) {
+          values.add(STALE);
+          continue;
+        }
         Matcher run = RUN.matcher(word);
         assertThat(run.matches()).as(word).isTrue();
         int times = run.group(3) == null ? 0 : Integer.parseInt(run.group(3));
@@ -69,7 +74,9 @@ final class BundledAlertsTest {
     TimeSeries stored(String prefix, long startMs) {
       List<Sample> samples = new ArrayList<>();
       for (int i = 0; i < values.size(); i++) {
-        if (!values.get(i).isNaN()) {
+        if (values.get(i) == STALE) {
+          samples.add(new Sample(startMs + i * SAMPLE_MS, Sample.STALE_BITS));
+        } else if (!values.get(i).isNaN()) {
           // promtool's histories start in 1970, and a node's today.
           boolean isTime = name.endsWith("_timestamp_seconds") && values.get(i) != 0;
           double value = values.get(i) + (isTime ? startMs / 1000.0 : 0);
@@ -89,7 +96,7 @@ final class BundledAlertsTest {
               .collect(Collectors.joining(",", name + "{", "}")),
           "values",
           values.stream()
-              .map(value -> value.isNaN() ? "_" : value.toString())
+              .map(value -> value.isNaN() ? "_" : value == STALE ? "stale" : value.toString())
               .collect(Collectors.joining(" ")));
     }
   }

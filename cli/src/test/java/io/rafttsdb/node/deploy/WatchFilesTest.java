@@ -35,7 +35,6 @@ final class WatchFilesTest {
   private static final String ALERTS = "prometheus/alerts.yaml";
   private static final String PROMETHEUS = "prometheus/prometheus.yaml";
   private static final String KUBERNETES = "prometheus/kubernetes.yaml";
-  private static final String DASHBOARD = "grafana/raft-tsdb.json";
 
   private static final Pattern METRIC =
       Pattern.compile("\\b(?:raft_tsdb|prometheus|node|jvm|process)_[a-z0-9_]+");
@@ -52,9 +51,7 @@ final class WatchFilesTest {
   }
 
   static Stream<String> panelQueries() {
-    return panels()
-        .flatMap(panel -> list(panel, "targets").stream())
-        .map(target -> string(target, "expr").replace("$__rate_interval", "1m"));
+    return Panel.all().stream().flatMap(panel -> panel.targets().stream()).map(Panel::query);
   }
 
   @ParameterizedTest
@@ -120,9 +117,9 @@ final class WatchFilesTest {
   @Test
   void aPanelOfOneValueAsksForThePresent() {
     List<?> targets =
-        panels()
-            .filter(panel -> string(panel, "type").equals("stat"))
-            .flatMap(panel -> list(panel, "targets").stream())
+        Panel.all().stream()
+            .filter(panel -> panel.is("stat"))
+            .flatMap(panel -> panel.targets().stream())
             .toList();
 
     assertThat(targets)
@@ -130,11 +127,22 @@ final class WatchFilesTest {
         .allSatisfy(target -> assertThat(((Map<?, ?>) target).get("instant")).isEqualTo(true));
   }
 
+  /** Grafana shows the lack of data in the color of the lowest values, by default in green. */
+  @Test
+  void aPanelWithoutDataIsNotGreen() {
+    assertThat(Panel.all())
+        .filteredOn(panel -> panel.is("stat"))
+        .isNotEmpty()
+        .allSatisfy(
+            panel -> assertThat(panel.colorOf(Double.NEGATIVE_INFINITY)).isIn("#8e8e8e", "red"));
+  }
+
   @Test
   void panelsLieBesideEachOther() {
     Set<String> taken = new HashSet<>();
     Set<Object> ids = new HashSet<>();
-    panels()
+    Panel.all().stream()
+        .map(Panel::json)
         .forEach(panel -> {
           assertThat(ids.add(at(panel, "id"))).as("id of %s", at(panel, "title")).isTrue();
           Map<?, ?> place = (Map<?, ?>) at(panel, "gridPos");
@@ -163,9 +171,5 @@ final class WatchFilesTest {
 
   private static Stream<?> alerts() {
     return list(yaml(ALERTS).getFirst(), "groups.0.rules").stream();
-  }
-
-  private static Stream<?> panels() {
-    return list(yaml(DASHBOARD).getFirst(), "panels").stream();
   }
 }
