@@ -1,5 +1,7 @@
 package io.rafttsdb.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.client.AttemptMeters.Result;
 import io.rafttsdb.client.NodeCalls.Ended;
 import java.io.IOException;
@@ -127,13 +129,12 @@ final class Call<B> {
       if (response.statusCode() < 500 && response.statusCode() != 429) {
         return response;
       }
-      String text =
-          NodeCalls.text(
-              response.body() instanceof OpenedBody opened
-                  ? OpenedBody.error(opened)
-                  : (byte[]) response.body());
-      queryTimeouts += text.contains(QUERY_TIMEOUT) ? 1 : 0;
-      String error = "HTTP status " + response.statusCode() + ": " + text;
+      byte[] body =
+          response.body() instanceof OpenedBody opened
+              ? OpenedBody.error(opened)
+              : (byte[]) response.body();
+      queryTimeouts += new String(body, UTF_8).contains(QUERY_TIMEOUT) ? 1 : 0;
+      String error = "HTTP status " + response.statusCode() + ": " + NodeCalls.text(body);
       failed(attempt, Result.UNAVAILABLE, error, retryAfter(response));
     } catch (ConnectException | HttpConnectTimeoutException e) {
       if (e instanceof HttpConnectTimeoutException) {

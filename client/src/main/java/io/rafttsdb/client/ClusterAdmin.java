@@ -1,7 +1,5 @@
 package io.rafttsdb.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -215,18 +213,9 @@ public final class ClusterAdmin {
 
   static HttpResponse<byte[]> good(HttpResponse<byte[]> response) {
     if (response.statusCode() / 100 != 2) {
-      throw new RequestRefused(response.statusCode(), errorText(NodeCalls.text(response.body())));
+      throw new RequestRefused(response.statusCode(), NodeCalls.text(response.body()));
     }
     return response;
-  }
-
-  /** The {@code error} field of a JSON error response, or the whole text if there is none. */
-  private static String errorText(String text) {
-    try {
-      return Json.parse(text.getBytes(UTF_8)).get("error").text();
-    } catch (IOException e) {
-      return text;
-    }
   }
 
   List<Meter> meters() {

@@ -1,5 +1,6 @@
 package io.rafttsdb.client;
 
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -111,9 +112,14 @@ final class NodeCalls {
         .run();
   }
 
-  /** The text of an error answer, shortened. */
+  /** The {@code error} of an answer in JSON, or else its whole text; shortened. */
   static String text(byte[] body) {
-    String text = new String(body, StandardCharsets.UTF_8).strip();
+    String text;
+    try {
+      text = Json.parse(body).get("error").text();
+    } catch (IOException e) {
+      text = new String(body, StandardCharsets.UTF_8).strip();
+    }
     return text.length() <= ERROR_TEXT_MAX ? text : text.substring(0, ERROR_TEXT_MAX) + "...";
   }
 

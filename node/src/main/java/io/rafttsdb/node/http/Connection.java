@@ -1,7 +1,5 @@
 package io.rafttsdb.node.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -85,6 +83,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private @Nullable RequestTask reading;
   private @Nullable RequestTask running;
   private ChannelFuture refusalSent;
+  private String lineStart = ""; // of the request that is arriving
   private long discardedBytes;
   private long promptRequests; // in a row
 
@@ -159,6 +158,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   void endAfterAnswer() {
     endsAfterAnswer = true;
+  }
+
+  /** The first bytes of a request have arrived. */
+  void begins(ByteBuf bytes) {
+    lineStart = QueryApiErrors.lineStart(bytes);
   }
 
   void refuseHead() {
@@ -421,14 +425,20 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void refuse(Refusal refusal) {
     int status = refusal.status();
     String method = reading == null ? "" : reading.method();
+    HttpReply answer = HttpReply.text(status, refusal.reason());
     if (reading != null) {
-      reading.countWrite(HttpReply.text(status, refusal.reason()));
+      reading.countWrite(answer);
+    }
+    if (reading == null
+        ? QueryApiErrors.applyTo(server.router, lineStart)
+        : reading.isOfQueryApi()) {
+      answer = QueryApiErrors.wrap(answer);
     }
     stopReading();
     state = State.DISCARDING;
-    ByteBuf bytes = Unpooled.copiedBuffer(refusal.reason() + "\n", UTF_8);
+    ByteBuf bytes = Unpooled.wrappedBuffer(((HttpReply.Bytes) answer.body()).bytes());
     DefaultFullHttpResponse reply = response(status, bytes);
-    reply.headers().set(HttpHeaderNames.CONTENT_TYPE, HttpReply.TEXT);
+    reply.headers().set(HttpHeaderNames.CONTENT_TYPE, answer.contentType());
     reply.headers().set(HttpHeaderNames.CONTENT_LENGTH, bytes.readableBytes());
     reply.headers().set(HttpHeaderNames.CONNECTION, "close");
     if (status == 401) {

@@ -22,23 +22,23 @@ final class ForeignClients {
 
   /** Gives a request the path that its route has here. */
   static void translate(HttpRequest head) {
-    var _ = head.setUri(withoutPrefix(head.uri()));
     String path = Connection.path(head);
-    String own = OWN_PATHS.get(path);
-    if (own != null) {
+    String own = ownPath(path);
+    if (!own.equals(path)) {
       var _ = head.setUri(own + head.uri().substring(path.length()));
     }
   }
 
-  private static String withoutPrefix(String uri) {
-    if (!uri.startsWith(PREFIX)) {
-      return uri;
+  static String ownPath(String path) {
+    String bare = withoutPrefix(path);
+    return OWN_PATHS.getOrDefault(bare, bare);
+  }
+
+  private static String withoutPrefix(String path) {
+    if (path.equals(PREFIX)) {
+      return "/";
     }
-    String rest = uri.substring(PREFIX.length());
-    if (rest.isEmpty() || rest.startsWith("?")) {
-      return "/" + rest;
-    }
-    return rest.startsWith("/") ? rest : uri;
+    return path.startsWith(PREFIX + "/") ? path.substring(PREFIX.length()) : path;
   }
 
   /** Logs what would otherwise fail in silence. */

@@ -336,6 +336,9 @@ public final class HttpServer implements AutoCloseable {
         discard(ctx, message, more);
         return;
       }
+      if (headBytes == 0 && connection.awaitsHead()) {
+        connection.begins((ByteBuf) message);
+      }
       headBytes = connection.awaitsHead() ? headBytes + more : 0;
       if (headBytes > USUAL_BYTES && !isLong) {
         isLong = room.tryAcquire();

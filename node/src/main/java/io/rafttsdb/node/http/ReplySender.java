@@ -22,6 +22,7 @@ import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.function.BooleanSupplier;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,7 @@ final class ReplySender {
   private static final Logger LOG = LoggerFactory.getLogger(ReplySender.class);
 
   private final Channel channel;
+  private final BooleanSupplier isOfQueryApi;
   private final HttpVersion version;
   private final boolean knowsChunks;
   private final boolean gzip;
@@ -52,7 +54,8 @@ final class ReplySender {
   private long endNanos; // deadline, if isHolding
   private boolean isHolding;
 
-  ReplySender(Channel channel, io.netty.handler.codec.http.HttpRequest request) {
+  ReplySender(Channel channel, io.netty.handler.codec.http.HttpRequest request, Router router) {
+    this.isOfQueryApi = () -> QueryApiErrors.applyTo(router, request);
     this.channel = channel;
     this.version = request.protocolVersion();
     this.knowsChunks = version.compareTo(HttpVersion.HTTP_1_1) >= 0;
@@ -86,7 +89,9 @@ final class ReplySender {
   }
 
   /** {@code sent} completes when the whole reply is written, or fails. */
-  void send(HttpReply reply, boolean keepAlive, ChannelPromise sent) throws IOException {
+  void send(HttpReply given, boolean keepAlive, ChannelPromise sent) throws IOException {
+    HttpReply reply =
+        given.status() >= 400 && isOfQueryApi.getAsBoolean() ? QueryApiErrors.wrap(given) : given;
     this.keepAlive = keepAlive;
     isHolding = reply.afterwards() != null;
     endNanos = System.nanoTime() + HELD_TIME_MAX.toNanos();

@@ -127,6 +127,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
             caller, Connection.path(head), reply.status(), nanos, samples, outcome));
   }
 
+  boolean isOfQueryApi() {
+    return QueryApiErrors.applyTo(server.router, head);
+  }
+
   String method() {
     return head.method().name();
   }
@@ -336,7 +340,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
 
   private void answer(Supplier<HttpReply> replies) {
     String method = method();
-    ReplySender sender = new ReplySender(channel, head);
+    ReplySender sender = new ReplySender(channel, head, server.router);
     Runnable afterwards = null;
     try {
       HttpReply reply = replies.get();

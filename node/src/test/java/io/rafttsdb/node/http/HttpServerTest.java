@@ -68,6 +68,8 @@ class HttpServerTest {
             .getOrPost("/echo", Access.ANYONE, HttpServerTest::echo)
             .postData("/data", Access.ANYONE, HttpServerTest::echo)
             .get("/api/v1/label/{name}/values", Access.ANYONE, HttpServerTest::segment)
+            .getOrPost("/api/v1/query", Access.READ_OWN, HttpServerTest::fail)
+            .post("/api/v1/read", Access.READ_OWN, HttpServerTest::fail)
             .get("/wait", Access.ANYONE, this::waitForPermit)
             .get("/read", Access.READ_OWN, this::waitForPermit)
             .get("/gone", Access.ANYONE, this::waitUntilGone)
@@ -328,7 +330,9 @@ class HttpServerTest {
       await().until(() -> server().requestsInFlight() == LongRequestLimiter.CONNECTIONS_MAX);
       try (RawClient late = client();
           RawClient usual = client()) {
-        assertThat(late.send(get("/echo?a=" + value)).reply().status()).isEqualTo(503);
+        RawClient.Reply refused = late.send(get("/api/v1/query?query=" + value)).reply();
+        assertThat(refused.status()).isEqualTo(503);
+        assertThat(refused.text()).contains("\"errorType\":\"unavailable\"");
         assertThat(usual.send(get("/hello")).reply().status()).isEqualTo(200);
       }
       permits.release(LongRequestLimiter.CONNECTIONS_MAX);
@@ -551,6 +555,38 @@ class HttpServerTest {
     }
   }
 
+  /** Grafana shows only its parser's complaint about a refusal in plain text. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "GET /api/v1/query; X-Scope-OrgID: a|b; 400; bad_data; expected the header X-Scope-OrgID",
+        "GET /prometheus/api/v1/query?query=FILLER; Accept: */*; 414; bad_data; malformed request",
+        "GET /api/v1/query; Long: FILLER; 431; bad_data; malformed request",
+        "GET /api/v1/query?query=%zz; Accept: */*; 400; bad_data; malformed request",
+        "POST /api/v1/query; Content-Length: 5000; 413; bad_data; ''",
+        "GET /api/v1/query; Accept: */*; 500; internal; internal error",
+        "POST /api/v1/read; X-Scope-OrgID: a|b; 400; ''; expected the header X-Scope-OrgID",
+        "DELETE /api/v1/query; Accept: */*; 405; ''; Method Not Allowed"
+      })
+  void refusalsOfTheQueryApiAreErrorObjects(
+      String line, String header, int status, String type, String words) throws IOException {
+    tenantLabel = "tenant";
+    try (RawClient client = start(SMALL)) {
+      String request = line + " HTTP/1.1\r\nHost: a\r\n" + header + "\r\n\r\n";
+      RawClient.Reply reply = client.send(request.replace("FILLER", "x".repeat(4000))).reply();
+
+      assertThat(reply.status()).isEqualTo(status);
+      assertThat(reply.headers())
+          .containsEntry("content-type", type.isEmpty() ? HttpReply.TEXT : HttpReply.JSON);
+      assertThat(reply.text())
+          .startsWith(
+              type.isEmpty()
+                  ? words
+                  : "{\"status\":\"error\",\"errorType\":\"" + type + "\",\"error\":\"" + words);
+    }
+  }
+
   @Test
   void requestsOverTheLimitGet503ButProbesAreAnswered() throws IOException {
     List<RawClient> waiting = new ArrayList<>(List.of(start(SMALL), client(), client(), client()));
@@ -562,6 +598,11 @@ class HttpServerTest {
       assertThat(client.send(get("/-/healthy")).reply().status()).isEqualTo(200);
       RawClient.Reply reply = client.send(post("/echo", "", "x".repeat(900))).reply();
       assertThat(reply.status()).isEqualTo(503);
+      assertThat(reply.headers()).containsEntry("retry-after", "1");
+    }
+    try (RawClient client = client()) {
+      RawClient.Reply reply = client.send(get("/api/v1/query")).reply();
+      assertThat(reply.text()).contains("\"errorType\":\"unavailable\",\"error\":\"too many");
       assertThat(reply.headers()).containsEntry("retry-after", "1");
     }
     permits.release(4);
