@@ -2,7 +2,7 @@
 #   docker compose -f deploy/docker/compose.yaml -f deploy/docker/compose.grafana.yaml up
 services:
   grafana:
-    image: grafana/grafana:12.1.0
+    image: grafana/grafana:12.4.10
     ports: ["127.0.0.1:3000:3000"]
     volumes: ["../grafana:/etc/grafana/dashboards:ro"]
     configs:
@@ -14,7 +14,19 @@ configs:
     content: |
       apiVersion: 1
       datasources:
-        - { name: raft-tsdb, uid: raft-tsdb, type: prometheus, access: proxy, url: "http://node1:9090", isDefault: true }
+        - name: raft-tsdb
+          uid: raft-tsdb
+          type: prometheus
+          access: proxy
+          url: "http://raft-tsdb:9090"
+          isDefault: true
+        # Shows the history as long as one node runs, but may lack the latest samples.
+        - name: raft-tsdb (stale)
+          uid: raft-tsdb-stale
+          type: prometheus
+          access: proxy
+          url: "http://raft-tsdb:9090"
+          jsonData: { customQueryParameters: consistency=stale, manageAlerts: false, allowAsRecordingRulesTarget: false }
   dashboards:
     content: |
       apiVersion: 1

@@ -7,6 +7,8 @@ x-node: &node
   command: ["server", "--config=/etc/raft-tsdb/node.conf"]
   restart: unless-stopped
   stop_grace_period: 40s
+  # For other containers, this name stands for all nodes that run.
+  networks: { default: { aliases: [raft-tsdb] } }
 
 services:
   node1:

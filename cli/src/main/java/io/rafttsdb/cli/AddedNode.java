@@ -143,14 +143,14 @@ record AddedNode(
     return changed;
   }
 
-  /** After the last one. */
+  /** At the end of each list of servers. */
   private Optional<Path> addServer(String file, String line) throws IOException {
     return ClusterFolder.edit(
         cluster.top().resolve(file),
         text ->
             text.contains(line)
                 ? text
-                : text.replaceFirst(
+                : text.replaceAll(
                     "(?m)(^ *server [^{\n]*\n)+", "$0" + Matcher.quoteReplacement(line)));
   }
 }

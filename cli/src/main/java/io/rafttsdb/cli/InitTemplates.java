@@ -139,20 +139,39 @@ final class InitTemplates {
         # Contains a secret: only Grafana's user should be able to read this file.
         apiVersion: 1
         datasources:
+          # Sees every write that was acknowledged, and needs a majority of the nodes. Use it for alerts.
           - name: raft-tsdb
             uid: raft-tsdb
             type: prometheus
             access: proxy
             # To fail over, this must lead to all nodes: see haproxy.cfg, and docs/load-balancers.md.
-            url: "%s"
+            url: "%1$s"
             basicAuth: true
             basicAuthUser: grafana
             jsonData:
               tlsAuthWithCACert: true
-            secureJsonData:
-              basicAuthPassword: "%s"
+              # The user grafana only has the role read. With read and write, it can edit the
+              # cluster's rules, and store the results of Grafana's own recording rules.
+              allowAsRecordingRulesTarget: false
+            secureJsonData: &credentials
+              basicAuthPassword: "%2$s"
               tlsCACert: |
-        %s
+        %3$s
+          # Shows the history as long as one node runs, but may lack the latest samples.
+          - name: raft-tsdb (stale)
+            uid: raft-tsdb-stale
+            type: prometheus
+            access: proxy
+            url: "%1$s"
+            basicAuth: true
+            basicAuthUser: grafana
+            jsonData:
+              customQueryParameters: consistency=stale
+              tlsAuthWithCACert: true
+              # Or Grafana would list each rule twice.
+              manageAlerts: false
+              allowAsRecordingRulesTarget: false
+            secureJsonData: *credentials
         """,
         url,
         secret,
@@ -182,16 +201,14 @@ final class InitTemplates {
     return String.format(
         Locale.ROOT,
         """
-        # Leads https://%s to the nodes that are ready. Run it with: haproxy -f haproxy.cfg
+        # Leads https://%1$s to the nodes that are ready. Run it with: haproxy -f haproxy.cfg
         # TLS passes through, so it needs no certificate. See docs/load-balancers.md.
         global
           maxconn 2000
 
-        listen raft-tsdb
+        defaults
           mode tcp
-          bind %s
           balance roundrobin
-          option httpchk GET /-/ready
           # A connection that a node does not take goes to another.
           retries 3
           option redispatch 1
@@ -202,7 +219,16 @@ final class InitTemplates {
           timeout server 1d
           option tcpka
           default-server check inter 1s fall 3 rise 2 init-addr libc,none
-        %s\
+
+        listen raft-tsdb
+          bind %2$s
+          option httpchk GET /-/ready
+          use_backend raft-tsdb-running if { nbsrv(raft-tsdb) eq 0 }
+        %3$s
+        # Without a majority no node is ready, but those that run still answer stale reads.
+        backend raft-tsdb-running
+          option httpchk GET /-/healthy
+        %3$s\
         """,
         front,
         InitPlan.listenAddress(front),

@@ -188,6 +188,11 @@ final class SecurityCommandsTest {
           .contains("b.example.org:9090", "c.example.org:9090");
     }
 
+    assertThat(Files.readAllLines(file("cluster/haproxy.cfg")))
+        .as("among the nodes that are ready, and among those that run")
+        .filteredOn("  server c c.example.org:9090"::equals)
+        .hasSize(2);
+
     String ofProxy = Files.readString(file("cluster/a/a.crt"));
     Files.writeString(
         file("cluster/" + ClusterFolder.PROMETHEUS_AUTHORITY), ofProxy, StandardOpenOption.APPEND);
