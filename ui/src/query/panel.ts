@@ -17,6 +17,7 @@ import { gridOf, momentOf } from "./times";
 import { trace } from "./trace";
 
 const CURVES_MAX = 200; // that one can still tell apart, if at all
+const AGE_WARNING = "this answer may be"; // of a node without a leader
 
 export interface Listener extends Pick<GraphListener, "span" | "wider"> {
   span(from: number, to: number): void;
@@ -209,7 +210,8 @@ export class Panel {
       this.answered = expression;
       this.took = performance.now() - began;
       this.answeredAt = Date.now() / 1000;
-      if (consistency === "stale") answer.warnings.unshift("Read from this node alone: recent samples may be missing");
+      if (consistency === "stale" && !answer.warnings.some((text) => text.startsWith(AGE_WARNING)))
+        answer.warnings.unshift("Read from this node alone: recent samples may be missing");
       this.take(answer, moment);
     } catch (failure) {
       if (control.signal.aborted) return;

@@ -20,12 +20,15 @@ final class LeaderlessNodeTest {
 
   private static final byte[] NOTHING = new byte[] {0}; // a snappy block of no bytes
 
+  private static final String QUERY = "/api/v1/query?query=last_over_time(room%5B1h%5D)";
+
   @TempDir Path directory;
 
   @Test
   void clientsAreTurnedToOtherNodesAndProbesFailLater() throws Exception {
     try (NodesInProcess nodes = new NodesInProcess(directory, 2, "")) {
       nodes.startAll();
+      nodes.write(0, "room", System.currentTimeMillis(), 21.5, NodesInProcess.LIMIT);
       int leader = nodes.leader();
       int follower = 1 - leader;
       await().until(() -> nodes.get(follower, "/-/ready").statusCode() == 200);
@@ -39,6 +42,38 @@ final class LeaderlessNodeTest {
       await().until(() -> nodes.get(1 - second, "/-/ready").statusCode() == 200);
       nodes.stop(second);
       assertThatItSendsClientsElsewhere(nodes, 1 - second);
+      assertThatItOffersWhatItHas(nodes, 1 - second);
+
+      nodes.start(second);
+      await("linearizable reads again")
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> nodes.get(1 - second, QUERY).statusCode() == 200);
+      assertThat(nodes.get(1 - second, QUERY + "&consistency=stale").body())
+          .doesNotContain("warnings");
+    }
+  }
+
+  private static void assertThatItOffersWhatItHas(NodesInProcess nodes, int node) throws Exception {
+    assertThat(nodes.get(node, QUERY + "&timeout=1s").body())
+        .as("while an election may still end")
+        .containsAnyOf("this node knows no leader;", "this node has had no leader for");
+    List<String> reads =
+        List.of(QUERY, "/api/v1/labels?", "/api/v1/metadata?", "/api/v1/rules?", "/api/v1/alerts?");
+    for (String read : reads) {
+      assertThat(nodes.get(node, read + "&consistency=stale").body())
+          .containsPattern("\"warnings\":\\[\"this answer may be about \\w+ old");
+    }
+    assertThat(nodes.get(node, QUERY + "&consistency=stale").body()).contains("\"21.5\"");
+
+    // Only a refusal that does not wait says for how long there has been no leader.
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> nodes.get(node, QUERY + "&timeout=1s").body().contains("has had no leader"));
+    for (String read : reads) {
+      HttpResponse<String> refused = nodes.get(node, read);
+      assertThat(refused.statusCode()).isEqualTo(503);
+      assertThat(refused.body())
+          .contains("\"errorType\":\"unavailable\"", "has had no leader for", "consistency=stale");
     }
   }
 

@@ -178,6 +178,9 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
         .thenCompose(failure ->
             switch (failure) {
               case null -> CompletableFuture.completedFuture(null);
+              case ReplicaFailure _ when division.getInfo().getLeaderId() == null ->
+                  CompletableFuture.failedFuture(
+                      new Unavailable("this node knows no leader", Outcome.NOT_STORED, failure));
               case Unavailable unavailable -> CompletableFuture.failedFuture(unavailable);
               default ->
                   CompletableFuture.failedFuture(

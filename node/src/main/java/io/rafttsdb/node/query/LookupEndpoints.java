@@ -211,9 +211,8 @@ record LookupEndpoints(PromQl engine, Reads reads) {
                   lookup.in(
                       read,
                       withLimit(ReadParameters.selections(matcherSets, startMs, endMs), limit));
-              read.storage()
-                  .unevenness(() -> List.of(new Selection(List.of(), startMs, endMs)))
-                  .ifPresent(warnings::add);
+              warnings.addAll(
+                  read.storage().warnings(() -> List.of(new Selection(List.of(), startMs, endMs))));
             }
             return read.mark(reply(found, limit, warnings, writer), read.storage().indexes());
           };
@@ -265,7 +264,10 @@ record LookupEndpoints(PromQl engine, Reads reads) {
         });
     List<Long> indexes = new ArrayList<>(read.storage().indexes());
     indexes.set(Placement.HOME_SHARD, found.index());
-    return read.mark(PrometheusApi.success(json -> writeMetadata(json, byName)), indexes);
+    return read.mark(
+        PrometheusApi.success(
+            json -> writeMetadata(json, byName), read.storage().warnings(), List.of()),
+        indexes);
   }
 
   private static void writeMetadata(JsonOutput json, Map<String, MetricMetadata> byName)
@@ -317,7 +319,11 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     }
     series.sort(Comparator.comparing(SeriesExemplars::labels));
     return read.mark(
-        PrometheusApi.success(json -> json.array(series, each -> write(json, each))), indexes);
+        PrometheusApi.success(
+            json -> json.array(series, each -> write(json, each)),
+            read.storage().warnings(),
+            List.of()),
+        indexes);
   }
 
   private static void write(JsonOutput json, SeriesExemplars series) throws IOException {

@@ -246,10 +246,11 @@ record QueryEndpoint(
                   ? ResultJson.HistogramForm.STORED
                   : ResultJson.HistogramForm.BUCKETS);
       List<String> warnings = new ArrayList<>(json.warnings());
-      read.storage()
-          .unevenness(() ->
-              engine.selections(query.expr, query.startMs, query.endMs, query.stepMs, query.within))
-          .ifPresent(warnings::add);
+      warnings.addAll(
+          read.storage()
+              .warnings(() ->
+                  engine.selections(
+                      query.expr, query.startMs, query.endMs, query.stepMs, query.within)));
       return read.mark(
           PrometheusApi.success(json::write, warnings, json.infos()),
           answer.holdsAfter().isEmpty() ? series.indexes() : answer.holdsAfter());

@@ -115,7 +115,8 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
             Map<String, MetricMetadata> families =
                 withMetadata ? read.lookUp(budget -> families(storage, budget)) : Map.of();
             Results results =
-                new Results(key, best.found, batch, withScore, families, best.hasMore);
+                new Results(
+                    key, best.found, batch, withScore, families, best.hasMore, storage.warnings());
             return read.mark(
                 HttpReply.streamed(200, "application/x-ndjson", results::write), storage.indexes());
           };
@@ -238,7 +239,8 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
       int batch,
       boolean withScore,
       Map<String, MetricMetadata> families,
-      boolean hasMore) {
+      boolean hasMore,
+      List<String> warnings) {
 
     void write(OutputStream out) throws IOException {
       JsonOutput json = new JsonOutput(out);
@@ -249,7 +251,11 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
         json.close().raw("\n");
         next = end;
       } while (next < found.size());
-      json.open().field("status", "success").field("has_more", hasMore).close().raw("\n");
+      json.open().field("status", "success").field("has_more", hasMore);
+      if (!warnings.isEmpty()) {
+        json.key("warnings").strings(warnings);
+      }
+      json.close().raw("\n");
       json.flush();
     }
 

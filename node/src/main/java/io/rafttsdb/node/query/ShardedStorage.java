@@ -248,9 +248,14 @@ final class ShardedStorage {
     return shards.indexes();
   }
 
-  /** See {@link ShardSet#unevenness}. */
-  Optional<String> unevenness(Supplier<List<Selection>> selections) {
-    return shards.unevenness(selections);
+  /** See {@link ShardSet#warnings}. */
+  List<String> warnings(Supplier<List<Selection>> selections) {
+    return shards.warnings(selections);
+  }
+
+  /** The same for a read that selects no time. */
+  List<String> warnings() {
+    return warnings(List::of);
   }
 
   /** See {@link ShardSet#marks}. */

@@ -5,6 +5,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.peer.PeerAddress;
+import io.rafttsdb.node.shard.Leaderless;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardSplit;
@@ -56,6 +57,12 @@ final class ClusterRead implements ShardSet.Home {
   }
 
   ShardSet shards() throws ApiError, InterruptedException {
+    Optional<String> hopeless =
+        consistency == Consistency.LINEARIZABLE ? Leaderless.refusal(atStart) : Optional.empty();
+    if (hopeless.isPresent()) {
+      throw ApiError.unavailable(
+          LocalReplicas.NOT_LINEARIZABLE + ": " + hopeless.get() + Leaderless.STALE_HINT);
+    }
     boolean isBehind = token != null && token.indexes().keySet().stream().anyMatch(this::isUnknown);
     ShardMap map =
         isBehind ? confirm("the read token names a shard that this node does not know") : atStart;
@@ -213,6 +220,15 @@ final class ClusterRead implements ShardSet.Home {
   @Override
   public ShardReader await() throws ApiError, InterruptedException {
     ShardMap map = ReadyShards.of(node.table);
-    return node.replicas.await(map.home(), freshness(map, Placement.HOME_SHARD), indexWait());
+    try {
+      return node.replicas.await(map.home(), freshness(map, Placement.HOME_SHARD), indexWait());
+    } catch (ReplicaMiss e) {
+      throw ApiError.unavailable(e.getMessage());
+    }
+  }
+
+  @Override
+  public Optional<String> ageWarning() {
+    return consistency == Consistency.STALE ? Leaderless.warning(atStart) : Optional.empty();
   }
 }

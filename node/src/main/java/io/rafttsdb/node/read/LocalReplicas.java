@@ -1,6 +1,7 @@
 package io.rafttsdb.node.read;
 
 import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.shard.Leaderless;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.raft.Member;
@@ -25,6 +26,8 @@ final class LocalReplicas {
   /** For {@link #confirmTogether} if another holder could answer instead. */
   static final Duration BRIEF_WAIT = Duration.ofSeconds(1);
 
+  static final String NOT_LINEARIZABLE = "no linearizable read was possible";
+
   /** The newest read barrier that passed, by shard. It must not keep a deleted Head in memory. */
   private final Map<Integer, Barrier> lastBarriers = new ConcurrentHashMap<>();
 
@@ -48,14 +51,9 @@ final class LocalReplicas {
    * replica would cure is thrown as {@link ApiError.Unchecked}.
    */
   ShardReader await(ShardReplica replica, Freshness demand, Duration wait)
-      throws ApiError, InterruptedException {
+      throws ReplicaMiss, InterruptedException {
     switch (demand.consistency()) {
-      case LINEARIZABLE ->
-          catchUp(
-              replica,
-              wait,
-              "no linearizable read was possible",
-              "; consistency=stale reads what this node has");
+      case LINEARIZABLE -> catchUp(replica, wait, NOT_LINEARIZABLE, Leaderless.STALE_HINT);
       case LEADER -> requireLeader(replica);
       case STALE -> {
         Duration max = demand.stalenessMax();
@@ -84,7 +82,7 @@ final class LocalReplicas {
     }
     Optional<Refusal> distrust = replica.whyNotAnswering(); // even for a stale read
     if (distrust.isPresent()) {
-      throw ApiError.unavailable(distrust.get().reason());
+      throw new ReplicaMiss(ReplicaMiss.Kind.TEMPORARY, distrust.get().reason());
     }
     return replica.storage();
   }
@@ -121,10 +119,11 @@ final class LocalReplicas {
         && System.nanoTime() - last.nanos <= max.toNanos();
   }
 
-  private static void requireLeader(ShardReplica replica) throws ApiError {
+  private static void requireLeader(ShardReplica replica) throws ReplicaMiss {
     if (!replica.isReadyLeader()) {
       Member leader = replica.leader();
-      throw ApiError.unavailable(
+      throw new ReplicaMiss(
+          ReplicaMiss.Kind.TEMPORARY,
           "consistency=leader needs the leader, which this node is not; "
               + (leader == null
                   ? "retry after the election"
@@ -133,7 +132,11 @@ final class LocalReplicas {
   }
 
   private void catchUp(ShardReplica replica, Duration timeout, String what, String hint)
-      throws ApiError, InterruptedException {
+      throws ReplicaMiss, InterruptedException {
+    Optional<String> hopeless = Leaderless.refusal(replica);
+    if (hopeless.isPresent()) {
+      throw new ReplicaMiss(ReplicaMiss.Kind.FAILED, what + ": " + hopeless.get() + hint);
+    }
     long begunNanos = System.nanoTime();
     try {
       long _ = replica.awaitReadable(timeout);
@@ -143,7 +146,8 @@ final class LocalReplicas {
       String when = timeout.toMillis() > 0 ? " within " + timeout.toMillis() + " ms" : " in time";
       String where =
           replica.shard() == Placement.HOME_SHARD ? "" : "shard " + replica.shard() + ": ";
-      throw ApiError.unavailable(what + when + ": " + where + e.getMessage() + hint);
+      throw new ReplicaMiss(
+          ReplicaMiss.Kind.TEMPORARY, what + when + ": " + where + e.getMessage() + hint);
     }
   }
 }

@@ -20,7 +20,7 @@ public final class ReplicaMiss extends IOException {
     TEMPORARY,
     /** Other reads have the node's memory. They may be waiting for what the asker holds. */
     BUSY,
-    /** The node is down, or its data is damaged. */
+    /** The node is down, has long had no leader, or its data is damaged. */
     FAILED;
 
     /** Whether the asker should retry while it keeps its memory. */

@@ -225,8 +225,6 @@ final class RoutedShard implements ShardSource {
         local = read.node.replicas.await(replica, read.freshness(map, shard), wait);
       }
       return question.answerFrom(local);
-    } catch (ApiError e) {
-      throw new ReplicaMiss(ReplicaMiss.Kind.TEMPORARY, e.getMessage());
     } catch (QueryFailure e) {
       if (!read.mayAskOthers(read.node.table.current())) {
         throw e;

@@ -75,10 +75,11 @@ public final class ShardLocator implements MetricSource {
 
       @Override
       public ShardReader await(int shard, Freshness freshness, Duration wait)
-          throws ApiError, InterruptedException {
+          throws ReplicaMiss, InterruptedException {
         ShardReplica replica =
             LocalReplicas.readable(table.current(), shard)
-                .orElseThrow(() -> ApiError.unavailable("the replica has just stopped"));
+                .orElseThrow(() ->
+                    new ReplicaMiss(ReplicaMiss.Kind.TEMPORARY, "the replica has just stopped"));
         return replicas.await(replica, freshness, wait);
       }
     };

@@ -65,7 +65,7 @@ public final class ShardReadServer {
     }
 
     ShardReader await(int shard, Freshness freshness, Duration wait)
-        throws ApiError, InterruptedException;
+        throws ReplicaMiss, ApiError, InterruptedException;
   }
 
   /** Each has its own permits, so that neither slow clients nor dashboards hold up the others. */

@@ -52,6 +52,11 @@ public final class ShardSet {
       return Set.of();
     }
 
+    /** For a stale read on a node that has lost a leader. */
+    default Optional<String> ageWarning() {
+      return Optional.empty();
+    }
+
     /** Waits until the local replica is fresh enough for the read. */
     ShardReader await() throws ApiError, InterruptedException;
   }
@@ -182,9 +187,17 @@ public final class ShardSet {
     beginning.ask(operation, (asked, to) -> askOnce(asked, label, budget, to), receiver);
   }
 
-  /** After the shards have answered: a warning if some may lack a time that was selected. */
-  public Optional<String> unevenness(Supplier<List<Selection>> selections) {
-    return sources.size() == 1 ? Optional.empty() : beginning.warning(selections);
+  /**
+   * After the shards have answered: whether that may be out of date, and whether some may lack a
+   * time that was selected.
+   */
+  public List<String> warnings(Supplier<List<Selection>> selections) {
+    List<String> warnings = new ArrayList<>(0);
+    home.ageWarning().ifPresent(warnings::add);
+    if (sources.size() > 1) {
+      beginning.warning(selections).ifPresent(warnings::add);
+    }
+    return warnings;
   }
 
   private <T> void askOnce(

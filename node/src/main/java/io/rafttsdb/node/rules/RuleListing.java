@@ -8,6 +8,8 @@ import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.api.PrometheusApi;
+import io.rafttsdb.node.api.ReadToken;
+import io.rafttsdb.node.api.ReadyShards;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.query.ReadParameters;
@@ -22,6 +24,8 @@ import io.rafttsdb.node.rules.state.RuleStore;
 import io.rafttsdb.node.rules.state.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.state.SlotStore;
 import io.rafttsdb.node.rules.state.SlotStore.Slot;
+import io.rafttsdb.node.shard.Leaderless;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.NumberText;
@@ -36,10 +40,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,7 +58,12 @@ import org.jspecify.annotations.Nullable;
  * largest.
  */
 record RuleListing(
-    RuleStore store, SlotStore state, GroupHealth health, RuleQueries queries, PromQl engine) {
+    ShardTable table,
+    RuleStore store,
+    SlotStore state,
+    GroupHealth health,
+    RuleQueries queries,
+    PromQl engine) {
 
   /** The spellings that Go's ParseBool accepts. */
   private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "True", "TRUE");
@@ -137,14 +148,29 @@ record RuleListing(
   private List<StoredGroup> groups(HttpRequest request) throws ApiError, InterruptedException {
     List<StoredGroup> groups = new ArrayList<>();
     if (request.userLabel() == null) { // rules would reveal other users' series
+      var _ = ReadyShards.of(table);
       try {
-        groups.addAll(store.read());
+        groups.addAll(isStale(request) ? store.applied() : store.read());
       } catch (StoreUnavailable e) {
-        throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
+        throw ApiError.unavailable(e.getMessage() + Leaderless.STALE_HINT);
       }
     }
     groups.sort(BY_NAMES);
     return groups;
+  }
+
+  /** A read that bounds its staleness is a linearizable one here. */
+  private static boolean isStale(HttpRequest request) {
+    ReadParameters parameters = new ReadParameters(request);
+    return parameters.text("consistency").equals("stale")
+        && parameters.text("max_staleness").isEmpty()
+        && request.header(ReadToken.HEADER) == null;
+  }
+
+  private HttpReply success(HttpRequest request, PrometheusApi.JsonWriter data) {
+    Optional<String> age =
+        isStale(request) ? Leaderless.warningOfHome(table.current()) : Optional.empty();
+    return PrometheusApi.success(data, age.stream().toList(), List.of());
   }
 
   HttpReply alerts(HttpRequest request) throws ApiError, InterruptedException {
@@ -153,19 +179,21 @@ record RuleListing(
         request.tenant(),
         writingBytes(groups),
         _ ->
-            PrometheusApi.success(json -> {
-              json.open().key("alerts").raw("[");
-              String separator = "";
-              for (StoredGroup group : groups) {
-                for (Alert alert : activeAlerts(group)) {
-                  json.raw(separator);
-                  write(json, alert);
-                  separator = ",";
-                }
-              }
-              json.raw("]");
-              json.close();
-            }));
+            success(
+                request,
+                json -> {
+                  json.open().key("alerts").raw("[");
+                  String separator = "";
+                  for (StoredGroup group : groups) {
+                    for (Alert alert : activeAlerts(group)) {
+                      json.raw(separator);
+                      write(json, alert);
+                      separator = ",";
+                    }
+                  }
+                  json.raw("]");
+                  json.close();
+                }));
   }
 
   /** The memory for writing the largest of these groups. */
@@ -205,14 +233,16 @@ record RuleListing(
         budget -> {
           List<ShownGroup> shown = shown(groups, filter(parameters, budget), budget);
           List<ShownGroup> now = shown.subList(0, Math.min(shown.size(), limit));
-          return PrometheusApi.success(json -> {
-            json.open().key("groups");
-            json.array(now, group -> write(json, group, excludesAlerts, budget));
-            if (now.size() < shown.size()) {
-              json.field("groupNextToken", token(shown.get(now.size()).stored));
-            }
-            json.close();
-          });
+          return success(
+              request,
+              json -> {
+                json.open().key("groups");
+                json.array(now, group -> write(json, group, excludesAlerts, budget));
+                if (now.size() < shown.size()) {
+                  json.field("groupNextToken", token(shown.get(now.size()).stored));
+                }
+                json.close();
+              });
         });
   }
 
@@ -224,10 +254,18 @@ record RuleListing(
     }
     return new Filter(
         type,
-        Set.copyOf(request.parameterValues("file[]")),
-        Set.copyOf(request.parameterValues("rule_group[]")),
-        Set.copyOf(request.parameterValues("rule_name[]")),
+        names(request, "file"),
+        names(request, "rule_group"),
+        names(request, "rule_name"),
         parameters.matcherSets(engine, budget));
+  }
+
+  /** Prometheus's parameters end in brackets. Mimir's don't, and Grafana takes a node for Mimir. */
+  private static Set<String> names(HttpRequest request, String parameter) {
+    Set<String> names = new HashSet<>(request.parameterValues(parameter));
+    names.remove("");
+    names.addAll(request.parameterValues(parameter + "[]"));
+    return names;
   }
 
   private static boolean excludesAlerts(ReadParameters parameters) throws ApiError {

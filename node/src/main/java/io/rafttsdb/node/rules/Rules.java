@@ -77,7 +77,8 @@ public final class Rules implements MetricSource, AutoCloseable {
         new RuleScheduler(table, context, clockGauge, jobs, backlog, health, reachable);
     this.files = new RuleFileLoader(rules, places);
     this.endpoints =
-        new RuleEndpoints(rules, queries, new RuleListing(rules, state, health, queries, engine));
+        new RuleEndpoints(
+            rules, queries, new RuleListing(table, rules, state, health, queries, engine));
   }
 
   public void register(Router.Builder router) {

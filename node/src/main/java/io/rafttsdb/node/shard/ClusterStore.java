@@ -21,6 +21,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
@@ -71,6 +72,10 @@ public record ClusterStore(ShardTable table, PeerTransport peers, Proposer propo
   /** A linearizable read: includes everything acknowledged before the call. */
   public List<KeyValue> read(String prefix) throws StoreUnavailable, InterruptedException {
     ShardReplica home = home();
+    Optional<String> hopeless = Leaderless.refusal(home);
+    if (hopeless.isPresent()) {
+      throw new StoreUnavailable(hopeless.get());
+    }
     try {
       long _ = home.awaitReadable(LIMIT);
     } catch (ReplicaFailure.Unavailable e) {

@@ -264,14 +264,6 @@ public final class ShardTable {
   }
 
   private boolean hasLeader() {
-    for (ShardReplica shard : localReplicas()) {
-      // A listener stands for no election, and so never forgets its leader.
-      if (shard.leader() != null
-          && (shard.membership().present().isVoter(shard.self())
-              || shard.membership().leaderSilenceMs() < LEADERLESS_MAX.toMillis())) {
-        return true;
-      }
-    }
-    return false;
+    return localReplicas().stream().anyMatch(Leaderless::isLed);
   }
 }

@@ -90,7 +90,9 @@ final class CommonBeginningTest {
 
   private static String warning(List<Shard> shards, long minMs) {
     return ShardSet.of(List.copyOf(shards))
-        .unevenness(() -> List.of(new Selection(List.of(), minMs, 9_000)))
+        .warnings(() -> List.of(new Selection(List.of(), minMs, 9_000)))
+        .stream()
+        .findFirst()
         .orElse("");
   }
 

@@ -4,10 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.testing.Integration;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -68,5 +72,70 @@ final class RuleEndpointsTest {
       assertThat(nodes.delete(0, alloy).statusCode()).isEqualTo(202);
       assertThat(nodes.get(0, "/rules").body()).isEqualTo("{}\n");
     }
+  }
+
+  /** The requests of Grafana 11 and 12, in the order in which its pages send them. */
+  @Test
+  void grafanasAlertingPagesListShowAndEditRules() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      nodes.startAll();
+      String ruler = "/config/v1/rules/";
+      for (String namespace : List.of("shop", "blog")) {
+        for (String group : List.of("cpu", "disk")) {
+          await("a cluster that knows rules")
+              .atMost(NodesInProcess.LIMIT)
+              .until(() -> post(nodes, ruler + namespace, alerts(group)).statusCode() == 202);
+        }
+      }
+
+      // The list, page by page.
+      JsonNode page = data(nodes, "/api/v1/rules?group_limit=3&limit_alerts=0");
+      assertThat(rules(page)).hasSize(6);
+      String next = "/api/v1/rules?group_limit=3&group_next_token=";
+      JsonNode last = data(nodes, next + page.get("groupNextToken").asText());
+      assertThat(rules(last)).containsExactly("shop/disk/High", "shop/disk/Low");
+      assertThat(last.has("groupNextToken")).isFalse();
+
+      // A link to one rule, as sent to Mimir, to Prometheus, and to both.
+      String mimir = "file=shop&rule_group=disk&rule_name=Low";
+      String prometheus = mimir.replace("=", "%5B%5D=");
+      for (String filter : List.of(mimir, prometheus, mimir + "&" + prometheus)) {
+        assertThat(rules(data(nodes, "/api/v1/rules?" + filter))).containsExactly("shop/disk/Low");
+      }
+      assertThat(rules(data(nodes, "/api/v1/rules?file=blog&rule_name=&exclude_alerts=true")))
+          .hasSize(4)
+          .allMatch(rule -> rule.startsWith("blog/"));
+
+      // The editor reads the group, saves it, and waits until the list has the change.
+      String stored = nodes.get(0, ruler + "shop/disk?subtype=mimir").body();
+      assertThat(stored).isEqualTo(alerts("disk"));
+      assertThat(post(nodes, ruler + "shop?subtype=mimir", stored.replace("Low", "Lower")).body())
+          .isEqualTo(ACCEPTED);
+      assertThat(rules(data(nodes, "/api/v1/rules?file=shop&rule_group=disk")))
+          .containsExactly("shop/disk/High", "shop/disk/Lower");
+
+      assertThat(nodes.delete(0, ruler + "shop/disk?subtype=mimir").statusCode()).isEqualTo(202);
+      assertThat(rules(data(nodes, "/api/v1/rules?" + mimir))).isEmpty();
+    }
+  }
+
+  private static String alerts(String group) {
+    return "name: "
+        + group
+        + "\nlabels:\n  team: a\nrules:\n"
+        + "- alert: High\n  expr: vector(1)\n- alert: Low\n  expr: vector(0)\n";
+  }
+
+  private static JsonNode data(NodesInProcess nodes, String path) throws Exception {
+    return new ObjectMapper().readTree(nodes.get(0, path).body()).get("data");
+  }
+
+  private static List<String> rules(JsonNode data) {
+    List<String> names = new ArrayList<>();
+    for (JsonNode group : data.get("groups")) {
+      String place = group.get("file").asText() + "/" + group.get("name").asText() + "/";
+      group.get("rules").forEach(rule -> names.add(place + rule.get("name").asText()));
+    }
+    return names;
   }
 }

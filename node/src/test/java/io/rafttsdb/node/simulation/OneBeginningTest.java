@@ -214,7 +214,7 @@ final class OneBeginningTest {
         });
     found.forEach(
         (ms, series) -> assertThat(series).as("series at %d", ms).isEqualTo(written.get(ms)));
-    assertThat(read.unevenness(() -> List.of(all))).isEmpty();
+    assertThat(read.warnings(() -> List.of(all))).isEmpty();
     return found.keySet();
   }
 
