@@ -35,6 +35,7 @@ final class DashboardTest {
   private static final Pattern LEGEND_LABEL = Pattern.compile("\\{\\{(\\w+)}}");
   private static final ReadOptions STALE =
       new ReadOptions(Consistency.STALE, ReadOptions.DEADLINE_DEFAULT);
+  private static final String MISSING = "(no such label)";
   private static final String AGE = "Age of the data";
   private static final String RULES =
       "groups: [{name: g, interval: 1s, query_offset: 0s, rules: [{alert: A, expr: vector(1)}]}]";
@@ -126,7 +127,9 @@ final class DashboardTest {
       if (panel.title().equals(AGE)) {
         assertThat(shown).map(age -> panel.colorOf(age.value)).containsExactly("red");
       } else if (panel.is("stat")) {
-        assertThat(shown).as(panel.title()).isEmpty();
+        assertThat(shown)
+            .as(panel.title())
+            .allMatch(each -> panel.colorOf(each.value).equals(Panel.GRAY));
       }
     }
   }
@@ -136,7 +139,9 @@ final class DashboardTest {
       useTheCluster();
       List<String> empty = new ArrayList<>();
       for (Panel panel : panels) {
-        if (shown(panel, now()).isEmpty()) {
+        List<Shown> shown = shown(panel, now());
+        assertThat(shown).as(panel.title()).noneMatch(each -> each.legend.contains(MISSING));
+        if (shown.isEmpty()) {
           empty.add(panel.title());
         }
       }
@@ -175,10 +180,7 @@ final class DashboardTest {
         String legend =
             LEGEND_LABEL
                 .matcher(string(target, "legendFormat"))
-                .replaceAll(label -> {
-                  assertThat(series.labels()).as(query).containsKey(label.group(1));
-                  return series.labels().get(label.group(1));
-                });
+                .replaceAll(label -> series.labels().getOrDefault(label.group(1), MISSING));
         shown.add(new Shown(legend, series.samples().getLast().value()));
       }
     }

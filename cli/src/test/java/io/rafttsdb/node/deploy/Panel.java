@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 /** A panel or a row of the bundled dashboard. */
 record Panel(Object json) {
 
+  static final String GRAY = "#8e8e8e";
+
   /** Also those in folded rows. */
   static List<Panel> all() {
     return list(DeployFiles.yaml("grafana/raft-tsdb.json").getFirst(), "panels").stream()

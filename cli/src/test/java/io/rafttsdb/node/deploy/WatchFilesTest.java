@@ -134,7 +134,7 @@ final class WatchFilesTest {
         .filteredOn(panel -> panel.is("stat"))
         .isNotEmpty()
         .allSatisfy(
-            panel -> assertThat(panel.colorOf(Double.NEGATIVE_INFINITY)).isIn("#8e8e8e", "red"));
+            panel -> assertThat(panel.colorOf(Double.NEGATIVE_INFINITY)).isIn(Panel.GRAY, "red"));
   }
 
   @Test
