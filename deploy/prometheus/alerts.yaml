@@ -3,6 +3,7 @@
 # A cluster that can't commit evaluates nothing, which only the watchdog reveals. docs/operations.md says what to do about each alert.
 #
 # "unless ... up == 0" leaves a dead node to RaftTsdbNodeDown where stale markers do not: in a long range, and in raft_tsdb_ready.
+# It also keeps a rule whose metric a healthy cluster may lack from being listed as one that matches no series.
 # A range is shorter than its alert's "for", so that one short event does not fire it. Samples must be at most 30 s apart.
 groups:
   - name: raft-tsdb
@@ -93,7 +94,9 @@ groups:
           summary: "A split has paused writes for {{ $value | humanizeDuration }}"
           description: Senders get 503 and retry. raft-tsdb placement shows what the split waits for, and raft-tsdb scale-out --cancel undoes it.
       - alert: RaftTsdbWritesTurnedAway
-        expr: sum by (instance) (rate(raft_tsdb_write_requests_total{status="503"}[1m])) > 0
+        expr: |-
+          sum by (instance) (rate(raft_tsdb_write_requests_total{status="503"}[1m])) > 0
+          unless on (instance) up{job="raft-tsdb"} == 0
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -107,34 +110,46 @@ groups:
           summary: Samples are refused
           description: Run `raft-tsdb senders` to see whose they are, and why.
       - alert: RaftTsdbSeriesLimitNear
-        expr: max by (job, limit) (raft_tsdb_series_limit_used / raft_tsdb_series_limit) > 0.8
+        expr: |-
+          max by (job, limit) (
+            raft_tsdb_series_limit_used / raft_tsdb_series_limit
+            unless on (job, instance) up{job="raft-tsdb"} == 0
+          ) > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Over 80 % of {{ $labels.limit }} is used"
           description: At the limit, new series are refused. Those of replaced pods count for up to five hours.
       - alert: RaftTsdbCertificateEnds
-        expr: raft_tsdb_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: |-
+          raft_tsdb_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          unless on (job, instance) up{job="raft-tsdb"} == 0
         labels: { severity: warning }
         annotations:
           summary: "The certificate or the CA of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Nodes and clients will then reject it. docs/security.md says how to renew it."
       - alert: RaftTsdbSecurityReloadFails
-        expr: raft_tsdb_security_reload_failing == 1
+        expr: raft_tsdb_security_reload_failing == 1 unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has a fault in the files of its {{ $labels.files }}"
           description: Do not restart it, since it may run on the previous files. raft-tsdb status says what is wrong.
       - alert: RaftTsdbSecurityFilesDiffer
-        expr: count by (job, files) (count_values by (job, files) ("checksum", raft_tsdb_security_checksum)) > 1
+        expr: |-
+          count by (job, files) (count_values by (job, files) ("checksum",
+            raft_tsdb_security_checksum unless on (job, instance) up{job="raft-tsdb"} == 0)) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The nodes accept different {{ $labels.files }}"
           description: A sender may lose the samples that reach one of them. raft-tsdb status names the nodes.
       - alert: RaftTsdbLoginsRefused
-        expr: sum by (job, reason) (rate(raft_tsdb_logins_refused_total[2m])) > 0
+        expr: |-
+          sum by (job, reason) (
+            rate(raft_tsdb_logins_refused_total[2m])
+            unless on (job, instance) up{job="raft-tsdb"} == 0
+          ) > 0
         for: 3m
         labels: { severity: warning }
         annotations:
@@ -281,7 +296,9 @@ groups:
           summary: "{{ $labels.instance }} has not checked all its blocks for {{ $value | humanizeDuration }}"
           description: Damage may go unnoticed. Search its log for blocks that it failed to read, or raise storage.background-bytes-per-second.
       - alert: RaftTsdbBackupOld
-        expr: time() - raft_tsdb_backup_newest_timestamp_seconds > 2 * raft_tsdb_backup_interval_seconds
+        expr: |-
+          time() - raft_tsdb_backup_newest_timestamp_seconds > 2 * raft_tsdb_backup_interval_seconds
+          unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 30m
         labels: { severity: warning }
         annotations:
