@@ -121,6 +121,7 @@ record ChangedInputs(Oracle prometheus) {
             of.rangeExpr(),
             of.stepMs(),
             of.stepExpr(),
+            of.stepSpan(),
             of.modifiers(),
             of.span());
     return ask(everyStep, timeMs).timesMs().stream();

@@ -13,6 +13,7 @@ import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.eval.RangeSlices;
 import io.rafttsdb.promql.eval.ShardAnswers;
 import io.rafttsdb.promql.eval.ShardEvaluation;
+import io.rafttsdb.promql.eval.ShardText;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
@@ -100,7 +101,8 @@ public final class PromQl {
       Expr expr, long timeMs, SeriesSource source, QueryLimits within, RequestBudget request) {
     checkTime(timeMs);
     Budget budget = budget(within, request);
-    Plan plan = new Plan(expr, Grid.at(timeMs), timeMs, 0, within.lookback());
+    Plan plan =
+        new Plan(expr, Grid.at(timeMs), timeMs, 0, within.lookback(), within.subqueryStep());
     return evaluate(plan, source, budget, Evaluator::instant);
   }
 
@@ -148,7 +150,7 @@ public final class PromQl {
     }
     Grid grid = new Grid(startMs, stepMs, (int) count);
     Budget budget = budget(within, request);
-    Plan plan = new Plan(expr, grid, endMs, stepMs, within.lookback());
+    Plan plan = new Plan(expr, grid, endMs, stepMs, within.lookback(), within.subqueryStep());
     return evaluate(plan, source, budget, Evaluator::range);
   }
 
@@ -156,8 +158,9 @@ public final class PromQl {
    * Whether evaluating the range in slices, of at least two steps each, gives a bit-identical
    * result.
    */
-  public boolean isDivisible(Expr expr, long stepMs) {
-    return hasPlainNames() && RangeSlices.areIndependent(expr, stepMs);
+  public boolean isDivisible(Expr expr, long stepMs, QueryLimits within) {
+    return hasPlainNames()
+        && RangeSlices.areIndependent(expr, stepMs, within.subqueryStep().toMillis());
   }
 
   private boolean hasPlainNames() {
@@ -196,7 +199,8 @@ public final class PromQl {
    * For a divisible query: samples after the returned time can't affect steps up to {@code timeMs}.
    */
   public long newestSampleMs(Expr expr, long timeMs, long stepMs, QueryLimits within) {
-    Plan plan = new Plan(expr, Grid.at(timeMs), timeMs, stepMs, within.lookback());
+    Plan plan =
+        new Plan(expr, Grid.at(timeMs), timeMs, stepMs, within.lookback(), within.subqueryStep());
     return plan.selections().stream().mapToLong(Selection::maxMs).max().orElse(Long.MIN_VALUE);
   }
 
@@ -207,7 +211,8 @@ public final class PromQl {
         stepMs == 0
             ? Grid.at(startMs)
             : new Grid(startMs, stepMs, (int) ((endMs - startMs) / stepMs + 1));
-    return new Plan(expr, grid, endMs, stepMs, within.lookback()).selections();
+    return new Plan(expr, grid, endMs, stepMs, within.lookback(), within.subqueryStep())
+        .selections();
   }
 
   private static void checkTime(long timeMs) {
@@ -262,15 +267,16 @@ public final class PromQl {
         shards.noteAggregation();
       }
       if (!pushed.isEmpty()) {
+        ShardText text = ShardText.of(shards.queryText(), plan, budget);
         byte[] request =
-            PushedQuery.of(shards.queryText(), features, pushed, shards.pushesColumns(), budget)
+            PushedQuery.of(text, features, pushed, shards.pushesColumns(), budget)
                 .encode(budget.request());
         ShardedSource.Selected selected =
             shards.selectAndAggregate(pushed.selections(), pushed.plainCount(), request);
         List<List<SeriesView>> series = pushed.inPlanOrder(selected.series());
         return new Input(
             series,
-            ShardAnswers.of(pushed, selected.answers(), budget.costs())
+            ShardAnswers.of(pushed, text, selected.answers(), budget.costs())
                 .withRows(pushed, selected.rows(), selected.replacedCount(), series, budget));
       }
     }

@@ -1,5 +1,6 @@
 package io.rafttsdb.promql;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -53,6 +54,8 @@ class PushDownTest {
           QueryLimits.DEFAULT,
           EnumSet.complementOf(
               EnumSet.of(Feature.DELAYED_NAME_REMOVAL, Feature.TYPE_AND_UNIT_LABELS)));
+
+  private QueryLimits limits = QueryLimits.DEFAULT;
 
   /** Divides a source among shards, whose engine is configured unlike the asker's. */
   private static final class Shards implements ShardedSource {
@@ -196,6 +199,7 @@ class PushDownTest {
         (each == Feature.DELAYED_NAME_REMOVAL && seed % 3 != 1)
             || (each == Feature.TYPE_AND_UNIT_LABELS && seed % 4 != 3));
     engine = new PromQl(QueryLimits.DEFAULT, features);
+    limits = limits.withSubqueryStep(Duration.ofSeconds(15 + 25 * (seed % 5)));
     MemorySource source = RandomData.source(seed);
     RandomQueries queries = new RandomQueries(seed);
     SplittableRandom random = new SplittableRandom(seed);
@@ -267,6 +271,39 @@ class PushDownTest {
     }
   }
 
+  /** The infos about gauges stand before, around and after the places where a step is written. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "sum(count_over_time(x[1h:]))",
+        "max_over_time(max(rate(x[1m]))[1h:]) + max(rate(y[1h:] offset 1m)) + count(rate(x[2m]))",
+        "rate(x[1m]) + max_over_time(rate(y[5m:])[30m: # none\n] @ 1800) + rate(x[2m])",
+        "count_over_time(x{job!='[1h:]é'}[1h:]) + count_over_time(y[1h:7m]) + rate(y[1m])",
+        "count_over_time(x[1h:1ms / 1000000000]) + sum(rate(y[1m]))",
+      })
+  void shardsUseTheAskersDefaultStepAndPositions(String text) {
+    limits = limits.withSubqueryStep(Duration.ofSeconds(90));
+    MemorySource source = scrapedEvery5Seconds();
+    Shards shards = new Shards(text, source, 1, _ -> 0);
+    shards.localCount = 0;
+
+    assertThat(outcome(text, 1_800_000, 3_600_000, 300_000, shards))
+        .isEqualTo(outcome(text, 1_800_000, 3_600_000, 300_000, source));
+    assertThat(shards.rowBytes > 0 || shards.plainCount == 0).as("all is pushed").isTrue();
+  }
+
+  @Test
+  void aStepThatTheAskerDoesNotWriteIsAMinute() {
+    limits = limits.withSubqueryStep(Duration.ofSeconds(15));
+    String text = "max(count_over_time(x[1h:]))";
+    Shards shards = new Shards(text, scrapedEvery5Seconds(), 2, Labels::hashCode);
+    assertThat(outcome(text, 3_600_000, 0, 0, shards).values).containsExactly(240.0);
+
+    shards.transport =
+        request -> new String(request, ISO_8859_1).replace(":15s]", ":   ]").getBytes(ISO_8859_1);
+    assertThat(outcome(text, 3_600_000, 0, 0, shards).values).containsExactly(60.0);
+  }
+
   @Test
   void aShardThatCannotPlanTheQuerySendsItsSeries() {
     MemorySource source = scrapedEvery5Seconds();
@@ -322,8 +359,8 @@ class PushDownTest {
     try {
       result =
           stepMs == 0
-              ? engine.instant(expr, startMs, source)
-              : engine.range(expr, startMs, endMs, stepMs, source);
+              ? engine.instant(expr, startMs, source, limits, RequestBudget.UNLIMITED)
+              : engine.range(expr, startMs, endMs, stepMs, source, limits, RequestBudget.UNLIMITED);
     } catch (EvaluationError e) {
       return new Outcome(List.of(e.toString()), List.of());
     }
@@ -452,8 +489,8 @@ class PushDownTest {
   @ValueSource(longs = {2, 5})
   void theSampleLimitHoldsInEachShardAndForAllTogether(long samplesMax) {
     Shards shards = inTwoShards("count(sum by (i) (m))", "1 2 3 4 5 6");
-    QueryLimits limits = new QueryLimits(samplesMax, Duration.ofMinutes(1), Duration.ofMinutes(5));
-    assertThatThrownBy(() -> new PromQl(limits).instant(engine.parse(shards.text), 0, shards))
+    QueryLimits few = new QueryLimits(samplesMax, Duration.ofMinutes(1), Duration.ofMinutes(5));
+    assertThatThrownBy(() -> new PromQl(few).instant(engine.parse(shards.text), 0, shards))
         .isInstanceOf(QueryLimitExceeded.class);
   }
 

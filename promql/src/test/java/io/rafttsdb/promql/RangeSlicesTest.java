@@ -1,5 +1,6 @@
 package io.rafttsdb.promql;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.promql.ast.Expr;
@@ -47,7 +48,7 @@ class RangeSlicesTest {
       String query = queries.query(1 + i % 4);
       long stepMs = new long[] {15_000, 60_000, 150_000}[i % 3];
       Expr expr = engine.parse(query);
-      if (engine.isDivisible(expr, stepMs)) {
+      if (engine.isDivisible(expr, stepMs, QueryLimits.DEFAULT)) {
         long laterMs = START_MS + (1 + i % (STEPS - 2)) * stepMs;
         divided += isWhole(query, expr, stepMs, laterMs, source) ? 1 : 0;
       }
@@ -92,7 +93,7 @@ class RangeSlicesTest {
       })
   void seriesComeInTheSameOrderInAnySlice(String query) {
     Expr expr = engine.parse(query);
-    assertThat(engine.isDivisible(expr, 60_000)).isTrue();
+    assertThat(engine.isDivisible(expr, 60_000, QueryLimits.DEFAULT)).isTrue();
     long endMs = START_MS + (STEPS - 1) * 60_000;
     int whole = 0;
     for (int seed = 0; seed < 50; seed++) {
@@ -199,7 +200,7 @@ class RangeSlicesTest {
           && engine.newestSampleMs(expr, lastMs, stepMs, QueryLimits.DEFAULT) >= changedMs) {
         lastMs -= stepMs;
       }
-      if (lastMs > START_MS && engine.isDivisible(expr, stepMs)) {
+      if (lastMs > START_MS && engine.isDivisible(expr, stepMs, QueryLimits.DEFAULT)) {
         QueryResult before = result(expr, START_MS, lastMs, stepMs, old);
         QueryResult after = result(expr, START_MS, lastMs, stepMs, all);
         assertThat(after == null).as(query).isEqualTo(before == null);
@@ -228,7 +229,7 @@ class RangeSlicesTest {
         "max(histogram_quantile(0.9, sum by (le, job) (rate(d_bucket[5m]))))",
       })
   void typicalDashboardQueriesAreDivisible(String query) {
-    assertThat(engine.isDivisible(engine.parse(query), 60_000)).isTrue();
+    assertThat(engine.isDivisible(engine.parse(query), 60_000, QueryLimits.DEFAULT)).isTrue();
   }
 
   @ParameterizedTest
@@ -244,12 +245,20 @@ class RangeSlicesTest {
         "topk(scalar(up), up)",
       })
   void queriesThatDependOnOtherStepsAreNotDivisible(String query) {
-    assertThat(engine.isDivisible(engine.parse(query), 60_000)).isFalse();
+    assertThat(engine.isDivisible(engine.parse(query), 60_000, QueryLimits.DEFAULT)).isFalse();
+  }
+
+  @Test
+  void aSubqueryShorterThanTheDefaultStepIsNotDivisible() {
+    Expr expr = engine.parse("max_over_time(up[2m:])");
+    QueryLimits coarse = QueryLimits.DEFAULT.withSubqueryStep(Duration.ofMinutes(5));
+    assertThat(engine.isDivisible(expr, 60_000, QueryLimits.DEFAULT)).isTrue();
+    assertThat(engine.isDivisible(expr, 60_000, coarse)).isFalse();
   }
 
   @Test
   void queriesAreNotDivisibleWithTypeAndUnitLabels() {
     PromQl other = new PromQl(QueryLimits.DEFAULT, Set.of(Feature.TYPE_AND_UNIT_LABELS));
-    assertThat(other.isDivisible(other.parse("up"), 60_000)).isFalse();
+    assertThat(other.isDivisible(other.parse("up"), 60_000, QueryLimits.DEFAULT)).isFalse();
   }
 }

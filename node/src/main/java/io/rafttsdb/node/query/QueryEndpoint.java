@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,12 +38,16 @@ import org.slf4j.LoggerFactory;
 /**
  * {@code query} and {@code query_range}, with deadlines and the slow query log; also {@code
  * format_query} and {@code parse_query}.
+ *
+ * @param subqueryStep a setting of the cluster, so it is asked only after a read has waited for the
+ *     log
  */
 record QueryEndpoint(
     PromQl engine,
     RangeCache cache,
     PushDown pushDown,
     Reads reads,
+    Supplier<Duration> subqueryStep,
     SlowQueries slow,
     InstantSource clock) {
 
@@ -77,6 +82,10 @@ record QueryEndpoint(
 
     long timeMs(long step) {
       return startMs + step * stepMs;
+    }
+
+    Query withSubqueryStep(Duration step) {
+      return new Query(text, expr, startMs, endMs, stepMs, within.withSubqueryStep(step), label);
     }
   }
 
@@ -127,9 +136,10 @@ record QueryEndpoint(
               read.call(() -> {
                 try (Querier series = read.querier()) {
                   QueryTrace trace = new QueryTrace(series, read);
+                  Query settled = query.withSubqueryStep(subqueryStep.get());
                   read.run()
                       .hasRead(
-                          evaluateFrom(trace, query, false, read, series)
+                          evaluateFrom(trace, settled, false, read, series)
                               .result()
                               .stats()
                               .samples());
@@ -200,7 +210,9 @@ record QueryEndpoint(
           budget -> {
             Expr expr = engine.parse(text, budget);
             Query query = new Query(text, expr, startMs, endMs, stepMs, within, demand.label());
-            return read -> answer(query, parameters, limit, read, samples);
+            return read ->
+                answer(
+                    query.withSubqueryStep(subqueryStep.get()), parameters, limit, read, samples);
           });
     } catch (ApiError e) {
       status = e.type().text();

@@ -102,6 +102,7 @@ final class RangeCache implements MetricSource {
       String query,
       long stepMs,
       long lookbackMs,
+      long subqueryStepMs,
       @Nullable UserLabel label,
       boolean isPushedDown) {}
 
@@ -173,7 +174,7 @@ final class RangeCache implements MetricSource {
 
   Answer evaluate(
       Query query, ShardedStorage storage, RequestBudget memory, Evaluation evaluation) {
-    if (bytesMax == 0 || !engine.isDivisible(query.expr(), query.stepMs())) {
+    if (bytesMax == 0 || !engine.isDivisible(query.expr(), query.stepMs(), query.within())) {
       return Answer.of(evaluation.of(query.startMs(), query.endMs()));
     }
     Key key =
@@ -181,6 +182,7 @@ final class RangeCache implements MetricSource {
             query.text(),
             query.stepMs(),
             query.within().lookback().toMillis(),
+            query.within().subqueryStep().toMillis(),
             query.label(),
             PushDown.isNeeded(storage));
     Cached cached = find(key);

@@ -15,6 +15,7 @@ import io.rafttsdb.node.read.Demand;
 import io.rafttsdb.node.read.ShardLocator;
 import io.rafttsdb.node.read.ShardOperation;
 import io.rafttsdb.node.read.ShardReadServer;
+import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.usage.QueryCosts;
 import io.rafttsdb.node.usage.TenantReport;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,7 @@ public final class ReadEndpoints implements MetricSource {
   private final Reads reads;
   private final InstantSource clock;
   private final SlowQueries slow;
+  private final Supplier<Duration> subqueryStep;
 
   private final QueryHelpers helpers = helpers(Runtime.getRuntime().availableProcessors() / 2);
   private final PromQl engine;
@@ -67,6 +70,7 @@ public final class ReadEndpoints implements MetricSource {
             new MemoryPool(() -> readBytesMax(memoryBytes.getAsLong(), cacheBytesMax)),
             policy,
             clock),
+        () -> RuleSettings.appliedInterval(table),
         clock,
         features,
         slowThreshold,
@@ -75,11 +79,13 @@ public final class ReadEndpoints implements MetricSource {
 
   ReadEndpoints(
       Reads reads,
+      Supplier<Duration> subqueryStep,
       InstantSource clock,
       Set<Feature> features,
       Duration slowThreshold,
       long cacheBytesMax) {
     this.reads = reads;
+    this.subqueryStep = subqueryStep;
     this.clock = clock;
     this.engine = new PromQl(QueryLimits.DEFAULT, features, helpers);
     this.cache = new RangeCache(engine, cacheBytesMax);
@@ -100,7 +106,7 @@ public final class ReadEndpoints implements MetricSource {
   }
 
   public void register(Router.Builder router) {
-    new QueryEndpoint(engine, cache, pushDown, reads, slow, clock).register(router);
+    new QueryEndpoint(engine, cache, pushDown, reads, subqueryStep, slow, clock).register(router);
     new LookupEndpoints(engine, reads).register(router);
     new SearchEndpoints(engine, reads, clock).register(router);
     new RemoteReadEndpoint(reads).register(router);
@@ -162,7 +168,7 @@ public final class ReadEndpoints implements MetricSource {
 
   /** For the evaluation of rules. */
   public RuleQueries ofRules() {
-    return new RuleQueries(reads, engine, pushDown);
+    return new RuleQueries(reads, engine, pushDown, subqueryStep);
   }
 
   @Override

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -69,12 +70,14 @@ public final class RuleQueries {
   private final PromQl engine;
   private final PushDown pushDown;
   private final QueryLimits limits;
+  private final Supplier<Duration> subqueryStep;
 
-  RuleQueries(Reads reads, PromQl engine, PushDown pushDown) {
+  RuleQueries(Reads reads, PromQl engine, PushDown pushDown, Supplier<Duration> subqueryStep) {
     this.reads = reads;
     this.engine = engine;
     this.pushDown = pushDown;
     this.limits = reads.limits();
+    this.subqueryStep = subqueryStep;
   }
 
   @FunctionalInterface
@@ -298,14 +301,9 @@ public final class RuleQueries {
         UnaryOperator<SeriesSource> additions,
         RequestBudget holder)
         throws ApiError {
+      QueryLimits within = limits.withLookback(lookback).withSubqueryStep(subqueryStep.get());
       Function<SeriesSource, QueryResult> evaluation =
-          source ->
-              engine.instant(
-                  engine.parse(text, budget),
-                  timeMs,
-                  source,
-                  limits.withLookback(lookback),
-                  budget);
+          source -> engine.instant(engine.parse(text, budget), timeMs, source, within, budget);
       return read(
           series -> {
             Optional<QueryResult> pushed =

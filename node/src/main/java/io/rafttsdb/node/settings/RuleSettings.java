@@ -1,5 +1,6 @@
 package io.rafttsdb.node.settings;
 
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.api.ClusterVersions;
@@ -22,7 +23,7 @@ import java.util.stream.Stream;
 /**
  * The cluster's settings for rules and alerts.
  *
- * @param interval the evaluation interval of groups that set none
+ * @param interval the evaluation interval of groups that set none, and the step of such subqueries
  * @param queryOffset how far before its slot a rule is evaluated, to allow for late senders
  * @param catchUp missed slots older than this are skipped
  * @param lookback the lookback delta of rules; the same on every node, since any may evaluate them
@@ -85,6 +86,11 @@ public record RuleSettings(
     Map<String, String> texts = new TreeMap<>();
     values.forEach(each -> texts.put(each.key().substring(PREFIX.length()), each.value()));
     return DEFAULT.with(texts);
+  }
+
+  /** The applied {@link #interval} alone, which every query needs for its subqueries. */
+  public static Duration appliedInterval(ShardTable table) {
+    return of(table.home().map(home -> home.storage().keyValues(PREFIX + INTERVAL)).orElse(List.of())).interval;
   }
 
   /**

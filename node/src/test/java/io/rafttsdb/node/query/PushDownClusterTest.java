@@ -148,6 +148,25 @@ class PushDownClusterTest {
   }
 
   @Test
+  void subqueriesTakeTheEvaluationIntervalInShardsAndInTheCache() throws Exception {
+    String panel = hour("max(count_over_time(few[2m:]))", END_S);
+    String columns = instant("count_over_time(few[1h:]) + 0 * rate(few[5m])");
+    assertThat(get(nodes, 0, panel)).contains("\"2\"]").doesNotContain("\"8\"]");
+
+    setEvaluationInterval(nodes, "15s");
+
+    assertThat(get(nodes, 0, panel)).contains("\"8\"]").doesNotContain("\"2\"]");
+    assertThat(get(nodes, 0, columns)).contains("\"240\"]", "(1:38)");
+    assertThat(get(nodes, 0, "/api/v1/format_query?query=few%5B1h:%5D")).contains("few[1h:]");
+  }
+
+  private static void setEvaluationInterval(NodesInProcess cluster, String interval)
+      throws Exception {
+    String path = "/api/v1/cluster/settings?evaluation_interval=" + interval;
+    assertThat(cluster.post(0, path, new byte[0]).statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void aDeclinedQueryIsNeitherJoinedNorCached() throws Exception {
     store("huge", END_S - 1800, 7);
     store("huge", END_S, 1e308);
@@ -195,13 +214,19 @@ class PushDownClusterTest {
         - { record: first, expr: "count(last_over_time(few[1h])) + time()" }
         - { record: second, expr: "round(max(first) - time()) + count(last_over_time(few[1h]))" }
         - { record: third, expr: "second + group(sum(last_over_time(few[1h]) * 1e300))" }
+        - { record: steps, expr: "max(count_over_time(last_over_time(few[1h])[1m:]))" }
         """;
+    setEvaluationInterval(three, "5s");
     assertThat(three.post(0, "/config/v1/rules/ns", group.getBytes(UTF_8)).statusCode())
         .isEqualTo(202);
     await()
         .atMost(NodesInProcess.LIMIT)
         .untilAsserted(
             () -> assertThat(get(three, 0, "/api/v1/query?query=third")).contains("\"201\"]"));
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(
+            () -> assertThat(get(three, 0, "/api/v1/query?query=steps")).contains("\"12\"]"));
     assertThat(metric(three, 0, DECLINED) + metric(three, 1, DECLINED) + metric(three, 2, DECLINED))
         .isPositive();
   }

@@ -9,6 +9,7 @@ import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.Reads.Gate;
+import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -88,6 +89,7 @@ final class ReadServer implements AutoCloseable {
   private static ReadEndpoints endpoints(Gate gate, long memoryBytes, QueryPolicy policy) {
     return new ReadEndpoints(
         reads(gate, memoryBytes, policy),
+        QueryLimits.DEFAULT::subqueryStep,
         () -> Instant.ofEpochMilli(NOW_MS),
         Set.of(),
         Duration.ofNanos(1),

@@ -100,8 +100,9 @@ public sealed interface Expr {
    *
    * @param rangeExpr the range if it is a duration expression ({@code rangeMs} is then 0), else
    *     null
-   * @param stepMs 0: the engine's default
+   * @param stepMs 0: the query's default
    * @param stepExpr the step if it is a duration expression ({@code stepMs} is then 0), else null
+   * @param stepSpan all that is between the colon and the closing bracket
    */
   record Subquery(
       Expr operand,
@@ -109,6 +110,7 @@ public sealed interface Expr {
       @Nullable DurationExpr rangeExpr,
       long stepMs,
       @Nullable DurationExpr stepExpr,
+      Span stepSpan,
       Modifiers modifiers,
       Span span)
       implements Range {
@@ -125,7 +127,7 @@ public sealed interface Expr {
 
     @Override
     public Subquery with(Modifiers modifiers, Span span) {
-      return new Subquery(operand, rangeMs, rangeExpr, stepMs, stepExpr, modifiers, span);
+      return new Subquery(operand, rangeMs, rangeExpr, stepMs, stepExpr, stepSpan, modifiers, span);
     }
   }
 

@@ -35,9 +35,6 @@ import java.util.TreeMap;
  */
 public final class Plan {
 
-  /** The step of a subquery that gives none; its steps are aligned to multiples of it. */
-  static final long SUBQUERY_STEP_DEFAULT_MS = 60_000;
-
   private static final Comparator<Matcher> MATCHER_ORDER =
       Comparator.comparing(Matcher::name)
           .thenComparing(Matcher::type)
@@ -59,6 +56,7 @@ public final class Plan {
   final long endMs;
   final long stepMs;
   final long lookbackMs;
+  final long subqueryStepMs; // of those that give none
   private final List<Selection> selections = new ArrayList<>();
   private final Map<Key, Integer> distinct = new TreeMap<>(KEY_ORDER); // places in selections
   private final IdentityHashMap<VectorSelector, Integer> places = new IdentityHashMap<>();
@@ -66,13 +64,15 @@ public final class Plan {
   private final Set<Expr> invariant = Collections.newSetFromMap(new IdentityHashMap<>());
 
   /** {@code endMs} may be after the last step; {@code stepMs} is 0 for an instant query. */
-  public Plan(Expr parsed, Grid query, long endMs, long stepMs, Duration lookback) {
+  public Plan(
+      Expr parsed, Grid query, long endMs, long stepMs, Duration lookback, Duration subqueryStep) {
     this.expr =
         new QueryConstants(query.startMs() / 1000.0, endMs / 1000.0, stepMs / 1000.0).in(parsed);
     this.query = query;
     this.endMs = endMs;
     this.stepMs = stepMs;
     this.lookbackMs = lookback.toMillis();
+    this.subqueryStepMs = subqueryStep.toMillis();
     visit(expr, query);
   }
 
@@ -229,7 +229,7 @@ public final class Plan {
 
   /** The steps at which a subquery's operand is evaluated for all steps of the grid around it. */
   Grid steps(Subquery subquery, Grid grid) {
-    long stepMs = subquery.stepMs() > 0 ? subquery.stepMs() : SUBQUERY_STEP_DEFAULT_MS;
+    long stepMs = subquery.stepMs() > 0 ? subquery.stepMs() : subqueryStepMs;
     if (grid.count() == 0) {
       return new Grid(0, stepMs, 0);
     }

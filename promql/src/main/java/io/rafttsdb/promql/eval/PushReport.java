@@ -42,7 +42,8 @@ final class PushReport {
     }
     scratch.dropAll();
     for (int left = in.count(); left > 0; left--) {
-      evaluator.annotations.adopt(in.text(), new Span(in.count(), in.count()));
+      evaluator.annotations.adopt(
+          in.text(), evaluator.pushed.text.forUser(new Span(in.count(), in.count())));
     }
   }
 }

@@ -15,6 +15,7 @@ import java.util.Set;
 /**
  * What a shard needs to plan a query as its asker did. The shard's own configuration plays no part.
  *
+ * @param text a {@link ShardText}
  * @param stepMs 0 for an instant query
  * @param positions where the pushed aggregations start in the text
  * @param columnPositions the same for the {@link PushedColumns}
@@ -37,21 +38,24 @@ public record PushedQuery(
   /** Has neither columns nor long runs. Release 0.2.0 knows no other. */
   private static final int FIRST_VERSION = 1;
 
+  /** Askers up to release 0.3.0 write no default step into the text, and always mean this one. */
+  private static final Duration UNWRITTEN_STEP = Duration.ofMinutes(1);
+
   /** Without {@code withColumns}, the plan must have none, and any release can read the request. */
   public static PushedQuery of(
-      String text, Set<Feature> features, PushPlan pushed, boolean withColumns, Budget budget) {
+      ShardText text, Set<Feature> features, PushPlan pushed, boolean withColumns, Budget budget) {
     Plan plan = pushed.plan;
     return new PushedQuery(
         withColumns ? VERSION : FIRST_VERSION,
-        text,
+        text.text,
         features,
         plan.query,
         plan.endMs,
         plan.stepMs,
         plan.lookbackMs,
         budget.left(),
-        pushed.positions(),
-        pushed.columnPositions());
+        pushed.positions().stream().map(text::onShard).toList(),
+        pushed.columnPositions().stream().map(text::onShard).toList());
   }
 
   /** The result stays charged. */
@@ -123,6 +127,6 @@ public record PushedQuery(
 
   Plan plan(RequestBudget request) {
     Expr expr = Parser.parse(text, features, request);
-    return new Plan(expr, grid, endMs, stepMs, Duration.ofMillis(lookbackMs));
+    return new Plan(expr, grid, endMs, stepMs, Duration.ofMillis(lookbackMs), UNWRITTEN_STEP);
   }
 }

@@ -50,7 +50,8 @@ record QueryConstants(double startSeconds, double endSeconds, double stepSeconds
     long stepMs = positive(subquery.stepMs(), subquery.stepExpr());
     Expr operand = in(subquery.operand());
     long rangeMs = positive(subquery.rangeMs(), subquery.rangeExpr());
-    return new Subquery(operand, rangeMs, null, stepMs, null, modifiers, subquery.span());
+    return new Subquery(
+        operand, rangeMs, null, stepMs, null, subquery.stepSpan(), modifiers, subquery.span());
   }
 
   private Expr call(Call call) {

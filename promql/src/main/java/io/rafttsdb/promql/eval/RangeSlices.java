@@ -41,16 +41,16 @@ public final class RangeSlices {
    * Assumes that names are dropped at once, without type and unit labels, and that slices have at
    * least two steps.
    */
-  public static boolean areIndependent(Expr expr, long stepMs) {
-    boolean all = stepMs >= STEP_MIN_MS && allowsSlices(expr, stepMs);
+  public static boolean areIndependent(Expr expr, long stepMs, long subqueryStepMs) {
+    boolean all = stepMs >= STEP_MIN_MS && allowsSlices(expr, stepMs, subqueryStepMs);
     for (Expr child : expr.children()) { // a stream would need several stack frames a level
-      all = all && areIndependent(child, stepMs);
+      all = all && areIndependent(child, stepMs, subqueryStepMs);
     }
     return all;
   }
 
   /** Whether the node itself does, whatever its children are. */
-  private static boolean allowsSlices(Expr expr, long stepMs) {
+  private static boolean allowsSlices(Expr expr, long stepMs, long subqueryStepMs) {
     return switch (expr) {
       case VectorSelector selector -> areOfStep(selector.modifiers());
       case MatrixSelector matrix -> !isExpression(matrix.rangeExpr());
@@ -58,7 +58,7 @@ public final class RangeSlices {
           areOfStep(subquery.modifiers())
               && !isExpression(subquery.rangeExpr())
               && !isExpression(subquery.stepExpr())
-              && isContinuous(subquery, stepMs);
+              && isContinuous(subquery, stepMs, subqueryStepMs);
       case Call call -> allowsSlices(call);
       case Aggregation aggregation -> allowsSlices(aggregation);
       case NumberLiteral _, StringLiteral _, Unary _, Paren _, Binary _ -> true;
@@ -68,8 +68,8 @@ public final class RangeSlices {
   /**
    * Otherwise the operand is also evaluated between two steps' ranges, or not at all within one.
    */
-  private static boolean isContinuous(Subquery subquery, long stepMs) {
-    long ownStepMs = subquery.stepMs() > 0 ? subquery.stepMs() : Plan.SUBQUERY_STEP_DEFAULT_MS;
+  private static boolean isContinuous(Subquery subquery, long stepMs, long defaultStepMs) {
+    long ownStepMs = subquery.stepMs() > 0 ? subquery.stepMs() : defaultStepMs;
     return ownStepMs >= STEP_MIN_MS && subquery.rangeMs() >= Math.max(stepMs, ownStepMs);
   }
 

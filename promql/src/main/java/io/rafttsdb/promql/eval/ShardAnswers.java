@@ -24,7 +24,10 @@ import java.util.Map;
  * The answers of all {@link ShardEvaluation}s of a query. They stay encoded until they are used.
  */
 public final class ShardAnswers {
-  public static final ShardAnswers NONE = new ShardAnswers(Map.of(), List.of(), 0);
+  public static final ShardAnswers NONE = new ShardAnswers(ShardText.NONE, Map.of(), List.of(), 0);
+
+  /** What the positions in the answers refer to. */
+  final ShardText text;
 
   private final Map<Integer, Sections> byPosition;
   private final IdentityHashMap<Expr, ColumnReceiver> byExpr = new IdentityHashMap<>();
@@ -34,7 +37,11 @@ public final class ShardAnswers {
   private record Sections(PushPlan.Pushed pushed, List<PushCodec.Reader> ofShards) {}
 
   private ShardAnswers(
-      Map<Integer, Sections> byPosition, Collection<ColumnReceiver> columns, long seriesCount) {
+      ShardText text,
+      Map<Integer, Sections> byPosition,
+      Collection<ColumnReceiver> columns,
+      long seriesCount) {
+    this.text = text;
     this.byPosition = byPosition;
     this.seriesCount = seriesCount;
     for (ColumnReceiver each : columns) {
@@ -44,9 +51,9 @@ public final class ShardAnswers {
   }
 
   /** Throws if a shard has declined, or has exceeded a limit. */
-  public static ShardAnswers of(PushPlan plan, List<byte[]> answers, Costs costs) {
+  public static ShardAnswers of(PushPlan plan, ShardText text, List<byte[]> answers, Costs costs) {
     if (plan.aggregations.isEmpty()) {
-      return NONE;
+      return new ShardAnswers(text, Map.of(), List.of(), 0);
     }
     costs.add((long) Kept.ENTRY_BYTES * plan.aggregations.size() * (answers.size() + 1));
     List<PushCodec.Reader> shards = answers.stream().map(PushCodec.Reader::new).toList();
@@ -65,7 +72,7 @@ public final class ShardAnswers {
           each.position(),
           new Sections(each, shards.stream().map(PushCodec.Reader::section).toList()));
     }
-    return new ShardAnswers(byPosition, List.of(), seriesCount);
+    return new ShardAnswers(text, byPosition, List.of(), seriesCount);
   }
 
   /**
@@ -80,7 +87,7 @@ public final class ShardAnswers {
       List<List<SeriesView>> series,
       Budget budget) {
     Map<Integer, PushedColumns> asked = new HashMap<>();
-    plan.columns.forEach(each -> asked.put(each.position(), each));
+    plan.columns.forEach(each -> asked.put(text.onShard(each.position()), each));
     Map<Integer, ColumnReceiver> receivers = new HashMap<>();
     // Not through the budget, which at the end tells the size of the result.
     RequestBudget request = budget.request();
@@ -99,7 +106,7 @@ public final class ShardAnswers {
               })
           .add(row);
     }
-    return new ShardAnswers(byPosition, receivers.values(), seriesCount + replacedCount);
+    return new ShardAnswers(text, byPosition, receivers.values(), seriesCount + replacedCount);
   }
 
   /** The series of a selector, given those that have samples on this node. */

@@ -140,6 +140,7 @@ final class Selectors {
   private Expr range(Expr expr) {
     Token open = tokens.take();
     Duration range = durations.inBrackets("number or duration");
+    int stepStart = tokens.peek().start() + 1;
     if (tokens.takeIf(Kind.COLON)) {
       Duration step = new Duration(0, null);
       if (tokens.peek().kind() != Kind.RIGHT_BRACKET) {
@@ -147,8 +148,9 @@ final class Selectors {
       }
       Token close = tokens.take(Kind.RIGHT_BRACKET, "subquery selector", "\"]\"");
       Span span = expr.span().to(close.span());
+      Span stepSpan = new Span(stepStart, close.start());
       return new Subquery(
-          expr, range.ms(), range.expr(), step.ms(), step.expr(), Modifiers.NONE, span);
+          expr, range.ms(), range.expr(), step.ms(), step.expr(), stepSpan, Modifiers.NONE, span);
     }
     Token close = tokens.take(Kind.RIGHT_BRACKET, "subquery or range", "\":\" or \"]\"");
     if (!(expr instanceof VectorSelector selector)) {
