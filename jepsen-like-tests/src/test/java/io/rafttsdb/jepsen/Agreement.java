@@ -68,7 +68,10 @@ record Agreement(boolean agrees, Set<Known> by) {
     HISTOGRAM_RATE,
     /** A negated histogram is a gauge, which shows in the warnings about a subquery of it. */
     NEGATED_HISTOGRAM,
-    /** Series that become equal are one, where they were an error without a common step. */
+    /**
+     * Series that become equal, or lose the names that they differ in, are one, where they were an
+     * error without a common step.
+     */
     EQUAL_SERIES,
     /** Two that match one are an error even if a comparison leaves one of them out. */
     MATCHES_COMPARED,

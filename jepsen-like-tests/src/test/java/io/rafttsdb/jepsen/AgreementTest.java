@@ -138,6 +138,22 @@ class AgreementTest {
   }
 
   @Test
+  void aRangeFunctionMayAnswerOnlyForTwoNamesWithoutACommonStep() {
+    ApiAnswer refusal = error("vector cannot contain metrics with the same labelset");
+    String query = "deriv({a=\"1\"}[1m])";
+    answers.put(query + " at 1.000", vector(sample(A, "1")));
+    answers.put("{a=\"1\"}[1m] at 1.000", vector(sample(Map.of("__name__", "old", "a", "1"), "1")));
+    assertThat(range(query, refusal, matrix("1")).agrees()).isFalse();
+
+    answers.put("{a=\"1\"}[1m] at 2.000", vector(sample(Map.of("__name__", "new", "a", "1"), "1")));
+    assertThat(range(query, refusal, matrix("1")).agrees()).isTrue();
+    assertThat(range(query, refusal, matrix("9")).agrees()).isFalse();
+
+    answers.put(query + " at 2.000", refusal);
+    assertThat(range(query, refusal, matrix("1")).agrees()).isFalse();
+  }
+
+  @Test
   void aComparisonMayFailOnlyIfItFailsWithBool() {
     ApiAnswer refusal = error("multiple matches for labels: many-to-one matching must be explicit");
     assertThat(range("g > on (a) h", matrix("1"), refusal).agrees()).isFalse();

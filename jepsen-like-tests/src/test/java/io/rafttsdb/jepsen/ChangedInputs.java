@@ -6,13 +6,18 @@ import io.rafttsdb.jepsen.Agreement.Known;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorMatching.Cardinality;
 import io.rafttsdb.promql.ast.Printer;
+import io.rafttsdb.promql.function.Function;
+import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -48,6 +53,35 @@ record ChangedInputs(Oracle prometheus) {
             expr.children().stream().flatMap(child -> find(child, timeMs)))
         .flatMap(changes -> changes)
         .map(change -> new Change(change.reason(), inherited(expr, change.labels())));
+  }
+
+  /**
+   * Whether a range function drops the names of two series that differ in nothing else, and
+   * Prometheus answers it at each of several steps alone.
+   */
+  boolean joinsRenamed(Expr expr, Set<Long> timesMs) {
+    if (expr instanceof Expr.Subquery subquery) {
+      return joinsRenamed(
+          subquery.operand(),
+          timesMs.stream().flatMap(timeMs -> steps(subquery, timeMs)).collect(Collectors.toSet()));
+    }
+    return (timesMs.size() > 1
+            && expr instanceof Expr.Call call
+            && Functions.of(call.function()) instanceof Function.OverRange function
+            && function.traits() != Function.Traits.KEEPS_NAME
+            && readsTwins(call, timesMs)
+            && timesMs.stream().allMatch(timeMs -> ask(call, timeMs).isSuccess()))
+        || expr.children().stream().anyMatch(child -> joinsRenamed(child, timesMs));
+  }
+
+  private boolean readsTwins(Expr.Call call, Set<Long> timesMs) {
+    Set<Map<?, ?>> unnamed = new HashSet<>();
+    return call.arguments().stream()
+        .filter(argument -> Expr.unwrap(argument) instanceof Expr.Range)
+        .flatMap(range -> timesMs.stream().flatMap(timeMs -> ask(range, timeMs).series().stream()))
+        .map(ApiAnswer::labels)
+        .distinct()
+        .anyMatch(labels -> !unnamed.add(inherited(call, labels)));
   }
 
   /** The labels that an input shares with every result that it can affect, such as its group's. */

@@ -195,7 +195,11 @@ final class Comparison {
   }
 
   private boolean refusesEqualSeries(ApiAnswer theirs) {
-    return theirs.has(SAME_LABELS) && relabels(expr());
+    return theirs.has(SAME_LABELS) && (relabels(expr()) || joinsRenamed(stepsMs()));
+  }
+
+  private boolean joinsRenamed(Set<Long> stepsMs) {
+    return new ChangedInputs(prometheus).joinsRenamed(expr(), stepsMs);
   }
 
   private static boolean relabels(Expr expr) {
@@ -213,7 +217,8 @@ final class Comparison {
               ApiAnswer alone = prometheus.ask(query(), stepMs);
               return alone.isSuccess()
                   ? step(alone, ours.at(stepMs), stepMs)
-                  : alone.has(SAME_LABELS) && relabelsInSubquery(expr());
+                  : alone.has(SAME_LABELS)
+                      && (relabelsInSubquery(expr()) || joinsRenamed(Set.of(stepMs)));
             });
   }
 

@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
@@ -30,6 +31,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Evaluating in shards gives what the plain evaluation gives, except for the rounding of sums. */
@@ -302,6 +304,26 @@ class PushDownTest {
     shards.transport =
         request -> new String(request, ISO_8859_1).replace(":15s]", ":   ]").getBytes(ISO_8859_1);
     assertThat(outcome(text, 3_600_000, 0, 0, shards).values).containsExactly(60.0);
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.rafttsdb.promql.RenamedMetricTest#features")
+  void aRenamedMetricIsMergedAcrossShards(Set<Feature> features) {
+    engine = new PromQl(QueryLimits.DEFAULT, features);
+    MemorySource source = RenamedMetricTest.source();
+    long replacedCount = 0;
+    for (String text : RenamedMetricTest.queries()) {
+      Outcome expected = outcome(text, 0, RenamedMetricTest.END_MS, 300_000, source);
+      for (int local = 0; local < 3; local++) {
+        Shards shards = new Shards(text, source, 3, Labels::hashCode);
+        shards.localCount = local;
+        assertThat(outcome(text, 0, RenamedMetricTest.END_MS, 300_000, shards))
+            .as(text)
+            .isEqualTo(expected);
+        replacedCount += shards.replacedCount;
+      }
+    }
+    assertThat(replacedCount).isPositive();
   }
 
   @Test

@@ -75,11 +75,8 @@ class RangeEqualsInstantsTest {
         same(place, range.getOrDefault(timeMs, Map.of()), instant);
       }
     }
-    // A function over a range fails already where two series become equal, at whatever steps; and a
-    // subquery, as in Prometheus, is evaluated also where no instant looks.
-    if (rangeError != null
-        && !String.valueOf(rangeError.getMessage()).contains("same labelset")
-        && !SUBQUERY.matcher(query).find()) {
+    // As in Prometheus, a subquery is evaluated also where no instant looks.
+    if (rangeError != null && !SUBQUERY.matcher(query).find()) {
       assertThat(instantFailed).as("%s: only the range fails: %s", query, rangeError).isTrue();
     }
   }

@@ -1,6 +1,5 @@
 package io.rafttsdb.promql;
 
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.promql.ast.Expr;
@@ -16,6 +15,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.testing.SeededTest;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -89,6 +89,7 @@ class RangeSlicesTest {
         "stdvar(-{__name__=~\"m|o\"})",
         "stdvar(abs({__name__=~\"m|o\"}))",
         "stdvar({__name__=~\"m|o\"} * 3)",
+        "stdvar(avg_over_time({__name__=~\"m|o\"}[2m]))",
         "stdvar(m > bool on (g) group_left o * 0.3)",
       })
   void seriesComeInTheSameOrderInAnySlice(String query) {
@@ -225,6 +226,7 @@ class RangeSlicesTest {
         "max_over_time(sum(up)[5m:15s])",
         "up - up offset 1d",
         "up or vector(0)",
+        "sum(rate({job=\"a\"}[5m]))",
         "sum by (team) (rate(cpu_total[5m]) * on (pod) group_left (team) pod_labels)",
         "max(histogram_quantile(0.9, sum by (le, job) (rate(d_bucket[5m]))))",
       })
@@ -237,7 +239,6 @@ class RangeSlicesTest {
       strings = {
         "up @ start()",
         "sum(up offset (range() / 2))",
-        "rate({job=\"a\"}[5m])",
         "sum(label_join(up, \"a\", \"\", \"b\"))",
         "max_over_time(up[30s:15s])",
         "max_over_time(up[1m:100s])",

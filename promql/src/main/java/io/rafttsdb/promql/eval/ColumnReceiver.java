@@ -1,7 +1,7 @@
 package io.rafttsdb.promql.eval;
 
+import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.eval.Budget.Kept;
-import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.PushedRow;
@@ -11,9 +11,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -53,9 +51,17 @@ final class ColumnReceiver {
     outcomes.forEach(row -> adopt(afterPosition(row), evaluator));
     outcomes.forEach(PushedRow::release);
     rows.sort(evaluator.budget.counting(Comparator.comparing(PushedRow::labels)));
+    if (pushed.mayCollide()) {
+      Expr range = RangeCall.range((Expr.Call) pushed.expr());
+      evaluator.withoutNames(range, pushed.grid(), sink, target -> interleave(evaluator, target));
+    } else {
+      interleave(evaluator, sink);
+    }
+  }
+
+  private void interleave(Evaluator evaluator, SeriesSink target) {
     Kept kept = new Kept(evaluator.budget);
     ColumnBuilder builder = new ColumnBuilder(pushed.grid(), kept);
-    SeriesSink target = pushed.mayCollide() ? refusingRepeats(sink, kept) : sink;
     trace.evaluate(
         evaluator,
         withSamples,
@@ -92,17 +98,6 @@ final class ColumnReceiver {
       case ColumnSender.LIMIT_EXCEEDED -> throw new QueryLimitExceeded(outcome.text());
       default -> throw new EvaluationError(outcome.text());
     }
-  }
-
-  private static SeriesSink refusingRepeats(SeriesSink sink, Kept kept) {
-    Set<Labels> seen = new HashSet<>();
-    return (labels, column) -> {
-      kept.add(Kept.ENTRY_BYTES + Kept.of(labels));
-      if (!seen.add(labels)) {
-        throw new EvaluationError(SeriesMerge.SAME_LABELS);
-      }
-      sink.accept(labels, column);
-    };
   }
 
   private static PushCodec.Reader afterPosition(PushedRow row) {

@@ -30,15 +30,16 @@ final class ColumnTrace {
 
   /** {@code skipped} gets the series without a column. */
   void evaluate(Evaluator evaluator, List<SeriesView> series, Sink sink, Consumer<Labels> skipped) {
-    Labels metric = Labels.EMPTY;
+    Labels last = Labels.EMPTY;
     for (SeriesView each : series) {
-      if (pushed.mayCollide()) { // only within one metric do a column's labels tell its series
+      if (pushed.mayCollide()) {
+        // Within a run the evaluator must find nothing to merge or to reorder.
         evaluator.budget.work(each.labels(), 1);
-        Labels own = each.labels().keep(evaluator.names.removed);
-        if (!own.equals(metric)) {
+        Labels unnamed = evaluator.names.without(each.labels());
+        if (unnamed.compareTo(last) <= 0) {
           evaluateRun(evaluator, sink, skipped);
         }
-        metric = own;
+        last = unnamed;
       }
       run.add(each);
     }

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * from that series alone. So it does not matter which node computes a column.
  *
  * @param grid the steps at which the evaluator will ask for it
- * @param mayCollide whether two series may get equal labels, which is an error
+ * @param mayCollide whether it is a range function after which two series may have equal labels.
+ *     The asker merges those
  * @param needsAllLabels whether the evaluator also looks at the series that have no values
  */
 record PushedColumns(
@@ -136,7 +137,7 @@ record PushedColumns(
         return false;
       }
       // Series that differ only in their names are merged when they lose them, which needs them
-      // all. Only a function over a range refuses them instead.
+      // all. Only for an outermost function over a range does the asker do that.
       boolean isOneMetric = selector.metricName() != null && !hasTypeLabels;
       if (!isOneMetric && !(hasNames && Functions.of(call.function()) instanceof OverRange)) {
         return false;

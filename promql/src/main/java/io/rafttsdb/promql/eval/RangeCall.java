@@ -13,7 +13,6 @@ import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Budget.SampleCounts;
 import io.rafttsdb.promql.eval.Grid.Lookback;
-import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker.Made;
@@ -31,14 +30,13 @@ import io.rafttsdb.promql.function.Window;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.HistogramAnnotations;
 import io.rafttsdb.promql.value.HistogramTable;
-import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,27 +116,30 @@ final class RangeCall {
     if (isQuantile) {
       rangeCall.place = evaluator.place(call, 0); // the first argument, as in Prometheus
     }
-    boolean keepsName = function.traits() == Traits.KEEPS_NAME;
-    @Nullable Set<Labels> seen =
-        keepsName || evaluator.staysDistinct(range) ? null : new HashSet<>();
-    Kept ofSeen = new Kept(evaluator.budget);
-    rangeCall.each((labels, column) -> {
-      if (function.traits() == Traits.FOR_COUNTERS && hasFloat(column)) {
-        evaluator.names.annotateNonCounter(labels, evaluator.annotations, range.span());
-      }
-      if (isQuantile) {
-        rangeCall.annotateInvalidQuantiles(column);
-      }
-      Labels result = keepsName ? labels : evaluator.names.without(labels);
-      if (seen != null) {
-        if (!seen.add(result)) {
-          throw new EvaluationError(SeriesMerge.SAME_LABELS);
-        }
-        ofSeen.add(Kept.ENTRY_BYTES + Kept.of(result));
-      }
-      sink.accept(result, column);
-    });
-    ofSeen.dropAll();
+    UnaryOperator<SeriesSink> annotating =
+        target ->
+            (labels, column) -> {
+              if (function.traits() == Traits.FOR_COUNTERS && hasFloat(column)) {
+                evaluator.names.annotateNonCounter(labels, evaluator.annotations, range.span());
+              }
+              if (isQuantile) {
+                rangeCall.annotateInvalidQuantiles(column);
+              }
+              target.accept(labels, column);
+            };
+    if (function.traits() == Traits.KEEPS_NAME) {
+      rangeCall.each(annotating.apply(sink));
+    } else if (range instanceof MatrixSelector(VectorSelector selector, _, _, _)
+        && grid.count() > 1
+        && !evaluator.staysDistinct(range)) {
+      new AdjacentMerge(evaluator, grid)
+          .withoutNames(
+              evaluator.series(selector),
+              sink,
+              (series, named) -> rangeCall.eachOf(series, annotating.apply(named)));
+    } else {
+      evaluator.withoutNames(range, grid, sink, named -> rangeCall.each(annotating.apply(named)));
+    }
   }
 
   static Range range(Call call) {
@@ -204,31 +205,37 @@ final class RangeCall {
   /** Emits each series that has a value at some step, with its original labels. */
   private void each(SeriesSink sink) {
     switch (range) {
-      case MatrixSelector matrix ->
-          new SeriesColumns(evaluator, grid.count())
-              .each(
-                  evaluator.series(matrix.selector()),
-                  view -> make(view.labels(), view.samples()),
-                  budget -> new Columns(budget, null),
-                  (view, made) -> emit(view.labels(), made, sink));
-      case Subquery subquery -> {
-        Grid inner = evaluator.plan.steps(subquery, grid);
-        SampleCounts samples = evaluator.samples;
-        samples.enterSubquery();
-        evaluator.vector(
-            subquery.operand(),
-            inner,
-            (labels, column) -> {
-              samples.leaveSubquery();
-              ColumnCursor values = new ColumnCursor(inner, column, evaluator.histograms);
-              ColumnMaker.Made made = make(labels, values);
-              evaluator.dropHistograms(column); // those outside every window
-              emit(labels, made, sink);
-              samples.enterSubquery();
-            });
-        samples.leaveSubquery();
-      }
+      case MatrixSelector matrix -> eachOf(evaluator.series(matrix.selector()), sink);
+      case Subquery subquery -> eachOf(subquery, sink);
     }
+  }
+
+  private void eachOf(List<SeriesView> series, SeriesSink sink) {
+    new SeriesColumns(evaluator, grid.count())
+        .each(
+            series,
+            view -> make(view.labels(), view.samples()),
+            budget -> new Columns(budget, null),
+            (view, made) -> emit(view.labels(), made, sink));
+    own.kept.dropAll();
+  }
+
+  private void eachOf(Subquery subquery, SeriesSink sink) {
+    Grid inner = evaluator.plan.steps(subquery, grid);
+    SampleCounts samples = evaluator.samples;
+    samples.enterSubquery();
+    evaluator.vector(
+        subquery.operand(),
+        inner,
+        (labels, column) -> {
+          samples.leaveSubquery();
+          ColumnCursor values = new ColumnCursor(inner, column, evaluator.histograms);
+          ColumnMaker.Made made = make(labels, values);
+          evaluator.dropHistograms(column); // those outside every window
+          emit(labels, made, sink);
+          samples.enterSubquery();
+        });
+    samples.leaveSubquery();
     own.kept.dropAll();
   }
 

@@ -18,7 +18,6 @@ import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
 import io.rafttsdb.promql.ast.Modifiers.At;
 import io.rafttsdb.promql.function.Function;
-import io.rafttsdb.promql.function.Function.Traits;
 import io.rafttsdb.promql.function.Functions;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a query gives a bit-identical result when slices of its range are evaluated
  * separately.
  *
- * <p>It does not if it refers to the range itself, if it fails when two series get the same labels
- * at any steps, or if it sums floats in a series order that depends on which series have a value at
- * some step.
+ * <p>It does not if it refers to the range itself, or if it sums floats in a series order that
+ * depends on which series have a value at some step.
  */
 public final class RangeSlices {
 
@@ -88,10 +86,7 @@ public final class RangeSlices {
       case "start", "end", "range", "info" -> false;
       case "histogram_quantile", "histogram_quantiles", "histogram_fraction" ->
           call.arguments().stream().allMatch(RangeSlices::isOrdered);
-      default ->
-          !(Functions.of(call.function()) instanceof Function.OverRange range)
-              || range.traits() == Traits.KEEPS_NAME
-              || MetricNames.areDroppable(RangeCall.range(call));
+      default -> true;
     };
   }
 

@@ -105,7 +105,8 @@ final class Series {
   /** Merges series whose labels have become equal; two values at the same step are an error. */
   static final class SeriesMerge implements SeriesSink {
 
-    static final String SAME_LABELS = "vector cannot contain metrics with the same labelset";
+    private static final String SAME_LABELS =
+        "vector cannot contain metrics with the same labelset";
 
     private final Budget budget;
     private final Costs ofTables;
@@ -121,6 +122,10 @@ final class Series {
     @Override
     public void accept(Labels labels, Column column) {
       add(new Series(labels, column));
+    }
+
+    boolean has(Labels labels) {
+      return byLabels.containsKey(labels);
     }
 
     /** The first series with some labels receives the values of the later ones. */
