@@ -76,9 +76,30 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
       if (!isAlike(window, annotations)) {
         return Column.absent();
       }
-      Histogram change = change(window, histograms(!function.equals("delta")));
+      boolean ofCounter = !function.equals("delta");
+      annotateWrongKind(window, first, ofCounter, annotations);
+      Histogram change = change(window, histograms(ofCounter, annotations));
       return table.add(change.by(divisor(window, function)).with(CounterResetHint.GAUGE));
     };
+  }
+
+  /** As for a plain range, all samples of a counter matter, but only the outer ones of a gauge. */
+  private void annotateWrongKind(
+      Window window, int first, boolean ofCounter, HistogramAnnotations annotations) {
+    for (int i = first; i < window.size(); i++) {
+      boolean isLast = i == window.size() - 1 || window.timeMs(i) >= endMs(window);
+      boolean isGauge = HistogramRanges.histogram(window, i).isGauge();
+      if (ofCounter && isGauge) {
+        annotations.notCounter();
+        return;
+      }
+      if (!ofCounter && !isGauge && (i == first || isLast)) {
+        annotations.notGauge();
+      }
+      if (isLast) {
+        return;
+      }
+    }
   }
 
   /** The value at the end of the range, interpolated between the surrounding floats. */
@@ -94,7 +115,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
     for (int i = 0; i < window.size(); i++) {
       gauges &= HistogramRanges.histogram(window, i).isGauge();
     }
-    return table.add(atEnd(window, histograms(!gauges)));
+    return table.add(atEnd(window, histograms(!gauges, annotations)));
   }
 
   /** The floats in a range plus its boundary values; null if there are none. */
@@ -168,11 +189,12 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
         (before, after) -> ofCounter && after < before);
   }
 
-  private static Numbers<Histogram> histograms(boolean ofCounter) {
+  private static Numbers<Histogram> histograms(
+      boolean ofCounter, HistogramAnnotations annotations) {
     return new Numbers<>(
         HistogramRanges::histogram,
-        Histogram::plus,
-        Histogram::minus,
+        (one, other) -> HistogramRanges.plusLost(one, other, annotations),
+        (one, other) -> HistogramRanges.difference(one, other, annotations),
         Histogram::times,
         (before, after) -> ofCounter && after.isResetSince(before));
   }
