@@ -1,6 +1,5 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.state.RuleNamespaces;
 import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.node.settings.Setting;
@@ -25,8 +24,8 @@ import java.util.stream.Stream;
  * What a backup holds besides samples, in the forms that users give and see, so that any later
  * release can take it in through its API.
  *
- * @param settings by name, as {@code raft-tsdb settings} shows them, but relabeling rules in their
- *     stored form, which says how they are read
+ * @param settings by name, as {@code raft-tsdb settings} shows them, but external labels and
+ *     relabeling rules in their stored form, which says how they are read
  * @param rules a Prometheus rule file for each namespace
  */
 public record BackupState(
@@ -57,6 +56,7 @@ public record BackupState(
     RuleSettings ofRules = RuleSettings.of(firstShard.keyValues(RuleSettings.PREFIX));
     texts.putAll(SettingsTable.texts(ofRules));
     texts.put(RuleSettings.ALERT_RELABEL_CONFIGS, ofRules.alertRelabeling().text());
+    texts.put(RuleSettings.EXTERNAL_LABELS, ofRules.storedLabels());
     return new BackupState(
         texts, RuleNamespaces.storedFiles(firstShard::keyValues), firstShard.metadata());
   }
@@ -68,11 +68,7 @@ public record BackupState(
 
   /** The settings as the API must be given them to mean what they meant. */
   public Map<String, String> settingsToSet() {
-    Map<String, String> texts = new LinkedHashMap<>(settings);
-    for (String name : RuleSettings.RELABELING) {
-      texts.computeIfPresent(name, (_, stored) -> StoredRelabeling.toSetAgain(stored));
-    }
-    return texts;
+    return SettingsTable.toSetAgain(settings);
   }
 
   void addTo(JsonObject description) {

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.settings;
 
-import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.relabel.RelabelRules;
+import io.rafttsdb.node.shard.ShardTable;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.KeyValue;
@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
  * The cluster's settings for rules and alerts.
@@ -46,7 +46,7 @@ public record RuleSettings(
   static final String QUERY_OFFSET = "rule_query_offset";
   static final String CATCH_UP = "rules_catch_up";
   static final String EXTERNAL_URL = "external_url";
-  static final String EXTERNAL_LABELS = "external_labels";
+  public static final String EXTERNAL_LABELS = "external_labels";
   public static final String ALERT_RELABEL_CONFIGS = "alert_relabel_configs";
   static final String ALERTMANAGERS = "alertmanagers";
 
@@ -90,7 +90,11 @@ public record RuleSettings(
 
   /** The applied {@link #interval} alone, which every query needs for its subqueries. */
   public static Duration appliedInterval(ShardTable table) {
-    return of(table.home().map(home -> home.storage().keyValues(PREFIX + INTERVAL)).orElse(List.of())).interval;
+    return of(table
+            .home()
+            .map(home -> home.storage().keyValues(PREFIX + INTERVAL))
+            .orElse(List.of()))
+        .interval;
   }
 
   /**
@@ -129,6 +133,13 @@ public record RuleSettings(
         value(texts, ALERTMANAGERS, RuleSettings::addresses, alertmanagers));
   }
 
+  /** The external labels in their stored form, in which quotes are part of a value. */
+  public String storedLabels() {
+    return externalLabels.entrySet().stream()
+        .map(label -> label.getKey() + "=" + label.getValue())
+        .collect(Collectors.joining(", "));
+  }
+
   private static <T> T value(
       Map<String, String> texts, String name, Function<String, T> reader, T otherwise) {
     return Objects.requireNonNullElse(SettingsText.value(texts, name, reader), otherwise);
@@ -136,7 +147,7 @@ public record RuleSettings(
 
   private static SortedMap<String, String> labels(String text) {
     NavigableMap<String, String> labels = new TreeMap<>();
-    for (String each : parts(text)) {
+    for (String each : SettingsList.storedItems(text)) {
       String[] parted = each.split("=", 2);
       if (parted.length < 2 || !parted[0].matches("[a-zA-Z_][a-zA-Z0-9_]*")) {
         throw new IllegalArgumentException(
@@ -148,14 +159,7 @@ public record RuleSettings(
   }
 
   private static List<URI> addresses(String text) {
-    return parts(text).stream().map(RuleSettings::address).toList();
-  }
-
-  private static List<String> parts(String text) {
-    return Stream.of(text.split(",", -1))
-        .filter(each -> !each.isBlank())
-        .map(String::strip)
-        .toList();
+    return SettingsList.storedItems(text).stream().map(RuleSettings::address).toList();
   }
 
   private static URI address(String text) {

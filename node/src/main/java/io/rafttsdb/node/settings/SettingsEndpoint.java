@@ -19,8 +19,10 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.ShardHistory;
 import java.io.IOException;
@@ -237,6 +239,11 @@ public record SettingsEndpoint(
     rest.keySet().retainAll(SettingsTable.names(wanted.ofShards()));
     if (rest.isEmpty()) {
       return present(request);
+    }
+    // A leader of an earlier release reads lists only in their stored form.
+    for (String list : List.of(ProtocolSettings.PROMOTED_ATTRIBUTES, TenantSettings.OVERRIDES)) {
+      rest.computeIfPresent(
+          list, (_, _) -> List.of(wanted.ofShards().ingest().getOrDefault(list, "")));
     }
     HttpReply reply = change(request.withParameters(rest), wanted::ofShards);
     if (reply.status() == 200) {

@@ -27,6 +27,7 @@ import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.api.TenantSettings;
+import java.net.URI;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -135,7 +136,7 @@ public final class SettingsTable {
               PROMOTED_ATTRIBUTES,
               Topic.PROTOCOLS,
               ClusterVersions.SENDERS,
-              AS_TYPED,
+              SettingsList::ofAttributes,
               s -> String.join(",", s.ingest().protocols().promotedAttributes())),
           new Setting<>(
               INSTANCE_FROM_HOST,
@@ -177,7 +178,7 @@ public final class SettingsTable {
               TenantSettings.OVERRIDES,
               Topic.TENANTS,
               ClusterVersions.TENANTS,
-              AS_TYPED,
+              SettingsList::ofPairs,
               s -> s.ingest().tenants().overridesText()),
           new Setting<>(
               TenantSettings.TENANTS_MAX,
@@ -235,8 +236,8 @@ public final class SettingsTable {
               RuleSettings.EXTERNAL_LABELS,
               Topic.RULES,
               ClusterVersions.KEY_VALUES,
-              AS_TYPED,
-              s -> listed(s.externalLabels().entrySet())),
+              SettingsList::ofPairs,
+              s -> SettingsList.typedPairs(s.storedLabels())),
           new Setting<>(
               RuleSettings.ALERT_RELABEL_CONFIGS,
               Topic.RULES,
@@ -247,8 +248,9 @@ public final class SettingsTable {
               RuleSettings.ALERTMANAGERS,
               Topic.RULES,
               ClusterVersions.KEY_VALUES,
-              AS_TYPED,
-              s -> listed(s.alertmanagers())));
+              SettingsList::ofValues,
+              s ->
+                  s.alertmanagers().stream().map(URI::toString).collect(Collectors.joining(", "))));
 
   static final List<Setting<Placement>> OF_PLACEMENT =
       List.of(
@@ -288,10 +290,6 @@ public final class SettingsTable {
           .toList();
 
   private SettingsTable() {}
-
-  private static String listed(Collection<?> items) {
-    return items.stream().map(Object::toString).collect(Collectors.joining(", "));
-  }
 
   public static Map<String, String> texts(Settings settings) {
     return print(OF_SHARDS, settings);
@@ -362,6 +360,19 @@ public final class SettingsTable {
     Long rangeMs = SettingsText.value(stored, BLOCK_RANGE, Long::valueOf);
     return changeOf(stored)
         .over(new Settings(rangeMs == null ? Settings.BLOCK_RANGE_DEFAULT_MS : rangeMs, 0));
+  }
+
+  /** Turns a backup's settings into what the API must be given for them to mean the same. */
+  public static Map<String, String> toSetAgain(Map<String, String> saved) {
+    Map<String, String> texts = new LinkedHashMap<>(saved);
+    for (String name : RuleSettings.RELABELING) {
+      texts.computeIfPresent(name, (_, stored) -> StoredRelabeling.toSetAgain(stored));
+    }
+    texts.computeIfPresent(
+        RuleSettings.EXTERNAL_LABELS, (_, stored) -> SettingsList.typedPairs(stored));
+    texts.computeIfPresent(
+        PROMOTED_ATTRIBUTES, (_, stored) -> SettingsList.typedAttributes(stored));
+    return texts;
   }
 
   /** A line for each of these settings with its old and new value. */
