@@ -11,6 +11,7 @@ import io.rafttsdb.cli.ClusterFolder.NodeFolder;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.security.NodeAuthority;
+import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -113,7 +114,7 @@ record AddedNode(
       values.put("storage.path", quoteString("" + dataDirectory));
     }
     String text =
-        Files.readString(model.path().resolve(ClusterFolder.CONFIG))
+        TextInput.readFile(model.path().resolve(ClusterFolder.CONFIG))
             .replaceAll(
                 "/" + Pattern.quote(model.name()) + "(\\.crt|\\.key)\\b", "/" + node.name() + "$1")
             .replaceFirst(

@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.node.security.NodeAuthority;
 import io.rafttsdb.node.security.User;
+import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,7 +113,7 @@ record ClusterFolder(Path top) {
     for (String name : List.of(ENVIRONMENT, PROMETHEUS_SECRET, DATA_SOURCE)) {
       Path file = top.resolve(name);
       if (Files.isReadable(file)
-          && Stream.of(Files.readString(file).split("[^\\w-]+", -1))
+          && Stream.of(TextInput.readFile(file).split("[^\\w-]+", -1))
               .map(User::hash)
               .anyMatch(secretHash::equals)) {
         found.add(file);
@@ -122,14 +123,14 @@ record ClusterFolder(Path top) {
   }
 
   /**
-   * Changes a file at once, and keeps its owner and mode. Empty if it is missing, or stays as it
-   * is.
+   * Changes a file at once, and keeps its owner and mode. It is UTF-8 afterwards. Empty if it is
+   * missing, or stays as it is.
    */
   static Optional<Path> edit(Path file, UnaryOperator<String> change) throws IOException {
     if (!Files.exists(file)) {
       return Optional.empty();
     }
-    String before = Files.readString(file);
+    String before = TextInput.readFile(file);
     String after = change.apply(before);
     if (after.equals(before)) {
       return Optional.empty();

@@ -10,10 +10,12 @@ import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.User;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.node.security.Users;
+import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -200,9 +202,13 @@ final class UserCommand implements Callable<Integer> {
   private void add(User user, List<Path> files) throws IOException {
     for (Path file : files) {
       boolean isNew = !Files.exists(file);
-      boolean isWithinLine = !isNew && !Files.readString(file).endsWith("\n");
-      Files.writeString(
-          file, (isWithinLine ? "\n" : "") + user.line() + "\n", UTF_8, CREATE, APPEND);
+      String text = isNew ? "" : TextInput.readFile(file);
+      String added = (text.isEmpty() || text.endsWith("\n") ? "" : "\n") + user.line() + "\n";
+      if (isNew || Arrays.equals(Files.readAllBytes(file), text.getBytes(UTF_8))) {
+        Files.writeString(file, added, UTF_8, CREATE, APPEND);
+      } else { // appending would mix two encodings
+        var _ = ClusterFolder.edit(file, before -> before + added);
+      }
       if (isNew && !spec.commandLine().getParseResult().hasMatchedOption("--users")) {
         spec.commandLine()
             .getErr()

@@ -1,5 +1,8 @@
 package io.rafttsdb.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -14,6 +17,7 @@ import io.rafttsdb.node.security.User;
 import io.rafttsdb.testing.FreePorts;
 import io.rafttsdb.testing.Slow;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -49,7 +53,7 @@ final class SecurityCommandsTest {
     assertThat(Files.readString(file("users")))
         .contains("ann admin ", "\nbob read,write ", "\nteam-x read ")
         .endsWith(" tenant=x\n");
-    Files.writeString(file("secret"), admin);
+    Files.writeString(file("secret"), "\ufeff" + admin, UTF_16LE); // as PowerShell's > writes it
 
     List<Integer> ports = FreePorts.take(2);
     Files.writeString(
@@ -144,6 +148,20 @@ final class SecurityCommandsTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.NOT_DONE);
     assertThat(run.out()).contains("authority.p12 is missing: restore it");
     assertThat(Files.readString(file("c/authority.crt"))).isEqualTo("the old one");
+  }
+
+  @Test
+  void aUsersFileFromWindowsCanBeChanged() throws Exception {
+    for (Charset charset : List.of(UTF_16, ISO_8859_1)) {
+      Files.writeString(file("u"), "# f\u00fcr alle", charset);
+      assertThat(Program.run("user", "ann", "--may", "read", "--users", path("u")).exitCode())
+          .isZero();
+      assertThat(Files.readString(file("u"))).startsWith("# f\u00fcr alle\nann read ");
+
+      Files.writeString(file("u"), Files.readString(file("u")), charset);
+      assertThat(Program.run("user", "ann", "--rotate", "--users", path("u")).exitCode()).isZero();
+      assertThat(Files.readString(file("u"))).containsPattern("ann read \\w+,\\w+");
+    }
   }
 
   @Test

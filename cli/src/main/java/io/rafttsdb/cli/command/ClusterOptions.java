@@ -15,6 +15,7 @@ import io.rafttsdb.node.security.Users;
 import io.rafttsdb.node.settings.SettingsReport;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.node.text.JsonRecords;
+import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.raft.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -380,7 +381,7 @@ public final class ClusterOptions {
     }
     return secretFile == null
         ? Optional.ofNullable(System.getenv(SECRET))
-        : Optional.of(Files.readString(secretFile, UTF_8).strip());
+        : Optional.of(TextInput.readFile(secretFile).strip());
   }
 
   public Optional<String> authorization() throws IOException {

@@ -14,7 +14,6 @@ import io.rafttsdb.node.rules.file.RuleGroup;
 import io.rafttsdb.promql.parse.Feature;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -80,8 +79,6 @@ final class RulesCheckCommand implements Callable<Integer> {
       return true;
     } catch (RuleError e) {
       e.faults().forEach(fault -> out.println(Terminal.escaped(file + ":" + fault)));
-    } catch (CharacterCodingException e) {
-      out.println(Terminal.escaped(file + ": the file is not valid UTF-8"));
     } catch (IOException e) {
       out.println(Terminal.escaped(CommandErrors.text(e)));
     }

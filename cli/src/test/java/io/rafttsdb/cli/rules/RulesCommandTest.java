@@ -89,7 +89,8 @@ final class RulesCommandTest {
     assertThat(Program.run("rules", "check", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
     Files.write(file, "groups: [] # \u00e9".getBytes(StandardCharsets.ISO_8859_1));
     assertThat(Program.run("rules", "check", file.toString()).out())
-        .isEqualToNormalizingNewlines(file + ": the file is not valid UTF-8\n");
+        .isEqualToNormalizingNewlines(
+            file + ": line 1 is not in UTF-8: convert the file to UTF-8\n");
   }
 
   @Test

@@ -9,8 +9,6 @@ import com.typesafe.config.ConfigValue;
 import io.rafttsdb.node.text.Spelling;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,8 +20,6 @@ import java.util.function.Consumer;
 
 /** Reads a configuration file in UTF-8 or, with a byte order mark, UTF-16. */
 final class ConfigFile {
-
-  private static final int BYTES_MAX = 4 << 20;
 
   private ConfigFile() {}
 
@@ -48,9 +44,6 @@ final class ConfigFile {
         refuseEmptyValue(file, text, e);
         throw e;
       }
-    } catch (CharacterCodingException e) {
-      throw new ConfigError(
-          "configuration file " + file + " is not in UTF-8: convert it to UTF-8", e);
     } catch (ConfigException | IOException e) {
       throw new ConfigError("configuration file can't be read: " + e.getMessage(), e);
     }
@@ -80,15 +73,8 @@ final class ConfigFile {
   }
 
   private static String text(Path file) throws IOException {
-    try (InputStream in = TextInput.of(Files.newInputStream(file), null)) {
-      byte[] bytes = in.readNBytes(BYTES_MAX + 1);
-      if (bytes.length > BYTES_MAX) {
-        throw new IOException(file + ": expected at most " + BYTES_MAX + " bytes, found more");
-      }
-      String text = TextInput.decode(bytes, 0, bytes.length);
-      // HOCON does not end a line at CR, so the first comment would swallow the whole file.
-      return text.replace("\r\n", "\n").replace('\r', '\n');
-    }
+    // HOCON does not end a line at CR, so the first comment would swallow the whole file.
+    return TextInput.readFile(file).replace("\r\n", "\n").replace('\r', '\n');
   }
 
   /** The keys that a configuration may have: those of {@code reference.conf} and of a member. */

@@ -12,7 +12,6 @@ import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.raft.RaftTls;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -121,7 +120,6 @@ public final class NodeSecurity implements MetricSource, AutoCloseable {
               + " (chown), and let that user enter its directory";
       case NoSuchFileException missing ->
           missing.getFile() + ": no such file. Copy it there, or correct the path";
-      case CharacterCodingException _ -> "the users file is not in UTF-8: convert it to UTF-8";
       default -> String.valueOf(failure.getMessage());
     };
   }

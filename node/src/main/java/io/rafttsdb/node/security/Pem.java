@@ -2,10 +2,12 @@ package io.rafttsdb.node.security;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.api.FailureText;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -174,6 +176,9 @@ final class Pem {
     if (size > FILE_BYTES_MAX) {
       throw new IOException(file + " has " + size + " bytes, expected at most " + FILE_BYTES_MAX);
     }
-    return Files.readAllBytes(file);
+    // Java would skip the certificate after a byte order mark. DER passes unchanged.
+    try (InputStream in = Files.newInputStream(file)) {
+      return TextInput.of(in, null).readAllBytes();
+    }
   }
 }

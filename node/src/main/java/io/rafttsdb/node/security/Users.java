@@ -7,8 +7,8 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.AccessCheck.Pass;
 import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.security.User.Role;
+import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Comparator;
@@ -62,12 +62,9 @@ public final class Users {
 
   /** One user per line; empty lines and lines that start with # are ignored. */
   public static Users read(Path file) throws IOException {
-    if (Files.size(file) > FILE_BYTES_MAX) {
-      throw new IOException(file + " has more than " + FILE_BYTES_MAX + " bytes");
-    }
     Map<String, Login> byHash = new HashMap<>();
     Set<String> names = new HashSet<>();
-    List<String> lines = Files.readAllLines(file, UTF_8);
+    List<String> lines = TextInput.readFile(file, FILE_BYTES_MAX).lines().toList();
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
       if (line.isEmpty() || line.startsWith("#")) {

@@ -15,6 +15,8 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,8 @@ public final class TextInput extends InputStream {
 
   private static final int MARK_BYTES_MAX = 3;
   private static final int CHARS = 1 << 13;
+  private static final int FILE_BYTES_MAX = 4 << 20;
+  private static final Charset WINDOWS_1252 = Charset.forName("windows-1252");
 
   /** Substituted for invalid UTF-8, but valid text may contain it too. */
   private static final char REPLACEMENT = 0xfffd;
@@ -62,6 +66,53 @@ public final class TextInput extends InputStream {
     return text.indexOf(REPLACEMENT) < 0
         ? text
         : UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, offset, length)).toString();
+  }
+
+  /** {@link #readFile(Path, int)} for a file that has no limit of its own. */
+  public static String readFile(Path file) throws IOException {
+    return readFile(file, FILE_BYTES_MAX);
+  }
+
+  /**
+   * Reads a small file that people edit. A line that is not UTF-8 is refused, unless it is a
+   * comment that begins with #, where a wrong guess at the code page does no harm.
+   */
+  public static String readFile(Path file, int bytesMax) throws IOException {
+    byte[] bytes;
+    try (InputStream raw = Files.newInputStream(file)) {
+      bytes = of(raw, null).readNBytes(bytesMax + 1);
+    } catch (UnreadableText e) {
+      throw new UnreadableText(file + ": " + e.getMessage(), e);
+    }
+    if (bytes.length > bytesMax) {
+      throw new IOException(file + ": expected at most " + bytesMax + " bytes, found more");
+    }
+    StringBuilder text = new StringBuilder(bytes.length);
+    for (int start = 0, number = 1; start < bytes.length; number++) {
+      int length = lineEnd(bytes, start) - start;
+      try {
+        text.append(decode(bytes, start, length));
+      } catch (CharacterCodingException e) {
+        String line = new String(bytes, start, length, WINDOWS_1252);
+        if (!line.stripLeading().startsWith("#")) {
+          throw new UnreadableText(
+              file + ": line " + number + " is not in UTF-8: convert the file to UTF-8", e);
+        }
+        text.append(line);
+      }
+      start += length;
+    }
+    return text.toString();
+  }
+
+  /** The offset after the next LF, CR LF or CR, or else the length. */
+  private static int lineEnd(byte[] bytes, int start) {
+    for (int end = start + 1; end < bytes.length; end++) {
+      if (bytes[end - 1] == '\n' || (bytes[end - 1] == '\r' && bytes[end] != '\n')) {
+        return end;
+      }
+    }
+    return bytes.length;
   }
 
   /** Returns the text as UTF-8; {@code stated} applies if the encoding can't be detected. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -40,6 +41,15 @@ final class PemTest {
     PrivateKey key = generator.generateKeyPair().getPrivate();
 
     assertThat(Pem.privateKey(file("PRIVATE KEY", key.getEncoded()))).isEqualTo(key);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8", "UTF-16LE"})
+  void aByteOrderMarkHidesNoCertificate(String charset) throws Exception {
+    Path plain = TestAuthority.in(directory.resolve("tls")).certify("n0").certificate();
+    byte[] marked = ("\ufeff" + Files.readString(plain)).getBytes(Charset.forName(charset));
+    assertThat(Pem.certificates(Files.write(directory.resolve("marked.crt"), marked)))
+        .isEqualTo(Pem.certificates(plain));
   }
 
   /** PKCS #1, as cert-manager writes it by default. */

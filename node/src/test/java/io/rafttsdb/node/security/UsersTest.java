@@ -1,5 +1,6 @@
 package io.rafttsdb.node.security;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +12,7 @@ import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.User.Role;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -53,6 +55,22 @@ final class UsersTest {
         .isEqualTo(GRAFANA);
     assertThat(users.named("grafana")).hasValue(GRAFANA);
     assertThat(users.named("prometheus")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8, true", "UTF-16LE, true", "UTF-16BE, false", "windows-1252, false"})
+  void theFileMayBeAsEditorsSaveIt(String charset, boolean hasMark) throws IOException {
+    String text = (hasMark ? "\ufeff" : "") + "# f\u00fcr alle\r\n" + GRAFANA.line() + "\r\n";
+    Path file = Files.write(directory.resolve("users"), text.getBytes(Charset.forName(charset)));
+    assertThat(Users.read(file).all()).containsExactly(GRAFANA);
+  }
+
+  @Test
+  void aLabelInACodePageIsNotGuessedAt() throws IOException {
+    String text = "# f\u00fcr alle\r\n\r" + GRAFANA.line() + " site=K\u00f6ln";
+    Path file = Files.write(directory.resolve("users"), text.getBytes(ISO_8859_1));
+    assertThatThrownBy(() -> Users.read(file))
+        .hasMessage(file + ": line 3 is not in UTF-8: convert the file to UTF-8");
   }
 
   @Test

@@ -6,7 +6,6 @@ import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.rules.file.RuleFile.RuleError;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.file.DirectoryStream;
@@ -76,13 +75,7 @@ public final class RuleFiles {
 
   /** Reads a file as UTF-8, or as UTF-16 if it has that byte order mark. */
   public static String text(Path file) throws IOException {
-    try (InputStream in = TextInput.of(Files.newInputStream(file), null)) {
-      byte[] bytes = in.readNBytes(BYTES_MAX + 1);
-      if (bytes.length > BYTES_MAX) {
-        throw new IOException(file + ": expected at most " + BYTES_MAX + " bytes, got more");
-      }
-      return TextInput.decode(bytes, 0, bytes.length);
-    }
+    return TextInput.readFile(file, BYTES_MAX);
   }
 
   private static List<RuleGroup> read(Path file) throws IOException, ConfigError {

@@ -11,7 +11,6 @@ import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -147,13 +146,11 @@ final class AlertmanagerClient {
   }
 
   private static String secret(Path file) throws IOException {
-    try (InputStream text = TextInput.of(Files.newInputStream(file), null)) {
-      String secret = new String(text.readAllBytes(), UTF_8).strip();
-      if (secret.isEmpty() || secret.chars().anyMatch(Character::isISOControl)) {
-        throw new IOException("expected one line with a password or token in " + file);
-      }
-      return secret;
+    String secret = TextInput.readFile(file).strip();
+    if (secret.isEmpty() || secret.chars().anyMatch(Character::isISOControl)) {
+      throw new IOException("expected one line with a password or token in " + file);
     }
+    return secret;
   }
 
   private static String authorization(@Nullable String user, String secret) {
