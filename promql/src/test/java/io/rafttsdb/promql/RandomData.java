@@ -8,8 +8,8 @@ import java.util.SplittableRandom;
 
 /**
  * A few random series from time 0 on: counters with resets, gauges with gaps, stale markers and odd
- * numbers, native histograms of all kinds ({@link RandomHistograms}), and pods that come and go.
- * The same seed gives the same samples.
+ * numbers, native histograms of all kinds ({@link RandomHistograms}), pods that come and go, and a
+ * renamed metric. The same seed gives the same samples.
  */
 public final class RandomData {
 
@@ -54,6 +54,21 @@ public final class RandomData {
     new RandomHistograms(source, random).fill();
     for (String a : new String[] {"1", "2", "3"}) {
       pods(source, a, random);
+    }
+    renamed(source, random);
+  }
+
+  /** Changes its name halfway, after a pause that only the shorter ranges do not span. */
+  private static void renamed(Sink source, SplittableRandom random) {
+    long changeMs = LENGTH_MS / 2;
+    for (long timeMs = 0; timeMs < LENGTH_MS; timeMs += INTERVAL_MS) {
+      Labels labels = Labels.of("__name__", timeMs <= changeMs ? "n1" : "n2", "a", "1", "c", "r");
+      if (timeMs == changeMs) {
+        source.add(labels, timeMs, Samples.STALE);
+        timeMs += 3 * INTERVAL_MS;
+      } else {
+        source.add(labels, timeMs, Double.doubleToRawLongBits(random.nextInt(100)));
+      }
     }
   }
 
