@@ -38,6 +38,8 @@ record AddedNode(
     @Nullable Path dataDirectory,
     @Nullable String zone) {
 
+  private static final Pattern SERVERS = Pattern.compile("(?m)(^ *server [^{\n]*\n)+");
+
   /** Returns the folder that was the model: the one with the newest users. */
   NodeFolder write(Path staging) throws IOException, InterruptedException {
     if (!NodeAuthority.isIn(cluster.certificates())) {
@@ -144,14 +146,18 @@ record AddedNode(
     return changed;
   }
 
-  /** At the end of each list of servers. */
+  /** Extends the first list of servers, and its repetitions. Other lists are the operator's. */
   private Optional<Path> addServer(String file, String line) throws IOException {
     return ClusterFolder.edit(
         cluster.top().resolve(file),
-        text ->
-            text.contains(line)
-                ? text
-                : text.replaceAll(
-                    "(?m)(^ *server [^{\n]*\n)+", "$0" + Matcher.quoteReplacement(line)));
+        text -> {
+          Matcher servers = SERVERS.matcher(text);
+          if (text.contains(line) || !servers.find()) {
+            return text;
+          }
+          String nodes = servers.group();
+          return servers.replaceAll(list ->
+              Matcher.quoteReplacement(list.group() + (list.group().equals(nodes) ? line : "")));
+        });
   }
 }

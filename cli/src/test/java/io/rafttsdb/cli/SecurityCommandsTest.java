@@ -193,6 +193,10 @@ final class SecurityCommandsTest {
     assertThat(Program.run("user", "grafana", "--end-rotation", users).err())
         .contains("raft-tsdb.yaml has the old secret");
 
+    Files.writeString(
+        file("cluster/haproxy.cfg"),
+        "backend grafana\n  server grafana 127.0.0.1:3000\n",
+        StandardOpenOption.APPEND);
     succeed("init", out, "--add", "c=c.example.org");
     NodeConfig added = ConfigReader.read(file("cluster/c/node.conf"), Map.of());
     assertThat(added.join()).isTrue();

@@ -61,9 +61,13 @@ final class LeaderlessNodeTest {
         List.of(QUERY, "/api/v1/labels?", "/api/v1/metadata?", "/api/v1/rules?", "/api/v1/alerts?");
     for (String read : reads) {
       assertThat(nodes.get(node, read + "&consistency=stale").body())
-          .containsPattern("\"warnings\":\\[\"this answer may be about \\w+ old");
+          .containsPattern("\"warnings\":\\[\"this answer may be \\w+ old, or older: n" + node);
     }
-    assertThat(nodes.get(node, QUERY + "&consistency=stale").body()).contains("\"21.5\"");
+    HttpResponse<String> stale = nodes.get(node, QUERY + "&consistency=stale");
+    assertThat(stale.body()).contains("\"21.5\"");
+    assertThat(stale.headers().firstValue("connection"))
+        .as("so that the next request may reach a node with a leader")
+        .hasValue("close");
 
     // Only a refusal that does not wait says for how long there has been no leader.
     await()

@@ -28,6 +28,9 @@ public record HttpReply(
   public static final String TEXT = "text/plain; charset=utf-8";
   public static final String BINARY = "application/octet-stream";
 
+  /** The consistency with which a read was answered. */
+  public static final String CONSISTENCY_HEADER = "X-Raft-Tsdb-Consistency";
+
   public sealed interface Body {}
 
   /** A complete body; the bytes must not be changed afterwards. */

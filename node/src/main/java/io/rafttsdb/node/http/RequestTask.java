@@ -388,14 +388,16 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   /**
-   * Whether to keep the connection alive. If this node can't serve, a refused client is
-   * disconnected, because a load balancer or DNS picks a node per connection. Other nodes pick
-   * their peer themselves.
+   * Whether to keep the connection alive. If this node can't serve, a client that is refused or
+   * gets a stale answer is disconnected, because a load balancer or DNS picks a node per
+   * connection. Other nodes pick their peer themselves.
    */
   private boolean mayStay(HttpReply reply) {
+    boolean isSecondBest =
+        reply.status() == 503 || "stale".equals(reply.headers().get(HttpReply.CONSISTENCY_HEADER));
     return !server.isDraining
         && connection.mayStay()
-        && (reply.status() != 503
+        && (!isSecondBest
             || connection.isNode()
             || !server.node.isElsewhereBetter().getAsBoolean());
   }

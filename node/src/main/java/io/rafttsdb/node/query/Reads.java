@@ -141,9 +141,6 @@ public final class Reads {
     /** The log index of each shard at which it was read. */
     static final String INDEX_HEADER = "X-Raft-Tsdb-Index";
 
-    /** The consistency with which the read was answered. */
-    private static final String CONSISTENCY_HEADER = "X-Raft-Tsdb-Consistency";
-
     /** The time of the read, in milliseconds since 1970. */
     private static final String TIME_HEADER = "X-Raft-Tsdb-Time";
 
@@ -160,7 +157,7 @@ public final class Reads {
     HttpReply mark(HttpReply reply, List<Long> indexes) {
       HttpReply marked =
           reply
-              .withHeader(CONSISTENCY_HEADER, consistency.toString())
+              .withHeader(HttpReply.CONSISTENCY_HEADER, consistency.toString())
               .withHeader(TIME_HEADER, Long.toString(timeMs));
       if (indexes.isEmpty()) {
         return marked;

@@ -24,6 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the shards of one read share: its demand, its deadline and the placement table. */
@@ -39,6 +42,9 @@ final class ClusterRead implements ShardSet.Home {
   private final Consistency consistency;
   private final @Nullable Duration stalenessMax;
   private final @Nullable ReadToken token;
+
+  /** What other nodes have said of their stale answers, by their names. */
+  private final Map<String, String> ageWarnings = new ConcurrentSkipListMap<>();
 
   /** A linearizable read of the table since this read began. */
   private volatile @Nullable ShardMap confirmed;
@@ -189,7 +195,8 @@ final class ClusterRead implements ShardSet.Home {
     byNode.forEach((holder, ofNode) -> {
       if (ofNode.size() > 1 && ofNode.size() <= JoinedRead.PARTS_MAX) {
         JoinedRead request =
-            node.client.join(PeerAddress.of(atStart.clusterId(), holder), ofNode.size());
+            node.client.join(
+                PeerAddress.of(atStart.clusterId(), holder), ofNode.size(), ageWarningOf(holder));
         for (int i = 0; i < ofNode.size(); i++) {
           ((RoutedShard) ofNode.get(i).source).askFirst(holder, request.part(i));
         }
@@ -227,8 +234,16 @@ final class ClusterRead implements ShardSet.Home {
     }
   }
 
+  Consumer<String> ageWarningOf(Member holder) {
+    return warning -> ageWarnings.put(holder.name(), warning);
+  }
+
   @Override
-  public Optional<String> ageWarning() {
-    return consistency == Consistency.STALE ? Leaderless.warning(atStart) : Optional.empty();
+  public List<String> ageWarnings() {
+    Optional<String> own =
+        consistency == Consistency.STALE && !node.isRemoteOnly
+            ? Leaderless.warning(atStart)
+            : Optional.empty();
+    return Stream.concat(own.stream(), ageWarnings.values().stream()).toList();
   }
 }

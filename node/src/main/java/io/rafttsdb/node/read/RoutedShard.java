@@ -208,7 +208,12 @@ final class RoutedShard implements ShardSource {
         new ReadTarget(
             shard, piece, read.freshness(map, shard), wait, read.deadline.left(), read.isOfRule);
     ShardAnswer<T> answer =
-        read.node.client.ask(PeerAddress.of(map.clusterId(), holder), target, question, joined);
+        read.node.client.ask(
+            PeerAddress.of(map.clusterId(), holder),
+            target,
+            question,
+            joined,
+            read.ageWarningOf(holder));
     remote = holder;
     read.node.prefer(shard, holder);
     return answer;

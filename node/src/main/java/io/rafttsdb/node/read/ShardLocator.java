@@ -5,6 +5,7 @@ import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.peer.PeerTransport;
+import io.rafttsdb.node.shard.Leaderless;
 import io.rafttsdb.node.shard.Placement;
 import io.rafttsdb.node.shard.ShardMap;
 import io.rafttsdb.node.shard.ShardTable;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
@@ -66,6 +68,13 @@ public final class ShardLocator implements MetricSource {
       public Map<Integer, ShardReader> confirmTogether(
           Map<Integer, Freshness> demands, Duration wait) throws InterruptedException {
         return replicas.confirmTogether(table.current(), demands, wait);
+      }
+
+      @Override
+      public Optional<String> ageWarning(List<Integer> shards) {
+        ShardMap map = table.current();
+        return Leaderless.warning(
+            shards.stream().flatMap(each -> LocalReplicas.readable(map, each).stream()).toList());
       }
 
       @Override

@@ -18,7 +18,9 @@ import java.io.InputStream;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Asks another node's {@link ShardReadServer} about its shards. Thread-safe. */
@@ -48,12 +50,20 @@ final class ShardReadClient implements MetricSource {
   /** After a failure nothing stays charged and the connection is closed, which stops the server. */
   <T> ShardAnswer<T> ask(PeerAddress node, ReadTarget target, Question<T> question)
       throws ReplicaMiss, InterruptedException {
-    return ask(node, target, question, null);
+    return ask(node, target, question, null, _ -> {});
   }
 
-  /** The same as a part of a request that other shards share, if it is short enough for that. */
+  /**
+   * The same as a part of a request that other shards share, if it is short enough for that.
+   *
+   * @param ageWarning told if the node says that a stale answer may be out of date
+   */
   <T> ShardAnswer<T> ask(
-      PeerAddress node, ReadTarget target, Question<T> question, JoinedRead.@Nullable Part part)
+      PeerAddress node,
+      ReadTarget target,
+      Question<T> question,
+      JoinedRead.@Nullable Part part,
+      Consumer<String> ageWarning)
       throws ReplicaMiss, InterruptedException {
     ScopedBudget charges = new ScopedBudget(question.budget());
     Runnable disconnect = () -> {};
@@ -67,7 +77,7 @@ final class ShardReadClient implements MetricSource {
         body = part;
         disconnect = part::close;
       } else {
-        PeerStream own = send(node, ShardReadServer.PATH, request);
+        PeerStream own = send(node, ShardReadServer.PATH, request, ageWarning);
         body = own;
         disconnect = own::close;
       }
@@ -92,18 +102,25 @@ final class ShardReadClient implements MetricSource {
     }
   }
 
-  JoinedRead join(PeerAddress node, int parts) {
+  JoinedRead join(PeerAddress node, int parts, Consumer<String> ageWarning) {
     return new JoinedRead(
         parts,
-        body -> send(node, ShardReadServer.PATH + "?" + JoinedRead.PARAMETER + "=true", body));
+        body ->
+            send(
+                node,
+                ShardReadServer.PATH + "?" + JoinedRead.PARAMETER + "=true",
+                body,
+                ageWarning));
   }
 
-  private PeerStream send(PeerAddress node, String target, byte[] request)
+  private PeerStream send(
+      PeerAddress node, String target, byte[] request, Consumer<String> ageWarning)
       throws IOException, InterruptedException {
     requests.increment();
     PeerStream body = transport.stream(PeerRequest.of(node, "POST", target, request, SILENCE_MAX));
     try {
       requireSuccess(body);
+      Optional.ofNullable(body.header(ShardReadServer.AGE_HEADER)).ifPresent(ageWarning);
       return body;
     } catch (IOException e) {
       body.close();

@@ -27,6 +27,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +42,9 @@ import org.slf4j.LoggerFactory;
 public final class ShardReadServer {
 
   public static final String PATH = "/api/v1/cluster/read";
+
+  /** On the answer to a stale read: the warning for the user, if it may be out of date. */
+  static final String AGE_HEADER = "X-Raft-Tsdb-Age-Warning";
 
   private static final Logger log = LoggerFactory.getLogger(ShardReadServer.class);
 
@@ -57,6 +61,10 @@ public final class ShardReadServer {
 
   public interface Replicas {
     boolean has(int shard);
+
+    default Optional<String> ageWarning(List<Integer> shards) {
+      return Optional.empty();
+    }
 
     /** Those of the shards that need no {@link #await} any more. */
     default Map<Integer, ShardReader> confirmTogether(
@@ -140,9 +148,8 @@ public final class ShardReadServer {
       return HttpReply.text(400, malformed(e));
     }
     return replicas.has(target.shard())
-        ? HttpReply.streamed(
-            200,
-            HttpReply.BINARY,
+        ? answer(
+            List.of(target),
             out ->
                 stream(
                     target,
@@ -159,10 +166,20 @@ public final class ShardReadServer {
       for (ByteArrayInputStream part : parts) {
         targets.add(target(part));
       }
-      return HttpReply.streamed(200, HttpReply.BINARY, out -> streamJoined(targets, parts, out));
+      return answer(targets, out -> streamJoined(targets, parts, out));
     } catch (IOException | IllegalArgumentException e) {
       return HttpReply.text(400, malformed(e));
     }
+  }
+
+  private HttpReply answer(List<ReadTarget> targets, HttpReply.BodyWriter frames) {
+    HttpReply reply = HttpReply.streamed(200, HttpReply.BINARY, frames);
+    List<Integer> stale =
+        targets.stream()
+            .filter(each -> each.freshness().consistency() == Consistency.STALE)
+            .map(ReadTarget::shard)
+            .toList();
+    return replicas.ageWarning(stale).map(age -> reply.withHeader(AGE_HEADER, age)).orElse(reply);
   }
 
   private static ReadTarget target(ByteArrayInputStream request) throws IOException {

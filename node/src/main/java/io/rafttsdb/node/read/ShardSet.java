@@ -52,9 +52,9 @@ public final class ShardSet {
       return Set.of();
     }
 
-    /** For a stale read on a node that has lost a leader. */
-    default Optional<String> ageWarning() {
-      return Optional.empty();
+    /** For a stale read of replicas that have no leader, or are catching up. */
+    default List<String> ageWarnings() {
+      return List.of();
     }
 
     /** Waits until the local replica is fresh enough for the read. */
@@ -192,8 +192,7 @@ public final class ShardSet {
    * time that was selected.
    */
   public List<String> warnings(Supplier<List<Selection>> selections) {
-    List<String> warnings = new ArrayList<>(0);
-    home.ageWarning().ifPresent(warnings::add);
+    List<String> warnings = new ArrayList<>(home.ageWarnings());
     if (sources.size() > 1) {
       beginning.warning(selections).ifPresent(warnings::add);
     }

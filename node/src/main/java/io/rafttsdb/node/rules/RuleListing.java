@@ -169,7 +169,7 @@ record RuleListing(
 
   private HttpReply success(HttpRequest request, PrometheusApi.JsonWriter data) {
     Optional<String> age =
-        isStale(request) ? Leaderless.warningOfHome(table.current()) : Optional.empty();
+        isStale(request) ? Leaderless.warning(table.home().stream().toList()) : Optional.empty();
     return PrometheusApi.success(data, age.stream().toList(), List.of());
   }
 

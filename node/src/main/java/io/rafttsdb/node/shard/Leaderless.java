@@ -66,38 +66,38 @@ public final class Leaderless {
         + ": it is cut off from the other members, or a majority of them is down";
   }
 
-  /** For a stale read of this node's series. It names the replica that is furthest behind. */
+  /** For a stale read of this node's series. */
   public static Optional<String> warning(ShardMap map) {
-    List<ShardReplica> read = withSeries(map);
-    List<ShardReplica> lost = read.stream().filter(each -> !isLed(each)).toList();
-    return lost.stream()
-        .max(Comparator.comparing(Leaderless::timeOf))
-        .flatMap(oldest -> warning(oldest, lost.size() == read.size() ? "" : ofShard(oldest)));
+    return warning(withSeries(map));
   }
 
-  /** For a stale read of what shard 0 has for the whole cluster. */
-  public static Optional<String> warningOfHome(ShardMap map) {
-    return map.isEmpty() ? Optional.empty() : warning(map.home(), "");
+  /** For a stale read of replicas of one node. It speaks of the one that is furthest behind. */
+  public static Optional<String> warning(List<ShardReplica> read) {
+    return read.stream()
+        .filter(each -> !each.hasCaughtUp() || !isLed(each))
+        .max(
+            Comparator.comparing((ShardReplica each) -> !each.hasCaughtUp())
+                .thenComparing(Leaderless::timeOf))
+        .map(Leaderless::warning);
   }
 
-  private static Optional<String> warning(ShardReplica replica, String shard) {
-    Duration time = timeOf(replica);
-    if (time.isZero()) {
-      return Optional.empty();
+  /** The data may have been behind already when the leader was lost, so no age is exact. */
+  private static String warning(ShardReplica replica) {
+    String node = replica.self().name();
+    if (!replica.hasCaughtUp()) {
+      return "this answer may be of any age: "
+          + node
+          + " has not caught up with a leader"
+          + ofShard(replica)
+          + " since it started";
     }
-    String age = PrometheusDuration.format(time);
-    return Optional.of(
-        replica.hasCaughtUp()
-            ? "this answer may be about "
-                + age
-                + " old: this node has had no leader"
-                + shard
-                + " since then"
-            : "this answer may be far more than "
-                + age
-                + " old: this node has not caught up with a leader"
-                + shard
-                + " since it started");
+    return "this answer may be "
+        + PrometheusDuration.format(timeOf(replica))
+        + " old, or older: "
+        + node
+        + " has had no leader"
+        + ofShard(replica)
+        + " for that long";
   }
 
   private static List<ShardReplica> withSeries(ShardMap map) {

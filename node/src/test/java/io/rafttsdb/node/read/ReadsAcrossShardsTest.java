@@ -251,6 +251,19 @@ final class ReadsAcrossShardsTest {
     }
   }
 
+  /** Of the only node that runs. {@link #REMOTE} gets the warning from itself over HTTP. */
+  private static void assertStaleWithWarning(int node) throws Exception {
+    String stale = READS.getFirst() + "&consistency=stale";
+    String warning =
+        ",\"warnings\":\\[\"this answer may be \\w+ old, or older: n"
+            + node
+            + " has had no [^\"]*\"]";
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(() -> assertThat(ok(node, stale).body()).containsPattern(warning));
+    assertThat(ok(node, stale).body().replaceFirst(warning, "")).isEqualTo(unsplit.getFirst());
+  }
+
   private static void assertRemoteEqualsLocal() throws Exception {
     assertSameAnswers(answers(LOCAL, admin), unsplit);
     assertSameAnswers(answers(REMOTE, admin), unsplit);
@@ -354,8 +367,7 @@ final class ReadsAcrossShardsTest {
     try {
       assertThatThrownBy(() -> countSeries(pastItsBarrier))
           .hasMessageContaining("shard 0 is being split");
-      assertThat(ok(LOCAL, READS.getFirst() + "&consistency=stale").body())
-          .isEqualTo(unsplit.getFirst());
+      assertStaleWithWarning(LOCAL);
     } finally {
       startOthers();
     }
@@ -493,8 +505,7 @@ final class ReadsAcrossShardsTest {
     assertSameAnswers(answers(REMOTE, admin), unsplit);
 
     nodes.stop(LOCAL);
-    assertThat(ok(REMOTE, READS.getFirst() + "&consistency=stale").body())
-        .isEqualTo(unsplit.getFirst());
+    assertStaleWithWarning(REMOTE);
     HttpResponse<String> refused = nodes.get(REMOTE, INSTANT + "m&timeout=3s");
     assertThat(refused.statusCode()).isEqualTo(503);
     assertThat(refused.body())

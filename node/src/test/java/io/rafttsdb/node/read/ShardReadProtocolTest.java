@@ -299,7 +299,7 @@ final class ShardReadProtocolTest {
   void theShardsOfAJoinedReadSucceedAndFailEachByItself() throws Exception {
     ServedShard served = new ServedShard(200, 300);
     PeerAddress node = serve(served.server::register);
-    JoinedRead request = client.join(node, 5);
+    JoinedRead request = client.join(node, 5, _ -> {});
     List<FutureTask<Integer>> reads = new ArrayList<>();
     for (int part = 0; part < 4; part++) {
       ReadTarget target = ServedShard.target(part == 1 ? 0 : ServedShard.NUMBER);
@@ -308,7 +308,7 @@ final class ShardReadProtocolTest {
       JoinedRead.Part own = request.part(part);
       reads.add(
           new FutureTask<>(() -> {
-            try (var answer = client.ask(node, target, question, own)) {
+            try (var answer = client.ask(node, target, question, own, _ -> {})) {
               return answer.result().series().getFirst().size();
             }
           }));
