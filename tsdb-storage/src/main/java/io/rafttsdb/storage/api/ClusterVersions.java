@@ -89,8 +89,11 @@ public final class ClusterVersions {
    */
   public static final int HA_FILLED_GAPS = HEALING;
 
+  /** OTLP's deltas are stored, and the settings may promote all attributes of a resource. */
+  public static final int OTLP = 15;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = HEALING;
+  public static final int KNOWN = OTLP;
 
   private ClusterVersions() {}
 }
