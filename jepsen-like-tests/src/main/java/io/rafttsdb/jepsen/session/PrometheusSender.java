@@ -30,7 +30,7 @@ import java.util.SplittableRandom;
 /** A real Prometheus that scrapes itself, and writes to the first node of a run. */
 final class PrometheusSender implements AutoCloseable {
 
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  static final Duration LIMIT = Duration.ofMinutes(2);
   private static final String SENT = "prometheus_remote_storage_";
 
   /** With one queue, a sent timestamp means that all older samples are sent too. */

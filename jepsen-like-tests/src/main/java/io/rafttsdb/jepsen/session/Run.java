@@ -130,10 +130,11 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       if (earlier != null) {
         stage.upgrade();
       }
-      load.addFeatures();
+      // Blocks of a minute leave Prometheus 90 s for a backlog, not three hours. The window must
+      // cover the longest outage that a run tolerates, and outages must not add up.
+      load.addFeatures(Stage.RECOVERY_MAX.plus(PrometheusSender.LIMIT));
       load.addAlerts(site.alertmanagerHost());
       load.awaitFirstAlerts();
-      // Or several outages would add up to a backlog beyond the run's short out-of-order window.
       List<Round> rounds = rounds(schedule, stage, load, time, prometheus::awaitSent);
       load.stop();
       return check(

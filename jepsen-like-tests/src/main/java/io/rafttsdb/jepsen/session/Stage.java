@@ -27,7 +27,7 @@ record Stage(
     Healings healings)
     implements AutoCloseable {
 
-  private static final Duration RECOVERY_MAX = Duration.ofMinutes(5);
+  static final Duration RECOVERY_MAX = Duration.ofMinutes(5);
 
   /** Starts the nodes of a run for the first time, and waits until they serve. */
   static Stage start(Run run, List<String> settings) throws IOException {

@@ -6,6 +6,7 @@ import io.rafttsdb.jepsen.history.TaggedSeries;
 import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -44,7 +45,6 @@ final class SettingsClient implements Worker {
           // Only the limited kind has this many series; the batch workload has 1,324.
           new Setting("max_global_series_per_metric", "2000", "2400"),
           new Setting("max_global_series_per_user", "50000", "none"),
-          new Setting("out_of_order_window", "2m", "150s"),
           new Setting("retention_time", "1h", "90m"),
           new Setting("block_range_factor", "2", "3"),
           new Setting("evaluation_interval", "2s", "3s"),
@@ -83,8 +83,11 @@ final class SettingsClient implements Worker {
   }
 
   /** Stores the first settings and the rules, and waits until every replica has the settings. */
-  void setUp() {
-    store(SETTINGS, "50000");
+  void setUp(Duration window) {
+    long seconds = window.toSeconds();
+    List<Setting> all = new ArrayList<>(SETTINGS);
+    all.add(new Setting("out_of_order_window", seconds + "s", (seconds + 30) + "s"));
+    store(all, "50000");
     await("the rules are stored", () -> client.anyNode().put("/rules/jepsen", RULES, DEADLINE), "");
   }
 

@@ -153,7 +153,12 @@ public final class Workloads implements AutoCloseable {
 
   /** Turns on the other replicated features, and starts their clients. Needs 1m blocks. */
   public void addFeatures() {
-    settings.setUp();
+    addFeatures(Duration.ofMinutes(2));
+  }
+
+  /** The same with an out-of-order window of at least this length. */
+  public void addFeatures(Duration window) {
+    settings.setUp(window);
     tagged = List.of(Kind.values());
     List<Kind> mixed = List.of(Kind.OUT_OF_ORDER, Kind.HISTOGRAM, Kind.EXEMPLAR, Kind.STARTED);
     start(new TaggedWriter(client("feature writer"), mixed), TAGGED_PAUSE.multipliedBy(slowness));
