@@ -73,6 +73,7 @@ class PushDownTest {
     boolean pushesAggregations = true;
     int localCount = Integer.MAX_VALUE; // later shards are on nodes that compute columns
     long replacedCount;
+    final List<byte[]> sentRows = new ArrayList<>();
     long rowBytes;
     long releasedBytes;
 
@@ -147,6 +148,7 @@ class PushDownTest {
     }
 
     private PushedRow row(Labels labels, byte[] bytes) {
+      sentRows.add(bytes);
       rowBytes += bytes.length;
       return new PushedRow(labels, bytes, length -> releasedBytes += length);
     }
@@ -324,6 +326,33 @@ class PushDownTest {
       }
     }
     assertThat(replacedCount).isPositive();
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.rafttsdb.promql.RenamedMetricTest#ranges")
+  void droppingNamesHoldsNoColumnsOfShards(String range) {
+    for (int firstRemote : new int[] {0, 1}) {
+      List<Shards> asked = new ArrayList<>();
+      RenamedMetricTest.assertDroppingNamesHoldsNoValues(
+          range,
+          text -> {
+            asked.add(new Shards(text, RenamedMetricTest.UNRELATED, 3, Labels::hashCode));
+            return asked.getLast().withOnlyColumnsFrom(firstRemote);
+          });
+      assertThat(asked).anyMatch(shards -> shards.replacedCount > 0);
+    }
+  }
+
+  /** Askers of release 0.3.0 drop a name only if the kind of the row says so. */
+  @Test
+  void rowsOfSeveralMetricsSayThatTheyLoseTheirNames() {
+    String text = "rate({__name__=~\"x|y\"}[5m])";
+    Shards shards = new Shards(text, scrapedEvery5Seconds(), 1, _ -> 0).withOnlyColumnsFrom(0);
+    var _ = outcome(text, 900_000, 0, 0, shards);
+
+    assertThat(shards.sentRows)
+        .extracting(row -> (int) row[1])
+        .containsExactly(2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3);
   }
 
   @Test

@@ -9,23 +9,52 @@ import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Samples;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A range query over a metric that has changed its name answers what its steps do. */
 class RenamedMetricTest {
 
   static final long END_MS = 3_600_000;
 
+  static final MemorySource UNRELATED = unrelated();
+
   private static final long STEP_MS = 300_000;
   private static final String BOTH = "{__name__=~\"drops|drops_total\"}";
+
+  /** An operand for each way in which series reach a subquery with their names. */
+  private static final List<String> OPERANDS =
+      List.of(
+          "%s",
+          "%s smoothed",
+          "%s > 0",
+          "%s and on () other",
+          "%s unless nothing" + " > 0 and on () other".repeat(70),
+          "last_over_time(%s[1m])",
+          "last_over_time(%s[1m:20s])",
+          "limit_ratio(0.9, %s)",
+          "sort(%s)",
+          "sort_desc(%s @ 600)",
+          "label_join(%s, \"A\", \"\", \"le\", \"A\")",
+          "label_join(rate(drops[1m]), \"A\", \"\", \"le\", \"A\")",
+          "label_join(-drops, \"A\", \"\", \"le\", \"A\")",
+          "label_join(-%s, \"A\", \"\", \"le\", \"A\")",
+          "label_join(rate(%s[1m]), \"A\", \"\", \"le\", \"A\")",
+          "drops or drops_total",
+          "(drops @ 600 or other @ 600) > 3",
+          "last_over_time((drops or drops_total)[4m:4m])",
+          "%s > on () group_left other",
+          "topk(1000, %s)",
+          "sum by (__name__, A, B, le) (%s)",
+          "info(%s)");
 
   private static final List<String> OTHERS =
       List.of(
@@ -79,6 +108,7 @@ class RenamedMetricTest {
   /** Every function of one vector or range, and the operators. */
   static List<String> queries() {
     List<String> queries = new ArrayList<>(OTHERS);
+    OPERANDS.forEach(operand -> queries.add("sum_over_time((" + operand + ")[4m:1m])"));
     for (String name : Functions.names().stream().sorted().toList()) {
       List<ValueType> types = Functions.of(name).signature().arguments();
       if (Functions.of(name) instanceof Function.OverRange) {
@@ -130,8 +160,55 @@ class RenamedMetricTest {
     return labels + " " + timeMs + " " + (float) value;
   }
 
-  @Test
-  void aSumDoesNotHoldAllItsRates() {
+  /** Two metrics that share no labels, so that nothing has to be merged. */
+  private static MemorySource unrelated() {
+    MemorySource source = new MemorySource();
+    for (long timeMs = 0; timeMs <= END_MS; timeMs += 10_000) {
+      source.add(Labels.of("__name__", "other"), timeMs, 0);
+      for (int i = 0; i < 100; i++) {
+        Labels labels = Labels.of("__name__", i % 2 == 0 ? "drops" : "drops_total", "le", "" + i);
+        source.add(labels, timeMs, Double.doubleToRawLongBits(i + 4));
+      }
+    }
+    return source;
+  }
+
+  /** The subqueries have fewer steps than the query, so that holding their results would show. */
+  static Stream<String> ranges() {
+    return Stream.concat(Stream.of("%s[5m]"), OPERANDS.stream().map(o -> "(" + o + ")[10m:5m]"))
+        .map(range -> range.replace("%s", BOTH));
+  }
+
+  @ParameterizedTest
+  @MethodSource("ranges")
+  void droppingNamesHoldsNoValues(String range) {
+    assertDroppingNamesHoldsNoValues(range, _ -> UNRELATED);
+  }
+
+  /** Compares with a function that keeps the names, as a range query and as an instant query. */
+  static void assertDroppingNamesHoldsNoValues(String range, Sources sources) {
+    String dropping = "stddev(max_over_time(" + range + "))";
+    String keeping = "stddev(last_over_time(" + range + "))";
+    for (long startMs : new long[] {0, END_MS}) {
+      assertThat(peakSamples(dropping, startMs, sources))
+          .as("from %d", startMs)
+          .isLessThanOrEqualTo(peakSamples(keeping, startMs, sources));
+    }
+  }
+
+  interface Sources {
+    SeriesSource of(String query);
+  }
+
+  private static long peakSamples(String query, long startMs, Sources sources) {
+    PromQl engine = new PromQl(QueryLimits.DEFAULT, features().findFirst().orElseThrow());
+    Expr expr = engine.parse(query);
+    return engine.range(expr, startMs, END_MS, 60_000, sources.of(query)).stats().peakSamples();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"[1m]", "[1m:1m]"})
+  void aSumDoesNotHoldAllItsRates(String range) {
     int count = 500;
     MemorySource source = new MemorySource();
     for (int i = 0; i < count; i++) {
@@ -139,9 +216,10 @@ class RenamedMetricTest {
         String name = timeMs < END_MS / 2 ? "drops" : "drops_total";
         source.add(Labels.of("__name__", name, "i", "" + i), timeMs, 0);
       }
+      source.add(Labels.of("__name__", "drops", "i", "" + i), END_MS / 2 - 1, Samples.STALE);
     }
     PromQl engine = new PromQl(QueryLimits.DEFAULT);
-    Expr expr = engine.parse("sum(count_over_time(" + BOTH + "[1m]))");
+    Expr expr = engine.parse("sum(count_over_time(" + BOTH + range + "))");
 
     var result = engine.range(expr, 0, END_MS, 60_000, source);
 

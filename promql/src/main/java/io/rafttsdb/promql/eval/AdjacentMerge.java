@@ -1,51 +1,62 @@
 package io.rafttsdb.promql.eval;
 
+import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
+import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.SeriesView;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
- * Emits what {@link Evaluator#withoutNames} does for several steps, but holds only one series. So a
- * sum of rates over several metrics needs memory for its groups, and not for all rates. For that it
- * has the stored series read in the order of the result, where those that merge are adjacent.
+ * Drops the names after a range function. It emits what {@link Evaluator#withoutNames} does, but
+ * holds only the series that it is merging. So a sum of rates over several metrics needs memory for
+ * its groups, and not for all rates. For that it has the series of the range come in the order of
+ * the result, where those that merge are adjacent.
  */
-record AdjacentMerge(Evaluator evaluator, Grid grid) {
+record AdjacentMerge(Evaluator evaluator, Expr range, Grid grid) {
 
-  private record Unnamed(Labels labels, SeriesView stored) {}
-
-  /** The producer emits a column for some of the series that it is given, in their order. */
-  void withoutNames(
-      List<SeriesView> series, SeriesSink sink, BiConsumer<List<SeriesView>, SeriesSink> producer) {
-    Kept kept = new Kept(evaluator.budget);
-    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
-    producer.accept(
-        sorted(series, kept),
-        (stored, column) -> {
-          Labels labels = evaluator.names.without(stored);
-          if (!merge.has(labels)) {
-            merge.flush(sink);
-          }
-          merge.accept(labels, column);
-        });
-    kept.dropAll();
-    merge.flush(sink);
+  /** The producer emits a column for some of the series of the range, in their order. */
+  void withoutNames(SeriesSink sink, Consumer<SeriesSink> producer) {
+    if (evaluator.staysDistinct(range)) {
+      producer.accept((labels, column) -> sink.accept(evaluator.names.without(labels), column));
+    } else if (grid.count() == 1) {
+      refuseRepeats(sink, producer);
+    } else {
+      merge(sink, producer);
+    }
   }
 
-  private List<SeriesView> sorted(List<SeriesView> series, Kept kept) {
-    List<Unnamed> all = new ArrayList<>();
-    for (SeriesView each : series) {
-      Labels labels = evaluator.names.without(each.labels());
-      evaluator.budget.work(labels, 1);
+  /** A single step has nothing to merge, and its series keep their order, as in Prometheus. */
+  private void refuseRepeats(SeriesSink sink, Consumer<SeriesSink> producer) {
+    Kept kept = new Kept(evaluator.budget);
+    Set<Labels> seen = new HashSet<>();
+    producer.accept((named, column) -> {
+      Labels labels = evaluator.names.without(named);
       kept.add(Kept.ENTRY_BYTES + Kept.of(labels));
-      all.add(new Unnamed(labels, each));
-    }
-    all.sort(evaluator.budget.counting(Comparator.comparing(Unnamed::labels)));
-    return all.stream().map(Unnamed::stored).toList();
+      if (!seen.add(labels)) {
+        throw new EvaluationError(SeriesMerge.SAME_LABELS);
+      }
+      sink.accept(labels, column);
+    });
+    kept.dropAll();
+  }
+
+  private void merge(SeriesSink sink, Consumer<SeriesSink> producer) {
+    Kept kept = new Kept(evaluator.budget);
+    Set<Labels> repeated = new HashSet<>();
+    evaluator.order.ask(range, new SeriesOrder.Request(evaluator.names::without, repeated, kept));
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
+    producer.accept((named, column) -> {
+      Labels labels = evaluator.names.without(named);
+      if (!merge.has(labels)) {
+        merge.flush(sink);
+      }
+      (repeated.contains(labels) ? merge : sink).accept(labels, column);
+    });
+    merge.flush(sink);
+    kept.dropAll();
   }
 }

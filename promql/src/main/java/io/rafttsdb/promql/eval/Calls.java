@@ -236,6 +236,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       evaluator.annotations.warning(
           "sort is ineffective for range queries since results are always ordered by labels",
           call.span());
+      evaluator.order.passOn(call, labels -> labels);
       evaluator.vector(operand, grid, consumer);
       return;
     }

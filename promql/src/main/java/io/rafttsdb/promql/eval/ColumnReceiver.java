@@ -1,12 +1,12 @@
 package io.rafttsdb.promql.eval;
 
-import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.PushedRow;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ final class ColumnReceiver {
   private final List<SeriesView> withSamples;
   private final List<PushedRow> rows = new ArrayList<>();
   private final List<PushedRow> outcomes = new ArrayList<>();
-  private int next; // of the rows
+  private int next; // of all series, in the order in which they are emitted
 
   ColumnReceiver(PushedColumns pushed, List<SeriesView> withSamples) {
     this.pushed = pushed;
@@ -50,44 +50,42 @@ final class ColumnReceiver {
   void emit(Evaluator evaluator, SeriesSink sink) {
     outcomes.forEach(row -> adopt(afterPosition(row), evaluator));
     outcomes.forEach(PushedRow::release);
-    rows.sort(evaluator.budget.counting(Comparator.comparing(PushedRow::labels)));
-    if (pushed.mayCollide()) {
-      Expr range = RangeCall.range((Expr.Call) pushed.expr());
-      evaluator.withoutNames(range, pushed.grid(), sink, target -> interleave(evaluator, target));
-    } else {
-      interleave(evaluator, sink);
-    }
-  }
-
-  private void interleave(Evaluator evaluator, SeriesSink target) {
     Kept kept = new Kept(evaluator.budget);
+    kept.add(2L * BudgetScope.SLOT_BYTES * (withSamples.size() + rows.size()));
+    List<SeriesView> byLabels = new ArrayList<>(series());
+    byLabels.sort(evaluator.budget.counting(Comparator.comparing(SeriesView::labels)));
+    List<SeriesView> all = evaluator.order.toRead(pushed.selector(), byLabels);
     ColumnBuilder builder = new ColumnBuilder(pushed.grid(), kept);
     trace.evaluate(
         evaluator,
-        withSamples,
+        all.stream().filter(each -> !(each instanceof PushedRow)).toList(),
         (stored, labels, column) -> {
-          while (next < rows.size() && rows.get(next).labels().compareTo(stored) < 0) {
-            emitRow(evaluator, builder, target);
+          while (!all.get(next).labels().equals(stored)) {
+            emitIfRow(all.get(next++), evaluator, builder, sink);
           }
-          target.accept(labels, column);
+          sink.accept(labels, column);
         },
         _ -> {});
-    while (next < rows.size()) {
-      emitRow(evaluator, builder, target);
+    while (next < all.size()) {
+      emitIfRow(all.get(next++), evaluator, builder, sink);
     }
     kept.dropAll();
   }
 
-  private void emitRow(Evaluator evaluator, ColumnBuilder builder, SeriesSink sink) {
-    PushedRow row = rows.get(next++);
+  private void emitIfRow(
+      SeriesView series, Evaluator evaluator, ColumnBuilder builder, SeriesSink sink) {
+    if (!(series instanceof PushedRow row)) {
+      return;
+    }
     PushCodec.Reader in = afterPosition(row);
     int kind = in.count();
     if (kind != ColumnSender.NO_VALUES) {
       Labels labels = row.labels();
       Column column = PushValues.read(in, pushed.grid(), evaluator.histograms, builder);
       evaluator.budget.work(labels, column.size());
-      sink.accept(
-          kind == ColumnSender.WITH_NAME ? labels : evaluator.names.without(labels), column);
+      boolean hasName =
+          kind == ColumnSender.WITH_NAME || pushed.kind() == PushedColumns.Kind.UNMERGED;
+      sink.accept(hasName ? labels : evaluator.names.without(labels), column);
     }
     row.release();
   }

@@ -66,6 +66,9 @@ record ColumnSender(Evaluator evaluator, ColumnTrace trace, BiConsumer<Labels, b
 
   void send(List<SeriesView> series) {
     try {
+      if (isUnmerged()) { // Evaluator.vector, which charges the column in flight, is not called
+        evaluator.budget.keep(Evaluator.STEP_BYTES * trace.pushed.grid().count());
+      }
       trace.evaluate(evaluator, series, this::sendColumn, this::skip);
       sendRow(Labels.EMPTY, COMPUTED, out -> PushReport.write(evaluator, out));
     } catch (EvaluationError e) {
@@ -75,10 +78,15 @@ record ColumnSender(Evaluator evaluator, ColumnTrace trace, BiConsumer<Labels, b
     }
   }
 
+  private boolean isUnmerged() {
+    return trace.pushed.kind() == PushedColumns.Kind.UNMERGED;
+  }
+
   private void sendColumn(Labels stored, Labels labels, Column column) {
+    Labels ofResult = isUnmerged() ? evaluator.names.without(labels) : labels;
     sendRow(
         stored,
-        stored.equals(labels) ? WITH_NAME : WITHOUT_NAME,
+        stored.equals(ofResult) ? WITH_NAME : WITHOUT_NAME,
         out -> PushValues.write(column, trace.pushed.grid(), evaluator.histograms, out));
   }
 

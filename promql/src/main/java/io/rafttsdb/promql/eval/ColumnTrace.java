@@ -30,26 +30,10 @@ final class ColumnTrace {
 
   /** {@code skipped} gets the series without a column. */
   void evaluate(Evaluator evaluator, List<SeriesView> series, Sink sink, Consumer<Labels> skipped) {
-    Labels last = Labels.EMPTY;
-    for (SeriesView each : series) {
-      if (pushed.mayCollide()) {
-        // Within a run the evaluator must find nothing to merge or to reorder.
-        evaluator.budget.work(each.labels(), 1);
-        Labels unnamed = evaluator.names.without(each.labels());
-        if (unnamed.compareTo(last) <= 0) {
-          evaluateRun(evaluator, sink, skipped);
-        }
-        last = unnamed;
-      }
-      run.add(each);
-    }
-    evaluateRun(evaluator, sink, skipped);
-  }
-
-  private void evaluateRun(Evaluator evaluator, Sink sink, Consumer<Labels> skipped) {
-    if (run.isEmpty()) {
+    if (series.isEmpty()) {
       return;
     }
+    run.addAll(series);
     next = 0;
     pushed.evaluate(
         evaluator,

@@ -47,7 +47,7 @@ public final class Evaluator {
   private static final int CHAIN_MAX = 64;
 
   /** Memory per step for the column in flight and one derived from it. */
-  private static final long STEP_BYTES = 2 * Double.BYTES;
+  static final long STEP_BYTES = 2 * Double.BYTES;
 
   final Plan plan;
   final Budget budget;
@@ -57,6 +57,7 @@ public final class Evaluator {
   final HistogramTable histograms;
   final SampleCounts samples;
   final RegexCompiler regexes;
+  final SeriesOrder order = new SeriesOrder(this);
 
   /** A longer window is read in parts, if its function allows that. */
   final long windowBytesMax;
@@ -193,7 +194,11 @@ public final class Evaluator {
     budget.keep(STEP_BYTES * grid.count());
     long outerScalarBytes = scalarBytes;
     scalarBytes = 0;
-    vectorOfLevel(expr, grid, sink);
+    if (order.isAsked(expr)) {
+      order.emit(expr, sink, target -> vectorOfLevel(expr, grid, target));
+    } else {
+      vectorOfLevel(expr, grid, sink);
+    }
     budget.drop(STEP_BYTES * grid.count() + scalarBytes);
     scalarBytes = outerScalarBytes;
   }

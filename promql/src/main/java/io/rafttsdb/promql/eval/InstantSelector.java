@@ -36,7 +36,7 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     Columns own = new Columns(areTimes, evaluator.budget, evaluator.histograms::add);
     new SeriesColumns(evaluator, grid.count())
         .each(
-            evaluator.series(selector),
+            evaluator.order.toRead(selector, evaluator.series(selector)),
             view -> requireNonNull(own.make(view.samples())),
             budget -> new Columns(areTimes, budget, null),
             (view, made) -> {

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * from that series alone. So it does not matter which node computes a column.
  *
  * @param grid the steps at which the evaluator will ask for it
- * @param mayCollide whether it is a range function after which two series may have equal labels.
- *     The asker merges those
  * @param needsAllLabels whether the evaluator also looks at the series that have no values
  */
 record PushedColumns(
@@ -28,12 +26,13 @@ record PushedColumns(
     VectorSelector selector,
     Grid grid,
     boolean isInSubquery,
-    boolean mayCollide,
     boolean needsAllLabels) {
 
   enum Kind {
     /** The result of a selector or call. */
     VALUES,
+    /** That of a range function whose series may differ only in their names, before they merge. */
+    UNMERGED,
     /** The times of a selector's samples. */
     TIMES,
     /** The same for the series that {@code info} looks up. */
@@ -59,6 +58,7 @@ record PushedColumns(
   void evaluate(Evaluator evaluator, SeriesSink sink) {
     switch (kind) {
       case VALUES -> evaluator.vector(expr, grid, sink);
+      case UNMERGED -> RangeCall.unmerged(evaluator, (Call) expr, grid, sink);
       case TIMES -> new InstantSelector(evaluator, selector, grid).timestamps(sink);
       case INFO_TIMES -> InfoLabels.times(evaluator, selector, grid, sink);
       case PRESENCE -> RangeCall.presence(evaluator, (Call) expr, grid, sink);
@@ -85,7 +85,7 @@ record PushedColumns(
       }
       Grid grid = outer.count() > 1 && plan.isInvariant(expr) ? outer.first() : outer;
       switch (expr) {
-        case VectorSelector selector -> add(Kind.VALUES, selector, selector, grid, false);
+        case VectorSelector selector -> add(Kind.VALUES, selector, selector, grid);
         case MatrixSelector _ -> {} // its samples are needed
         case Subquery subquery ->
             new Search(plan, hasTypeLabels, true, needsAllLabels, found)
@@ -109,12 +109,12 @@ record PushedColumns(
         return;
       }
       if (name.equals("timestamp") && first instanceof VectorSelector selector) {
-        add(Kind.TIMES, selector, selector, grid, false);
+        add(Kind.TIMES, selector, selector, grid);
       } else if (name.equals("absent_over_time") && first instanceof MatrixSelector matrix) {
-        add(Kind.PRESENCE, call, matrix.selector(), grid, false);
+        add(Kind.PRESENCE, call, matrix.selector(), grid);
       } else if (name.equals("info")) {
         visit(first, grid);
-        add(Kind.INFO_TIMES, plan.infoSelector(call), plan.infoSelector(call), grid, false);
+        add(Kind.INFO_TIMES, plan.infoSelector(call), plan.infoSelector(call), grid);
       } else if (name.equals("label_replace") || name.equals("label_join")) {
         new Search(plan, hasTypeLabels, isInSubquery, true, found).visit(first, grid);
       } else {
@@ -142,7 +142,11 @@ record PushedColumns(
       if (!isOneMetric && !(hasNames && Functions.of(call.function()) instanceof OverRange)) {
         return false;
       }
-      add(Kind.VALUES, call, selector, grid, !isOneMetric && !outermost.keepsNames());
+      add(
+          isOneMetric || outermost.keepsNames() ? Kind.VALUES : Kind.UNMERGED,
+          call,
+          selector,
+          grid);
       return true;
     }
 
@@ -152,11 +156,9 @@ record PushedColumns(
           : SeriesMapping.of(expr);
     }
 
-    private void add(Kind kind, Expr expr, VectorSelector selector, Grid grid, boolean mayCollide) {
+    private void add(Kind kind, Expr expr, VectorSelector selector, Grid grid) {
       if (plan.reads(selector)) {
-        found.add(
-            new PushedColumns(
-                kind, expr, selector, grid, isInSubquery, mayCollide, needsAllLabels));
+        found.add(new PushedColumns(kind, expr, selector, grid, isInSubquery, needsAllLabels));
       }
     }
   }

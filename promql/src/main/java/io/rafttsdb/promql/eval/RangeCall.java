@@ -32,11 +32,9 @@ import io.rafttsdb.promql.value.HistogramAnnotations;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,8 +96,22 @@ final class RangeCall {
 
   static void evaluate(
       Evaluator evaluator, Call call, OverRange function, Grid grid, SeriesSink sink) {
+    if (function.traits() == Traits.KEEPS_NAME) {
+      unmerged(evaluator, call, grid, sink);
+    } else {
+      new AdjacentMerge(evaluator, range(call), grid)
+          .withoutNames(sink, target -> unmerged(evaluator, call, grid, target));
+    }
+  }
+
+  /** The results before the names are dropped, and series merged. */
+  static void unmerged(Evaluator evaluator, Call call, Grid grid, SeriesSink sink) {
+    if (evaluator.pushed.emit(evaluator, PushedColumns.Kind.UNMERGED, call, grid, sink)) {
+      return;
+    }
     Range range = range(call);
     String name = call.function();
+    OverRange function = (OverRange) Functions.of(name);
     EndValues ends = ends(evaluator, range, name);
     boolean isPlain = ends.ends() == RangeEnds.PLAIN;
     RangeCall rangeCall =
@@ -116,30 +128,15 @@ final class RangeCall {
     if (isQuantile) {
       rangeCall.place = evaluator.place(call, 0); // the first argument, as in Prometheus
     }
-    UnaryOperator<SeriesSink> annotating =
-        target ->
-            (labels, column) -> {
-              if (function.traits() == Traits.FOR_COUNTERS && hasFloat(column)) {
-                evaluator.names.annotateNonCounter(labels, evaluator.annotations, range.span());
-              }
-              if (isQuantile) {
-                rangeCall.annotateInvalidQuantiles(column);
-              }
-              target.accept(labels, column);
-            };
-    if (function.traits() == Traits.KEEPS_NAME) {
-      rangeCall.each(annotating.apply(sink));
-    } else if (range instanceof MatrixSelector(VectorSelector selector, _, _, _)
-        && grid.count() > 1
-        && !evaluator.staysDistinct(range)) {
-      new AdjacentMerge(evaluator, grid)
-          .withoutNames(
-              evaluator.series(selector),
-              sink,
-              (series, named) -> rangeCall.eachOf(series, annotating.apply(named)));
-    } else {
-      evaluator.withoutNames(range, grid, sink, named -> rangeCall.each(annotating.apply(named)));
-    }
+    rangeCall.each((labels, column) -> {
+      if (function.traits() == Traits.FOR_COUNTERS && hasFloat(column)) {
+        evaluator.names.annotateNonCounter(labels, evaluator.annotations, range.span());
+      }
+      if (isQuantile) {
+        rangeCall.annotateInvalidQuantiles(column);
+      }
+      sink.accept(labels, column);
+    });
   }
 
   static Range range(Call call) {
@@ -205,15 +202,15 @@ final class RangeCall {
   /** Emits each series that has a value at some step, with its original labels. */
   private void each(SeriesSink sink) {
     switch (range) {
-      case MatrixSelector matrix -> eachOf(evaluator.series(matrix.selector()), sink);
+      case MatrixSelector matrix -> eachOf(matrix.selector(), sink);
       case Subquery subquery -> eachOf(subquery, sink);
     }
   }
 
-  private void eachOf(List<SeriesView> series, SeriesSink sink) {
+  private void eachOf(VectorSelector selector, SeriesSink sink) {
     new SeriesColumns(evaluator, grid.count())
         .each(
-            series,
+            evaluator.order.toRead(selector, evaluator.series(selector)),
             view -> make(view.labels(), view.samples()),
             budget -> new Columns(budget, null),
             (view, made) -> emit(view.labels(), made, sink));

@@ -132,6 +132,7 @@ final class Relabeling {
         };
     Expr operand = call.arguments().getFirst();
     if (stayDistinct(operand, relabeled)) {
+      evaluator.order.passOn(call, relabeled);
       evaluator.vector(
           operand, grid, (labels, column) -> sink.accept(relabeled.apply(labels), column));
       inFlight.dropAll();

@@ -105,8 +105,7 @@ final class Series {
   /** Merges series whose labels have become equal; two values at the same step are an error. */
   static final class SeriesMerge implements SeriesSink {
 
-    private static final String SAME_LABELS =
-        "vector cannot contain metrics with the same labelset";
+    static final String SAME_LABELS = "vector cannot contain metrics with the same labelset";
 
     private final Budget budget;
     private final Costs ofTables;
