@@ -43,18 +43,20 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Slow
 class LogDamageTest {
-  /** Chosen so that the last segment is about half full. */
-  private static final int WRITES = 51;
+  private static final int LEAST_WRITES = 45;
+
+  /** About half of what a segment holds. */
+  private static final int OPEN_RECORDS = 5;
 
   /** After Ratis's configuration, each cluster version and the settings. */
   private static final int FIRST_WRITE = 2 + ClusterVersions.KNOWN;
-
-  private static final int LAST_INDEX = FIRST_WRITE + WRITES - 1;
 
   @TempDir static Path root;
   private static TestCluster cluster;
   private static Path crashed;
   private static long term;
+  private static int writes;
+  private static int lastIndex;
   private static int copies;
 
   /** A record in the open segment: its first byte and one past its last. */
@@ -77,10 +79,14 @@ class LogDamageTest {
             Duration.ofDays(1),
             Duration.ZERO);
     cluster.startAll();
-    for (int i = 0; i < WRITES; i++) {
-      cluster.write(batch("a", i, i));
-    }
-    assertThat(cluster.replica(0).status().appliedIndex()).isEqualTo(LAST_INDEX);
+    // Where a segment ends depends on the entries before the writes, which grow with each version.
+    do {
+      assertThat(writes).isLessThan(2 * LEAST_WRITES);
+      cluster.write(batch("a", writes, writes));
+      lastIndex = FIRST_WRITE + writes++;
+    } while (writes < LEAST_WRITES
+        || lastIndex - firstOfOpenSegment(cluster.directory(0)) + 1 != OPEN_RECORDS);
+    assertThat(cluster.replica(0).status().appliedIndex()).isEqualTo(lastIndex);
     term = cluster.replica(0).status().term();
     crashed = root.resolve("crashed");
     copy(cluster.directory(0), crashed);
@@ -95,21 +101,21 @@ class LogDamageTest {
 
   @Test
   void aCleanCopyOfTheFilesStartsWithoutRepair() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     assertThat(segments(node)).hasSizeGreaterThan(2);
-    assertStarts(node, WRITES, 0);
+    assertStarts(node, writes, 0);
   }
 
   /** Ratis would read it as an open segment. */
   @Test
   void aStrayCopyOfASegmentIsIgnored() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Path directory = cluster.log(0);
     Path copy = directory.resolve("log_inprogress_0.bak");
     Files.copy(openSegment(node), copy);
     Path earlier = Files.writeString(directory.resolve("not-of-the-" + copy.getFileName()), "one");
 
-    assertStarts(node, WRITES, 0);
+    assertStarts(node, writes, 0);
 
     assertThat(copy).doesNotExist();
     assertThat(earlier).hasContent("one");
@@ -118,16 +124,16 @@ class LogDamageTest {
 
   @Test
   void zerosInThePreallocatedTailAreNoDamage() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     try (RandomAccessFile file = open(node)) {
       file.setLength(file.length() + 100_000);
     }
-    assertStarts(node, WRITES, 0);
+    assertStarts(node, writes, 0);
   }
 
   @Test
   void aLastRecordHalfZeroIsCut() throws Exception {
-    Path node = node(LAST_INDEX - 2);
+    Path node = node(lastIndex - 2);
     Place last = places(node).getLast();
     try (RandomAccessFile file = open(node)) {
       long half = (last.start() + last.end()) / 2;
@@ -135,24 +141,24 @@ class LogDamageTest {
       file.write(new byte[(int) (last.end() - half)]);
       file.setLength(file.length() + 4096);
     }
-    assertStarts(node, WRITES - 1, 1);
+    assertStarts(node, writes - 1, 1);
   }
 
   @Test
   void aHoleBeforeValidRecordsIsCutWithThem() throws Exception {
-    Path node = node(LAST_INDEX - 3);
+    Path node = node(lastIndex - 3);
     List<Place> places = places(node);
     Place third = places.get(places.size() - 3);
     try (RandomAccessFile file = open(node)) {
       file.seek(third.start());
       file.write(new byte[(int) (third.end() - third.start())]);
     }
-    assertStarts(node, WRITES - 3, 1);
+    assertStarts(node, writes - 3, 1);
   }
 
   @Test
   void randomBytesAfterTheTailAreCut() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     byte[] noise = new byte[3000];
     new SplittableRandom(7).nextBytes(noise);
     noise[0] = 5;
@@ -160,16 +166,16 @@ class LogDamageTest {
       file.seek(places(node).getLast().end());
       file.write(noise);
     }
-    assertStarts(node, WRITES, 1);
+    assertStarts(node, writes, 1);
   }
 
   @Test
   void aFileCutWithinARecordAboveTheMarkIsCutBeforeIt() throws Exception {
-    Path node = node(LAST_INDEX - 1);
+    Path node = node(lastIndex - 1);
     try (RandomAccessFile file = open(node)) {
       file.setLength(places(node).getLast().end() - 1);
     }
-    assertStarts(node, WRITES - 1, 1);
+    assertStarts(node, writes - 1, 1);
   }
 
   @Test
@@ -180,36 +186,36 @@ class LogDamageTest {
       file.seek(0);
       file.write(new byte[(int) file.length()]);
     }
-    assertStarts(node, WRITES - lost, 1);
+    assertStarts(node, writes - lost, 1);
   }
 
   @Test
   void aFileCutWithinARecordBelowTheMarkIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Place last = places(node).getLast();
     try (RandomAccessFile file = open(node)) {
       file.setLength(last.end() - 1);
     }
-    assertRefused(node, openSegment(node), last.start(), LAST_INDEX);
+    assertRefused(node, openSegment(node), last.start(), lastIndex);
   }
 
   @Test
   void aFileCutBetweenRecordsBelowTheMarkIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     try (RandomAccessFile file = open(node)) {
       file.setLength(places(node).getLast().start());
     }
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(DamagedLog.class)
-        .hasMessageContaining("the log ends at index " + (LAST_INDEX - 1));
+        .hasMessageContaining("the log ends at index " + (lastIndex - 1));
   }
 
   @Test
   void aFlippedByteBelowTheMarkIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Place last = places(node).getLast();
     flip(openSegment(node), last.start() + 20);
-    assertRefused(node, openSegment(node), last.start(), LAST_INDEX);
+    assertRefused(node, openSegment(node), last.start(), lastIndex);
   }
 
   @Test
@@ -225,39 +231,39 @@ class LogDamageTest {
   /** Ratis shortens a closed segment first, and renames it afterwards. */
   @Test
   void aSegmentThatWasBeingShortenedAboveTheMarkIsOpenedAgain() throws Exception {
-    Path node = node(LAST_INDEX + 1);
+    Path node = node(lastIndex + 1);
     Path open = openSegment(node);
-    Files.move(open, open.resolveSibling("log_" + firstIndex(open) + "-" + (LAST_INDEX + 5)));
+    Files.move(open, open.resolveSibling("log_" + firstIndex(open) + "-" + (lastIndex + 5)));
     assertThatThrownBy(() -> cluster.start(0)).isInstanceOf(DamagedLog.class);
-    new CommitMark(term, LAST_INDEX).write(node);
-    assertStarts(node, WRITES, 1);
+    new CommitMark(term, lastIndex).write(node);
+    assertStarts(node, writes, 1);
   }
 
   /** The older snapshot, if there is one, could not go on from it either. */
   @Test
   void damageCoveredByTheSnapshotIsPurgedWithEarlierSegments() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     cluster.start(0).awaitReadable(TestCluster.PATIENCE);
     cluster.stop(0); // takes a snapshot
     Path closed = segments(node).get(1);
     flip(closed, Files.size(closed) / 2);
     assertThat(examine(node).isIntact()).isTrue();
-    assertStarts(node, WRITES, 2);
+    assertStarts(node, writes, 2);
   }
 
   @Test
   void damageInTheOpenSegmentThatTheSnapshotCoversStopsNeitherStartNorRepair() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     cluster.start(0).awaitReadable(TestCluster.PATIENCE);
     cluster.stop(0); // takes a snapshot
     flip(openSegment(node), 20);
     assertThat(examine(node).isIntact()).isTrue();
-    assertStarts(node, WRITES, segments(node).size());
+    assertStarts(node, writes, segments(node).size());
   }
 
   @Test
   void aRefusedStartChangesNothing() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     cluster.start(0).awaitReadable(TestCluster.PATIENCE);
     cluster.stop(0);
     Path snapshot = files(node.resolve("snapshots")).get(1);
@@ -274,16 +280,16 @@ class LogDamageTest {
 
   @Test
   void aTermBelowThatOfTheLogIsRaised() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.writeString(log(node).resolve("raft-meta"), "term=0\nvotedFor=\n");
-    assertThat(cluster.start(0).awaitReadable(TestCluster.PATIENCE)).isGreaterThan(LAST_INDEX);
+    assertThat(cluster.start(0).awaitReadable(TestCluster.PATIENCE)).isGreaterThan(lastIndex);
     assertThat(cluster.replica(0).status().term()).isGreaterThan(term);
     cluster.stop(0);
   }
 
   @Test
   void aMissingSegmentIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.delete(segments(node).get(1));
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(DamagedLog.class)
@@ -292,7 +298,7 @@ class LogDamageTest {
 
   @Test
   void aMissingFirstSegmentIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.delete(segments(node).getFirst());
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(DamagedLog.class)
@@ -301,7 +307,7 @@ class LogDamageTest {
 
   @Test
   void aMissingOpenSegmentIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.delete(openSegment(node));
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(DamagedLog.class)
@@ -310,7 +316,7 @@ class LogDamageTest {
 
   @Test
   void aMissingMarkIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.delete(node.resolve("commit-mark"));
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(DamagedLog.class)
@@ -319,14 +325,14 @@ class LogDamageTest {
 
   @Test
   void aDamagedMarkIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     flip(node.resolve("commit-mark"), 20);
     assertThatThrownBy(() -> cluster.start(0)).isInstanceOf(DamagedLog.class);
   }
 
   @Test
   void aMissingVoteFileIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.delete(log(node).resolve("raft-meta"));
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(DamagedLog.class)
@@ -335,7 +341,7 @@ class LogDamageTest {
 
   @Test
   void aLostLogIsRefused() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     try (Stream<Path> files = Files.list(log(node))) {
       for (Path file : files.toList()) {
         Files.delete(file);
@@ -355,7 +361,7 @@ class LogDamageTest {
   @ParameterizedTest
   @EnumSource
   void aDamagedOpenSegmentIsCutAndKeptAside(Role role) throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Place bad = places(node).get(places(node).size() - 2);
     flip(openSegment(node), bad.start() + 20);
     byte[] damaged = Files.readAllBytes(openSegment(node));
@@ -365,9 +371,9 @@ class LogDamageTest {
     try (ReplicaRepair repair = examine(node, role)) {
       DamageReport shown = repair.shards().getFirst().report();
       assertThat(shown.damage().getFirst())
-          .contains("index " + (LAST_INDEX - 1) + ": the record's checksum");
+          .contains("index " + (lastIndex - 1) + ": the record's checksum");
       assertThat(shown.lost().getFirst().toString())
-          .containsPattern("samples from \\S+Z on: those written after entry " + (LAST_INDEX - 2));
+          .containsPattern("samples from \\S+Z on: those written after entry " + (lastIndex - 2));
     }
     assertThat(openSegment(node)).hasBinaryContent(damaged);
     assertThat(files(node)).isEqualTo(before);
@@ -375,13 +381,13 @@ class LogDamageTest {
 
     assertThat(repair(node, role).resolve(name)).hasBinaryContent(damaged);
     assertThat(examine(node).isIntact()).isTrue();
-    assertStarts(node, WRITES - 2, 0);
+    assertStarts(node, writes - 2, 0);
   }
 
   @ParameterizedTest
   @EnumSource
   void aDamagedClosedSegmentIsTruncatedAndLaterOnesAreQuarantined(Role role) throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     List<Path> segments = segments(node);
     flip(segments.get(1), Files.size(segments.get(1)) - 10);
     Path aside = repair(node, role);
@@ -394,7 +400,7 @@ class LogDamageTest {
   @ParameterizedTest
   @EnumSource
   void aLogWithAMissingSegmentEndsBeforeIt(Role role) throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Path missing = segments(node).get(2);
     Files.delete(missing);
     assertThat(repair(node, role)).hasFileName("cut-from-" + firstIndex(missing));
@@ -404,31 +410,31 @@ class LogDamageTest {
   @ParameterizedTest
   @EnumSource
   void aLostCommitMarkIsRecreated(Role role) throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.delete(node.resolve("commit-mark"));
-    assertThat(repair(node, role)).hasFileName("cut-from-" + (LAST_INDEX + 1));
-    assertStarts(node, WRITES, 0);
+    assertThat(repair(node, role)).hasFileName("cut-from-" + (lastIndex + 1));
+    assertStarts(node, writes, 0);
   }
 
   @Test
   void aMissingVoteFileIsRepairedOnlyOnASoleVoter() throws Exception {
-    Path node = node(LAST_INDEX);
+    Path node = node(lastIndex);
     Files.delete(log(node).resolve("raft-meta"));
     assertThatThrownBy(() -> repair(node, Role.OTHER))
         .isInstanceOf(LossNotAccepted.class)
         .hasMessageContainingAll("term and vote", "raft-tsdb recover");
     assertThat(examine(node).lost()).isEmpty();
     Path _ = repair(node, Role.ONLY_MEMBER);
-    assertStarts(node, WRITES, 0);
+    assertStarts(node, writes, 0);
   }
 
   @Test
   void aTornTailAndASoundLogNeedNoRepair() throws Exception {
-    assertThat(examine(node(LAST_INDEX)).isIntact()).isTrue();
-    Path torn = node(LAST_INDEX - 1);
+    assertThat(examine(node(lastIndex)).isIntact()).isTrue();
+    Path torn = node(lastIndex - 1);
     flip(openSegment(torn), places(torn).getLast().start() + 20);
     assertThat(examine(torn).isIntact()).isTrue();
-    assertStarts(torn, WRITES - 1, 1);
+    assertStarts(torn, writes - 1, 1);
   }
 
   private static ReplicaRepair examine(Path node, Role role) throws Exception {
@@ -472,7 +478,7 @@ class LogDamageTest {
       assertThat(replica.repairs()).hasSize(repairs);
       replica.awaitReadable(TestCluster.PATIENCE);
       assertThat(samples(replica)).isEqualTo(samples);
-      assertThat(cluster.write(batch("a", WRITES + 5, 1)))
+      assertThat(cluster.write(batch("a", writes + 5, 1)))
           .isEqualTo(new AppendResult.Applied(1, 0, 0, List.of()));
     } finally {
       cluster.stop(0);
@@ -489,7 +495,7 @@ class LogDamageTest {
     assertThatThrownBy(() -> cluster.start(0))
         .isInstanceOf(DamagedLog.class)
         .hasMessageContaining("%s at offset %s, index %s: ", file, offset, index)
-        .hasMessageContaining("Entries up to index %s are known", LAST_INDEX)
+        .hasMessageContaining("Entries up to index %s are known", lastIndex)
         .hasMessageContaining("raft-tsdb replace-node");
     assertThat(file).hasSize(size);
     assertThat(node).exists();
