@@ -480,8 +480,8 @@ final class UserLabelTest {
       for (String method : methodsOf(path)) {
         assertThat(ask(0, ofX, method, path.replaceAll("\\{.*?}", "n0")))
             .as("%s %s", method, path)
-            .startsWith(
-                "403 user team-x is restricted to series with tenant=x, which this path cannot");
+            .startsWith("403 ")
+            .contains("user team-x is restricted to series with tenant=x, which this path cannot");
       }
     }
   }

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.shard;
 
-import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.Comparator;
@@ -62,7 +62,7 @@ public final class Leaderless {
     return "this node has had no leader"
         + shard
         + " for "
-        + PrometheusDuration.format(time)
+        + DurationText.formatInDays(time.toMillis())
         + ": it is cut off from the other members, or a majority of them is down";
   }
 
@@ -92,7 +92,7 @@ public final class Leaderless {
           + " since it started";
     }
     return "this answer may be "
-        + PrometheusDuration.format(timeOf(replica))
+        + DurationText.formatInDays(timeOf(replica).toMillis())
         + " old, or older: "
         + node
         + " has had no leader"
