@@ -17,6 +17,7 @@ import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.storage.model.Temporality;
 import io.rafttsdb.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -133,8 +134,10 @@ class LongRangesTest {
   /** Counters of fractions, whose sums depend on their order, with all kinds of irregularity. */
   private static MemorySource source(SplittableRandom random) {
     MemorySource source = new MemorySource();
-    for (int series = 0; series < 9; series++) {
-      Labels labels = Labels.of("__name__", "m", "i", String.valueOf(series));
+    for (int i = 0; i < 12; i++) {
+      int series = i < 9 ? i : 4 * (i - 9); // three of the kinds again, as deltas
+      String temporality = i < 9 ? "" : Temporality.DELTA;
+      Labels labels = Labels.of("__name__", "m", "i", "" + i, Temporality.LABEL, temporality);
       int rarity = new int[] {4, 30, 400}[series % 3];
       boolean isFloat = series < 3;
       boolean isCustom = random.nextInt(3) == 0;

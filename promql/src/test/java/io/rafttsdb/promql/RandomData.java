@@ -3,6 +3,7 @@ package io.rafttsdb.promql;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.storage.model.Temporality;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -28,8 +29,34 @@ public final class RandomData {
 
   static MemorySource source(long seed) {
     MemorySource source = new MemorySource();
-    fill(seed, source);
+    fillWithDeltas(seed, source);
     return source;
+  }
+
+  /** With an odd seed, some series have deltas, which Prometheus could not be asked about. */
+  static void fillWithDeltas(long seed, Sink sink) {
+    fill(seed, seed % 2 == 0 ? sink : new SomeDeltas(sink));
+  }
+
+  /** Some series have deltas all the time, and some switch to them. */
+  private record SomeDeltas(Sink sink) implements Sink {
+    @Override
+    public void add(Labels labels, long timeMs, long valueBits) {
+      sink.add(at(timeMs, labels), timeMs, valueBits);
+    }
+
+    @Override
+    public void add(Labels labels, long timeMs, NativeHistogram histogram) {
+      sink.add(at(timeMs, labels), timeMs, histogram);
+    }
+
+    private static Labels at(long timeMs, Labels labels) {
+      String a = labels.get("a");
+      boolean isDelta =
+          !labels.get("b").equals("x")
+              && (a.equals("3") || (a.equals("2") && timeMs > LENGTH_MS / 4));
+      return isDelta ? labels.with(Temporality.LABEL, Temporality.DELTA) : labels;
+    }
   }
 
   public static void fill(long seed, Sink source) {

@@ -174,7 +174,7 @@ class RangeSlicesTest {
     long changedMs = START_MS + 13 * 60_000 + 1;
     MemorySource all = RandomData.source(seed);
     MemorySource old = new MemorySource();
-    RandomData.fill(
+    RandomData.fillWithDeltas(
         seed,
         new RandomData.Sink() {
           @Override

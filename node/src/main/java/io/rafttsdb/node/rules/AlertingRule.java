@@ -15,6 +15,7 @@ import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Temporality;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -271,6 +272,7 @@ final class AlertingRule {
       AlertValues values = values(each);
       NavigableMap<String, String> labels = new TreeMap<>(values.labels());
       labels.remove(Labels.METRIC_NAME);
+      labels.remove(Temporality.LABEL, Temporality.DELTA);
       Set<String> unavailable = new HashSet<>();
       boolean isWhole = expand(labelFields, field -> label(field, values, unavailable), labels);
       labels.values().removeIf(String::isEmpty);

@@ -19,6 +19,7 @@ import io.rafttsdb.node.settings.RuleSettings;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Temporality;
 import java.time.Duration;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -92,6 +93,20 @@ final class AlertingRuleTest {
     Rule rule =
         new Rule(true, "A", "m", 0, 0, new TreeMap<>(), new TreeMap<>(Map.of("a", template)));
     return new RuleGroup("g", 0, -1, limit, new TreeMap<>(), List.of(rule));
+  }
+
+  @Test
+  void whatRulesMakeOfDeltasIsNoDelta() throws Exception {
+    RuleGroup group = group(0, 0);
+    Labels deltas = SERIES.with(Temporality.LABEL, Temporality.DELTA);
+    List<Alert> alerts =
+        rule(group, 0, (_, _) -> List.of(), RequestBudget.UNLIMITED)
+            .next(List.of(), List.of(new Element(deltas, 1)));
+    Rule recording = new Rule(false, "r", "up", 0, 0, new TreeMap<>(), new TreeMap<>());
+
+    assertThat(alerts.getFirst().labels()).containsOnlyKeys("alertname", "job", "team");
+    assertThat(group.recorded(recording, deltas))
+        .isEqualTo(Labels.of("__name__", "r", "job", "db", "team", "a"));
   }
 
   @Test

@@ -28,6 +28,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.IdentityHashMap;
@@ -106,7 +107,7 @@ public final class Evaluator {
         if (Types.isScalar(plan.expr)) {
           yield new Value.Scalar(grid.startMs(), scalar(plan.expr, grid)[0]);
         }
-        result(plan.expr, grid, results::addElement);
+        result(plan.expr, grid, results, results::addElement);
         yield results.vector();
       }
     };
@@ -130,7 +131,7 @@ public final class Evaluator {
     if (Types.isScalar(expr)) {
       results.addSeries(Labels.EMPTY, Column.from(0, scalar(expr, grid)));
     } else {
-      result(expr, grid, results::addSeries);
+      result(expr, grid, results, results::addSeries);
     }
     return results.matrix();
   }
@@ -175,7 +176,27 @@ public final class Evaluator {
     return pushed.series(selector, series.get(plan.place(selector)));
   }
 
-  private void result(Expr expr, Grid grid, SeriesSink sink) {
+  /** Series go straight to the results, unless one of them turns out to come from deltas. */
+  private void result(Expr expr, Grid grid, Results results, SeriesSink add) {
+    Deltas deltas = new Deltas(this, expr, grid);
+    List<Series> held = new ArrayList<>();
+    withFinalNames(
+        expr,
+        grid,
+        (labels, column) -> {
+          if (held.isEmpty() && !Deltas.isMarked(labels)) {
+            add.accept(labels, column);
+          } else {
+            results.moveTo(held);
+            held.add(deltas.held(labels, column));
+          }
+        });
+    if (!held.isEmpty()) {
+      deltas.emit(held, add);
+    }
+  }
+
+  private void withFinalNames(Expr expr, Grid grid, SeriesSink sink) {
     if (!names.atEnd) {
       vector(expr, grid, sink);
       return;

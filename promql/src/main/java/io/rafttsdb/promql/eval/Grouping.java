@@ -21,7 +21,7 @@ record Grouping(boolean keep, Set<String> names) {
     return new Grouping(true, setOf(names));
   }
 
-  /** All labels but these and the metric's name. */
+  /** All labels but these, the metric's name and that of {@link Deltas}. */
   static Grouping without(List<String> names, MetricNames metricNames) {
     Set<String> dropped = new HashSet<>(names);
     dropped.addAll(metricNames.removed);
@@ -40,6 +40,7 @@ record Grouping(boolean keep, Set<String> names) {
     if (keep) {
       return names.isEmpty() ? Labels.EMPTY : labels.keep(names);
     }
-    return names.size() == 1 ? labels.without(Labels.METRIC_NAME) : labels.drop(names);
+    return Deltas.plain(
+        names.size() == 1 ? labels.without(Labels.METRIC_NAME) : labels.drop(names));
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.promql.eval;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
+import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Grid.Lookback;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
@@ -10,11 +11,13 @@ import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker.Made;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.storage.model.Temporality;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -37,16 +40,26 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     new SeriesColumns(evaluator, grid.count())
         .each(
             evaluator.order.toRead(selector, evaluator.series(selector)),
-            view -> requireNonNull(own.make(view.samples())),
+            view -> requireNonNull(own.make(view.labels(), view.samples())),
             budget -> new Columns(areTimes, budget, null),
             (view, made) -> {
               if (!made.column().isEmpty()) {
                 evaluator.budget.work(view.labels(), 0);
                 evaluator.samples.addAll(made.column());
+                if (!areTimes && Temporality.isDelta(view.labels())) {
+                  annotateDeltas(view.labels());
+                }
                 sink.accept(view.labels(), made.column());
               }
             });
     own.kept.dropAll();
+  }
+
+  private void annotateDeltas(Labels labels) {
+    evaluator.annotations.info(
+        "metric has deltas, and a selector finds only the newest; use rate or increase: "
+            + Quoting.quote(labels.metricName()),
+        selector.span());
   }
 
   /** Builds columns on one thread, the query's or a helper's. */
@@ -77,8 +90,7 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     }
 
     @Override
-    public @Nullable Made make(SampleCursor samples) {
-
+    public @Nullable Made make(Labels labels, SampleCursor samples) {
       NewestSample newest = new NewestSample(samples, run, budget, times.readAheadMs(lookbackMs));
       column.clear();
       int step = 0;

@@ -12,6 +12,7 @@ import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Temporality;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -48,8 +49,9 @@ public final class MetricNames {
             : atEnd ? Set.of(Labels.METRIC_NAME, MARK) : Set.of(Labels.METRIC_NAME);
   }
 
-  /** Drops the name, or marks it for removal. */
-  Labels without(Labels labels) {
+  /** Drops the name, or marks it for removal. The label of {@link Deltas} goes with it. */
+  Labels without(Labels named) {
+    Labels labels = Deltas.marked(named);
     if (!atEnd) {
       return withType ? labels.drop(removed) : labels.without(Labels.METRIC_NAME);
     }
@@ -83,7 +85,7 @@ public final class MetricNames {
   void annotateNonCounter(Labels labels, Annotations annotations, Span span) {
     String name = labels.metricName();
     String type = labels.get(TYPE);
-    if (name.isEmpty()) {
+    if (name.isEmpty() || Temporality.isDelta(labels)) {
       return;
     }
     if (!withType
@@ -139,7 +141,8 @@ public final class MetricNames {
 
     boolean isSafe(Expr expr) {
       if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
-        return Collections.disjoint(binary.matching().include(), labels);
+        List<String> included = binary.matching().include();
+        return Collections.disjoint(included, labels) && !included.contains(Temporality.LABEL);
       }
       // No record pattern: with one, javac 25.0.2 compiles this method to invalid bytecode.
       SeriesMapping mapping = SeriesMapping.of(expr);

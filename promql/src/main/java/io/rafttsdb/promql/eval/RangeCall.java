@@ -10,6 +10,7 @@ import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Expr.Subquery;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
+import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Budget.SampleCounts;
 import io.rafttsdb.promql.eval.Grid.Lookback;
@@ -32,9 +33,11 @@ import io.rafttsdb.promql.value.HistogramAnnotations;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.Temporality;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,42 +53,67 @@ final class RangeCall {
   /** More open ranges would take more memory than a full window. */
   private static final int SHARED_RANGES_MAX = 11_000;
 
+  private static final Set<String> OF_TOTALS = Set.of("rate", "increase", "irate", "resets");
+
+  /** How a series' windows become values. */
+  private record Method(
+      EndValues ends,
+      WindowFunction compute,
+      @Nullable HistogramWindowFunction ofHistograms,
+      @Nullable String running, // the function, if it can read its ranges in slices
+      boolean sharesSlices,
+      boolean ignoresTime) {
+
+    static final Method SUM = of("sum_over_time", EndValues.NONE);
+
+    /** {@code ends} says how far the samples reach beyond the range. */
+    static Method of(String function, EndValues ends) {
+      return ends.ends() == RangeEnds.PLAIN
+          ? new Method(
+              ends,
+              ((OverRange) Functions.of(function)).compute(),
+              HistogramRanges.of(function),
+              RunningRanges.supports(function) ? function : null,
+              RunningRanges.sharesSlices(function),
+              Functions.scansOnlySamples(function))
+          : new Method(ends, ends.ofFloats(function), ends.ofHistograms(function));
+    }
+
+    Method(EndValues ends, WindowFunction compute, HistogramWindowFunction ofHistograms) {
+      this(ends, compute, ofHistograms, null, false, false);
+    }
+  }
+
   private final Evaluator evaluator;
   private final Grid grid;
   private final Range range;
   private final long rangeMs;
   private final Lookback times; // the reference time of each step
-  private final EndValues ends;
-  private final WindowFunction compute;
-  private final @Nullable HistogramWindowFunction ofHistograms;
-  private final @Nullable String running; // the function, if it can read its ranges in slices
-  private final boolean sharesSlices;
-  private final boolean ignoresTime;
+  private final String function;
+  private final Method usual;
+
+  /** Whether the function would take deltas for a counter's totals. They are summed instead. */
+  private final boolean needsTotals;
+
   private final List<double[]> parameters = new ArrayList<>(); // a column for each scalar argument
   private final Columns own;
   private Span place; // the position that annotations point at
   private Labels reading = Labels.EMPTY; // labels of the series being read
 
-  /** {@code ends} says how far the samples reach beyond the range. */
   private RangeCall(
       Evaluator evaluator,
       Range range,
       List<Expr> scalars,
-      EndValues ends,
-      WindowFunction compute,
-      @Nullable HistogramWindowFunction ofHistograms,
       String function,
+      Method usual,
       Grid grid) {
-    running = ends.ends() == RangeEnds.PLAIN && RunningRanges.supports(function) ? function : null;
-    sharesSlices = RunningRanges.sharesSlices(function);
-    ignoresTime = ends.ends() == RangeEnds.PLAIN && Functions.scansOnlySamples(function);
+    this.function = function;
+    this.usual = usual;
+    needsTotals = usual.ends.ends() != RangeEnds.PLAIN || OF_TOTALS.contains(function);
     this.evaluator = evaluator;
     this.grid = grid;
     this.range = range;
     rangeMs = range.rangeMs();
-    this.ends = ends;
-    this.compute = compute;
-    this.ofHistograms = ofHistograms;
     place = range.span();
     for (Expr scalar : scalars) {
       parameters.add(evaluator.scalar(scalar, grid));
@@ -112,18 +140,9 @@ final class RangeCall {
     Range range = range(call);
     String name = call.function();
     OverRange function = (OverRange) Functions.of(name);
-    EndValues ends = ends(evaluator, range, name);
-    boolean isPlain = ends.ends() == RangeEnds.PLAIN;
-    RangeCall rangeCall =
-        new RangeCall(
-            evaluator,
-            range,
-            call.arguments().stream().filter(Types::isScalar).toList(),
-            ends,
-            isPlain ? function.compute() : ends.ofFloats(name),
-            isPlain ? HistogramRanges.of(name) : ends.ofHistograms(name),
-            name,
-            grid);
+    Method method = Method.of(name, ends(evaluator, range, name));
+    List<Expr> scalars = call.arguments().stream().filter(Types::isScalar).toList();
+    RangeCall rangeCall = new RangeCall(evaluator, range, scalars, name, method, grid);
     boolean isQuantile = name.equals("quantile_over_time");
     if (isQuantile) {
       rangeCall.place = evaluator.place(call, 0); // the first argument, as in Prometheus
@@ -159,17 +178,9 @@ final class RangeCall {
       return;
     }
     Range range = range(call);
-    EndValues ends = ends(evaluator, range, call.function());
-    new RangeCall(
-            evaluator,
-            range,
-            List.of(),
-            ends,
-            (_, _) -> 1,
-            (_, _, _) -> 1,
-            "present_over_time",
-            grid)
-        .each(sink);
+    String function = "present_over_time";
+    Method method = Method.of(function, ends(evaluator, range, call.function()));
+    new RangeCall(evaluator, range, List.of(), function, method, grid).each(sink);
   }
 
   /** A smoothed instant selector: interpolates linearly between the samples around each step. */
@@ -177,16 +188,8 @@ final class RangeCall {
     long lookbackMs = evaluator.plan.lookbackMs;
     EndValues ends = new EndValues(RangeEnds.SMOOTHED, 0, lookbackMs);
     Range range = new MatrixSelector(selector, lookbackMs, null, selector.span());
-    new RangeCall(
-            evaluator,
-            range,
-            List.of(),
-            ends,
-            (window, _) -> ends.atEnd(window),
-            ends::atEnd,
-            "",
-            grid)
-        .each(sink);
+    Method method = new Method(ends, (window, _) -> ends.atEnd(window), ends::atEnd);
+    new RangeCall(evaluator, range, List.of(), "", method, grid).each(sink);
   }
 
   private void annotateInvalidQuantiles(Column column) {
@@ -238,7 +241,7 @@ final class RangeCall {
 
   private ColumnMaker.Made make(Labels labels, SampleCursor samples) {
     reading = labels;
-    return requireNonNull(own.make(samples));
+    return requireNonNull(own.make(labels, samples));
   }
 
   private void emit(Labels labels, ColumnMaker.Made made, SeriesSink sink) {
@@ -250,16 +253,62 @@ final class RangeCall {
     }
     evaluator.budget.ensure(most);
     evaluator.budget.work(labels, 0);
-    if (!made.column().isEmpty()) {
+    if (made.column().isEmpty()) {
+      return;
+    }
+    if (isSummed(labels)) {
+      emitSums(labels, made.column(), sink);
+    } else {
       sink.accept(labels, made.column());
     }
   }
 
+  private boolean isSummed(Labels labels) {
+    return needsTotals && Temporality.isDelta(labels);
+  }
+
+  /** The sums of a series of deltas are its increase. Other functions have no answer for it. */
+  private void emitSums(Labels labels, Column sums, SeriesSink sink) {
+    String obstacle = obstacleToSums();
+    if (obstacle != null) {
+      evaluator.dropHistograms(sums);
+      evaluator.annotations.warning(
+          obstacle
+              + " leaves out deltas; use rate or increase of a plain range selector: "
+              + Quoting.quote(labels.metricName()),
+          place);
+      return;
+    }
+    HistogramTable table = evaluator.histograms;
+    double seconds = rangeMs / 1000.0;
+    boolean isPerSecond = function.equals("rate");
+    for (int i = 0; isPerSecond && i < sums.size(); i++) {
+      if (HistogramTable.isHistogram(sums.value(i))) {
+        sums.set(i, table.add(table.take(sums.value(i)).by(seconds)));
+      } else if (sums.has(i)) {
+        sums.set(i, sums.value(i) / seconds);
+      }
+    }
+    sink.accept(labels, sums);
+  }
+
+  private @Nullable String obstacleToSums() {
+    if (usual.ends.ends() != RangeEnds.PLAIN) {
+      return usual.ends.ends().word();
+    }
+    if (!Deltas.areAddedBy(function)) {
+      return function;
+    }
+    // A subquery finds a delta again at each step of the lookback.
+    return range instanceof Subquery ? function + " of a subquery" : null;
+  }
+
   private double ofHistograms(Window window, double[] atStep) {
     HistogramAnnotations annotations = annotations();
-    return ofHistograms == null
-        ? HistogramRanges.ofFloats(compute, window, atStep, annotations)
-        : ofHistograms.apply(window, evaluator.histograms, annotations);
+    Method method = own.method;
+    return method.ofHistograms == null
+        ? HistogramRanges.ofFloats(method.compute, window, atStep, annotations)
+        : method.ofHistograms.apply(window, evaluator.histograms, annotations);
   }
 
   private HistogramAnnotations annotations() {
@@ -285,6 +334,7 @@ final class RangeCall {
     private final Window window;
     private final ColumnBuilder column;
     private int[] found = {}; // for each cell
+    private Method method = usual; // of the current series
 
     // The floats that the function has last scanned in this series, and its value for them.
     private int scannedSize;
@@ -297,11 +347,15 @@ final class RangeCall {
       this.ofHistograms = ofHistograms;
       this.kept = new Kept(budget);
       this.column = new ColumnBuilder(grid, kept);
-      this.window = running == null ? new Window(kept) : new Window(kept, evaluator.windowBytesMax);
+      this.window =
+          usual.running == null ? new Window(kept) : new Window(kept, evaluator.windowBytesMax);
     }
 
     @Override
-    public @Nullable Made make(SampleCursor samples) {
+    public @Nullable Made make(Labels labels, SampleCursor samples) {
+      method = isSummed(labels) ? Method.SUM : usual;
+      EndValues ends = method.ends;
+      String running = method.running;
       column.clear();
       scannedSize = 0;
       window.reset(samples, times.readAheadMs(rangeMs));
@@ -343,7 +397,7 @@ final class RangeCall {
     }
 
     private boolean isWorthSharing(int step) {
-      return sharesSlices
+      return method.sharesSlices
           && window.size() >= SHARED_SAMPLES_MIN
           && window.histogramCount() == 0
           && overlap(step) >= RunningRanges.OVERLAP_MIN
@@ -363,14 +417,14 @@ final class RangeCall {
       if (window.histogramCount() > 0 && ofHistograms != null) {
         return ofHistograms.apply(window, parameters(step));
       }
-      if (!ignoresTime) {
-        return compute.apply(window, parameters(step));
+      if (!method.ignoresTime) {
+        return method.compute.apply(window, parameters(step));
       }
       // A long range has the same samples at many steps after a short series has ended.
       if (window.size() != scannedSize || window.lastMs() != scannedLastMs) {
         scannedSize = window.size();
         scannedLastMs = window.lastMs();
-        scannedValue = compute.apply(window, parameters(step));
+        scannedValue = method.compute.apply(window, parameters(step));
       }
       return scannedValue;
     }

@@ -25,6 +25,7 @@ final class Results {
   private final Evaluator evaluator;
   private final Budget budget;
   private final Grid grid;
+  private final Kept columns; // the series and elements that were made of columns
   private final List<Points> series = new ArrayList<>();
   private final List<Value.Element> elements = new ArrayList<>();
   private long @Nullable [] allTimesMs; // allocated for the first column without gaps
@@ -33,13 +34,13 @@ final class Results {
     this.evaluator = evaluator;
     this.budget = evaluator.budget;
     this.grid = grid;
+    this.columns = new Kept(budget);
   }
 
   /** Adds a column of one step to the vector. */
   void addElement(Labels labels, Column column) {
     if (!Column.isAbsent(column.at(0))) {
-      budget.hold(1);
-      budget.keep(Kept.ENTRY_BYTES + Kept.of(labels));
+      columns.hold(1, Kept.ENTRY_BYTES + Kept.of(labels));
       elements.add(
           HistogramTable.isHistogram(column.at(0))
               ? new Value.Element(labels, Double.NaN, evaluator.histograms.get(column.at(0)))
@@ -122,13 +123,12 @@ final class Results {
     if (count == 0) {
       return;
     }
-    budget.hold(count);
     if (count == grid.count() && !any) {
-      budget.keep(Kept.of(labels, count));
+      columns.hold(count, Kept.of(labels, count));
       series.add(new Points(labels, allTimesMs(), column.cells()));
     } else {
       int cellBytes = Long.BYTES + Double.BYTES + (any ? Integer.BYTES : 0);
-      budget.keep(Kept.ENTRY_BYTES + Kept.of(labels) + (long) cellBytes * count);
+      columns.hold(count, Kept.ENTRY_BYTES + Kept.of(labels) + (long) cellBytes * count);
       series.add(withGaps(labels, column, count, any));
     }
   }
@@ -160,6 +160,31 @@ final class Results {
       point++;
     }
     return new Points(labels, timesMs, values, histograms);
+  }
+
+  /** Takes back the columns that were added so far, in their order, and holds them as series. */
+  void moveTo(List<Series> held) {
+    columns.release();
+    for (Value.Element each : elements) {
+      double[] cell = {cell(each.value(), each.histogram())};
+      held.add(new Series(each.labels(), Column.from(0, cell)).hold(budget));
+    }
+    for (Points each : series) {
+      int[] steps = new int[each.count()];
+      double[] cells = new double[each.count()];
+      for (int i = 0; i < cells.length; i++) {
+        steps[i] = (int) ((each.timesMs()[i] - grid.startMs()) / grid.stepMs());
+        cells[i] = cell(each.values()[i], each.histogram(i));
+      }
+      held.add(new Series(each.labels(), Column.of(steps, cells)).hold(budget));
+    }
+    elements.clear();
+    series.clear();
+    columns.dropAll();
+  }
+
+  private double cell(double value, @Nullable Histogram histogram) {
+    return histogram == null ? value : evaluator.histograms.add(histogram);
   }
 
   Value.Matrix matrix() {

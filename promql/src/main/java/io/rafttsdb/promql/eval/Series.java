@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A buffered series, for operators that need several at once. */
@@ -121,6 +122,10 @@ final class Series {
     @Override
     public void accept(Labels labels, Column column) {
       add(new Series(labels, column));
+    }
+
+    Set<Labels> labels() {
+      return byLabels.keySet();
     }
 
     boolean has(Labels labels) {

@@ -3,6 +3,7 @@ package io.rafttsdb.promql.eval;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker;
 import io.rafttsdb.promql.eval.SeriesColumns.ColumnMaker.Made;
 import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.Arrays;
@@ -99,7 +100,7 @@ final class SeriesColumns {
   interface ColumnMaker {
 
     /** Null if the series has native histograms and this maker declines them. */
-    @Nullable Made make(SampleCursor samples);
+    @Nullable Made make(Labels labels, SampleCursor samples);
 
     /** {@code found}: the number of samples in each cell's range; empty if it is one per value. */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
@@ -208,8 +209,8 @@ final class SeriesColumns {
 
     private static @Nullable Made make(ColumnMaker maker, SeriesView view) {
       try {
-        var _ = view.labels(); // the view keeps them, which takes this work off the query's thread
-        return maker.make(view.samples());
+        // The view keeps its labels, which takes this work off the query's thread.
+        return maker.make(view.labels(), view.samples());
       } catch (RuntimeException e) {
         return null; // the query's thread hits it again when it reaches this series
       }

@@ -126,7 +126,7 @@ final class SetOperation {
         });
     present.clear();
     kept.dropAll();
-    merge.flush(sink);
+    new Deltas(evaluator, binary, grid).flush(merge, sink);
   }
 
   private void dropPresent(Labels labels, Column column) {

@@ -73,9 +73,9 @@ final class VectorMatch {
 
   void evaluate(SeriesSink sink) {
     List<Series> many =
-        Series.collect(evaluator, manyOnTheRight ? binary.right() : binary.left(), grid);
+        new Deltas(evaluator, manyOnTheRight ? binary.right() : binary.left(), grid).collect();
     List<Series> one =
-        Series.collect(evaluator, manyOnTheRight ? binary.left() : binary.right(), grid);
+        new Deltas(evaluator, manyOnTheRight ? binary.left() : binary.right(), grid).collect();
     SequencedMap<Labels, Group> groups = new LinkedHashMap<>();
     for (Series series : many) {
       group(groups, series).manys.add(series);

@@ -145,6 +145,25 @@ public final class Labels implements Comparable<Labels> {
     return valueOffset(name.getBytes(UTF_8)) >= 0;
   }
 
+  /**
+   * Whether it has the one label of the other set. It allocates nothing, and stops at the first
+   * name with a later initial. So it is cheap enough for every series of a query.
+   */
+  public boolean contains(Labels label) {
+    byte[] wanted = label.bytes;
+    int initial = wanted[startOfString(wanted, 0)] & 0xff;
+    for (int offset = 0;
+        bytes.length - offset >= wanted.length
+            && (bytes[startOfString(bytes, offset)] & 0xff) <= initial;
+        offset = endOfLabel(offset)) {
+      if (bytes[offset] == wanted[0]
+          && Arrays.equals(bytes, offset, offset + wanted.length, wanted, 0, wanted.length)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   public String metricName() {
     return get(METRIC_NAME);
   }

@@ -27,6 +27,11 @@ class LabelsTest {
       String name = randomString(random, 1);
       assertThat(labels.get(name)).isEqualTo(model.getOrDefault(name, ""));
       assertThat(labels.has(name)).isEqualTo(model.containsKey(name));
+      assertThat(labels.contains(Labels.of(name, "x"))).isEqualTo("x".equals(model.get(name)));
+      model.forEach((key, value) -> {
+        assertThat(labels.contains(Labels.of(key, value))).isTrue();
+        assertThat(labels.contains(Labels.of(key, value + "x"))).isFalse();
+      });
       Map<String, String> rest = new TreeMap<>(model);
       rest.remove(name);
       assertThat(labels.without(name)).isEqualTo(labels(rest));

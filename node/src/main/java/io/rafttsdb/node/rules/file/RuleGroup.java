@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules.file;
 
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Temporality;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -97,7 +98,9 @@ public record RuleGroup(
 
   /** The labels under which a recording rule stores a result series. */
   public Labels recorded(Rule rule, Labels ofSeries) {
-    Labels.Builder recorded = ofSeries.toBuilder().set(Labels.METRIC_NAME, rule.name());
+    // A delta that a rule finds again in the lookback would count again.
+    Labels.Builder recorded =
+        Temporality.without(ofSeries).toBuilder().set(Labels.METRIC_NAME, rule.name());
     labels.forEach(recorded::set);
     rule.labels().forEach(recorded::set);
     return recorded.build();

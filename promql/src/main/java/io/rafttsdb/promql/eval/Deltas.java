@@ -1,0 +1,157 @@
+package io.rafttsdb.promql.eval;
+
+import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.ast.Expr.Call;
+import io.rafttsdb.promql.eval.Budget.Kept;
+import io.rafttsdb.promql.eval.Series.SeriesMerge;
+import io.rafttsdb.promql.eval.Series.SeriesSink;
+import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.promql.value.Histogram.Fit;
+import io.rafttsdb.promql.value.HistogramTable;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Temporality;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Drops the label of deltas with the metric's name.
+ *
+ * <p>A sender that switches to deltas leaves two series that differ only in that label, perhaps in
+ * two shards. So it is first replaced by a mark that no query can name, which keeps them apart
+ * wherever series are evaluated one by one. The mark goes where all series are at hand anyway: in
+ * groups, in the operands of a binary operator, in a union, and in the result.
+ */
+record Deltas(Evaluator evaluator, Expr expr, Grid grid) {
+
+  private static final String MARK = Temporality.LABEL + "\0";
+  private static final Labels MARKED = Labels.of(MARK, "1");
+
+  /** For a series that loses its name. */
+  static Labels marked(Labels labels) {
+    return Temporality.isDelta(labels) ? labels.without(Temporality.LABEL).with(MARK, "1") : labels;
+  }
+
+  static boolean isMarked(Labels labels) {
+    return labels.contains(MARKED);
+  }
+
+  /** Without the label and the mark. */
+  static Labels plain(Labels labels) {
+    return Temporality.without(isMarked(labels) ? labels.without(MARK) : labels);
+  }
+
+  /** Whether a function adds up the deltas in its range. */
+  static boolean areAddedBy(String function) {
+    return function.equals("rate") || function.equals("increase");
+  }
+
+  /** The expression's series without marks, all {@link Series#hold held}. */
+  List<Series> collect() {
+    List<Series> all = Series.collect(evaluator, expr, grid);
+    for (Series each : all) {
+      if (isMarked(each.labels)) {
+        List<Series> unmarked = new ArrayList<>();
+        emit(all, (labels, column) -> unmarked.add(held(labels, column)));
+        return unmarked;
+      }
+    }
+    return all;
+  }
+
+  /** Emits the expression's merged series without marks. */
+  void flush(SeriesMerge merge, SeriesSink sink) {
+    if (merge.labels().stream().noneMatch(Deltas::isMarked)) {
+      merge.flush(sink);
+      return;
+    }
+    List<Series> all = new ArrayList<>();
+    merge.flush((labels, column) -> all.add(held(labels, column)));
+    emit(all, sink);
+  }
+
+  Series held(Labels labels, Column column) {
+    return new Series(labels, column).hold(evaluator.budget);
+  }
+
+  /**
+   * Emits the expression's held series without marks, and merges those that become equal. If both
+   * have a value at a step, two rates are added. Any other value of the deltas gets its label back.
+   */
+  void emit(List<Series> all, SeriesSink sink) {
+    Kept kept = new Kept(evaluator.budget);
+    kept.add((long) Kept.ENTRY_BYTES * all.size() + (long) Double.BYTES * grid.count());
+    Map<Labels, Series> byLabels = new HashMap<>();
+    all.forEach(each -> byLabels.put(each.labels, each));
+    Map<Labels, Column> twins = new HashMap<>(); // of the marked series
+    boolean areRates = Expr.unwrap(expr) instanceof Call call && areAddedBy(call.function());
+    for (Series each : all) {
+      Series twin = isMarked(each.labels) ? byLabels.get(each.labels.without(MARK)) : null;
+      if (twin != null) {
+        twins.put(each.labels, twin.column);
+        if (areRates) {
+          add(each.column, twin.column);
+        }
+      }
+    }
+    byLabels.clear();
+    SeriesMerge merge = new SeriesMerge(evaluator.budget, grid);
+    Series.emitAll(
+        evaluator.budget,
+        all,
+        (labels, column) -> {
+          Labels unmarked = labels.without(MARK);
+          Column twin = twins.remove(labels);
+          Column apart = twin == null ? Column.EMPTY : takeOverlap(column, twin);
+          if (!apart.isEmpty()) {
+            merge.accept(unmarked.with(Temporality.LABEL, Temporality.DELTA), apart);
+          }
+          if (!column.isEmpty()) { // it would decide the place of its twin in a sorted vector
+            merge.accept(unmarked, column);
+          }
+        });
+    kept.dropAll();
+    merge.flush(sink);
+  }
+
+  /** Moves the values that can be added to those of the other column. */
+  private void add(Column from, Column to) {
+    HistogramTable table = evaluator.histograms;
+    evaluator.budget.work(from.size());
+    for (int i = 0; i < from.size(); i++) {
+      double term = from.value(i);
+      double other = to.at(from.step(i));
+      if (!Column.isAbsent(term) && !Column.isAbsent(other) && canAdd(term, other)) {
+        to.set(
+            to.cellFrom(from.step(i)),
+            HistogramTable.isHistogram(term)
+                ? table.add(table.take(other).plus(table.take(term)))
+                : other + term);
+        from.set(i, Column.absent());
+      }
+    }
+  }
+
+  private boolean canAdd(double one, double other) {
+    if (HistogramTable.isHistogram(one) && HistogramTable.isHistogram(other)) {
+      HistogramTable table = evaluator.histograms;
+      return table.get(one).fit(table.get(other)) != Fit.CUSTOM_AND_EXPONENTIAL;
+    }
+    return !HistogramTable.isHistogram(one) && !HistogramTable.isHistogram(other);
+  }
+
+  /** Takes the values out of a column at the steps where the other has one too. */
+  private static Column takeOverlap(Column column, Column other) {
+    double[] taken = new double[column.size()];
+    Arrays.fill(taken, Column.absent());
+    for (int i = 0; i < taken.length; i++) {
+      if (!Column.isAbsent(other.at(column.step(i)))) {
+        taken[i] = column.value(i);
+        column.set(i, Column.absent());
+      }
+    }
+    return column.with(taken);
+  }
+}
