@@ -116,6 +116,7 @@ final class WriteRows {
                     filled(OTLP_BYTES_MAX, '{', '}', ','),
                     bytes("{}]}}]}"))));
     add("OTLP protobuf: many resources", WriteRows::manyResources);
+    add("OTLP protobuf: deltas with a long label, each twice", WriteRows::repeatedDeltas);
     add("line protocol: long tags with many fields", WriteRows::longTags);
     add("text format: a long extra label on many lines", WriteRows::longExtraLabel);
   }
@@ -153,6 +154,17 @@ final class WriteRows {
     byte[] scope = field(2, gauge("m", field(1, point(limits, "0"))));
     byte[] one = field(1, new RawRequest().field(1, resource.bytes()).field(2, scope).bytes());
     return otlp(repeated(one, OTLP_BYTES_MAX / one.length));
+  }
+
+  /** They wait until the request has ended, and each pair's sum is held with its labels. */
+  private static Request repeatedDeltas(Limits limits) {
+    String instance = "x".repeat(10_000);
+    RawRequest resource = new RawRequest().field(1, attribute("service.instance.id", instance));
+    byte[] points =
+        joined(limits.tenTimesReadMemory(instance.length()), i -> field(1, point(limits, "" + i)));
+    byte[] sum = new RawRequest().raw(points).raw(points).varint(2, 1).bytes();
+    byte[] scope = field(2, new RawRequest().field(1, bytes("m")).field(7, sum).bytes());
+    return otlp(field(1, new RawRequest().field(1, resource.bytes()).field(2, scope).bytes()));
   }
 
   private static Request longTags(Limits limits) {

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Temporality;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter;
@@ -172,6 +173,27 @@ final class LabelRewriter {
     return rewritten;
   }
 
+  /**
+   * What {@link #rewrite} makes of encoded labels; not to be modified.
+   *
+   * @throws BadItem if the series is dropped or refused
+   */
+  byte[] stored(byte[] message, int start, int end, RequestBudget budget)
+      throws MalformedMessage, BadItem {
+    BudgetMeter meter = new BudgetMeter(budget);
+    try {
+      byte[] labels = changed(message, start, end, meter, budget);
+      if (labels == null) {
+        throw new BadItem("the relabeling rules drop the series");
+      }
+      return labels;
+    } catch (RelabelRules.LabelsTooLong e) {
+      throw new BadItem(String.valueOf(e.getMessage()));
+    } finally {
+      meter.releaseAll();
+    }
+  }
+
   /** Without rules, most series need neither parsing nor the cache. False if this one does. */
   private boolean insertLabel(byte[] message, int start, int labelsEnd, int end, ProtoWriter out) {
     boolean isSimple =
@@ -265,6 +287,10 @@ final class LabelRewriter {
     Labels labels =
         rules.applyToSeries(
             user != null && user.isTenant() ? withTenant(sent, user) : sent, budget);
+    if (labels != null && Temporality.isDelta(sent)) {
+      // After a labelkeep, say, rate would take the deltas for a counter that keeps being reset.
+      labels = labels.with(Temporality.LABEL, Temporality.DELTA);
+    }
     if (labels != null && user != null) {
       labels = labels.toBuilder().set(user.name(), user.value()).build();
       checkSize(labels);

@@ -1,7 +1,9 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.WriteMessage;
+import java.util.Arrays;
 
 /** Receives the remote write 1.0 messages that a request in another protocol is transcoded into. */
 @FunctionalInterface
@@ -20,6 +22,16 @@ public interface MessageSink {
 
   /** The caller must not modify the message afterwards. The sink releases its charge. */
   void take(byte[] message) throws Stopped, InterruptedException;
+
+  /** False while a node of the cluster may take deltas for a counter's samples. */
+  default boolean takesDeltas() {
+    return true;
+  }
+
+  /** The encoded labels under which a series will be stored, given those in a message. */
+  default byte[] storedLabels(byte[] message, int start, int end) throws MalformedMessage, BadItem {
+    return Arrays.copyOfRange(message, start, end);
+  }
 
   default void takeFull(WriteMessage message) throws Stopped, InterruptedException {
     if (message.length() >= MESSAGE_BYTES) {

@@ -200,6 +200,10 @@ public final class ShardWriter {
     return KnownSettings.haveCaughtUp(shards, READY_WAIT) ? shards.settings() : null;
   }
 
+  int clusterVersion() {
+    return table.clusterVersion();
+  }
+
   String notReady() {
     return "this node is not ready: " + table.notReadyReason();
   }
@@ -437,6 +441,10 @@ public final class ShardWriter {
   }
 
   /** The rewriter for a user's writes; null if the labels stay as they are. */
+  @Nullable LabelRewriter rewriter(@Nullable UserLabel user) {
+    return rewriter(table.current(), user);
+  }
+
   private @Nullable LabelRewriter rewriter(ShardMap shards, @Nullable UserLabel user) {
     String rules = KnownSettings.rules(shards);
     if (rules.isEmpty() && user == null) {

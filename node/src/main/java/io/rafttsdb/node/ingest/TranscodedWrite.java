@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -101,6 +102,19 @@ public final class TranscodedWrite implements MessageSink {
       throw stop(WriteReply.unavailable(writer.notReady()));
     }
     return settings.ingest().protocols();
+  }
+
+  @Override
+  public boolean takesDeltas() {
+    return writer.clusterVersion() >= ClusterVersions.OTLP;
+  }
+
+  @Override
+  public byte[] storedLabels(byte[] message, int start, int end) throws MalformedMessage, BadItem {
+    LabelRewriter labels = writer.rewriter(request.userLabel());
+    return labels == null
+        ? MessageSink.super.storedLabels(message, start, end)
+        : labels.stored(message, start, end, budget);
   }
 
   public RequestBudget budget() {

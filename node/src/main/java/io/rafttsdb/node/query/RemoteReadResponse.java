@@ -1,20 +1,15 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.api.ApiError;
-import io.rafttsdb.storage.model.BucketLayout;
-import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
+import io.rafttsdb.node.api.HistogramEncoder;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.FloatHistogram;
-import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.SeriesView.ChunkStream;
 import io.rafttsdb.storage.model.SeriesView.EncodedChunk;
-import io.rafttsdb.wire.HistogramMessage;
 import io.rafttsdb.wire.ProtoWriter;
 import io.rafttsdb.wire.ReadMessage;
 import io.rafttsdb.wire.SeriesMessage;
@@ -101,39 +96,9 @@ final class RemoteReadResponse {
       SeriesMessage.sample(series, 0, samples.timestampMs(), samples.valueBits());
     } else {
       histogram.clear();
-      write(histogram, samples.timestampMs(), samples.histogram());
+      HistogramEncoder.write(histogram, samples.timestampMs(), samples.histogram());
       series.field(SeriesMessage.HISTOGRAM, histogram);
     }
-  }
-
-  private static void write(ProtoWriter out, long timestampMs, NativeHistogram histogram) {
-    switch (histogram) {
-      case IntegerHistogram integers ->
-          HistogramMessage.integers(
-              out,
-              integers.count(),
-              integers.zeroCount(),
-              integers.negativeDeltas(),
-              integers.positiveDeltas());
-      case FloatHistogram floats ->
-          HistogramMessage.floats(
-              out,
-              floats.countBits(),
-              floats.zeroCountBits(),
-              floats.negativeBits(),
-              floats.positiveBits());
-    }
-    BucketLayout layout = histogram.layout();
-    HistogramMessage.common(out, histogram.sumBits(), layout.schema(), layout.zeroThresholdBits());
-    spans(out, HistogramMessage.NEGATIVE_SPAN, layout.negative());
-    spans(out, HistogramMessage.POSITIVE_SPAN, layout.positive());
-    out.varint(HistogramMessage.RESET_HINT, histogram.hint().code())
-        .varint(HistogramMessage.TIMESTAMP, timestampMs);
-    HistogramMessage.floats(out, HistogramMessage.CUSTOM_BOUNDS, layout.customBounds());
-  }
-
-  private static void spans(ProtoWriter out, int tag, BucketSpans spans) {
-    HistogramMessage.spans(out, tag, spans.offsets(), spans.lengths());
   }
 
   /**

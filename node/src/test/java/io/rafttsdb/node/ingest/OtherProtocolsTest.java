@@ -150,7 +150,9 @@ final class OtherProtocolsTest {
     for (long timeMs : List.of(nowMs - 2000, nowMs - 1000, nowMs)) {
       String json =
           """
-          {"resourceMetrics": [{"scopeMetrics": [{"metrics": [{"name": "otlp.new", "sum": {
+          {"resourceMetrics": [{
+            "resource": {"attributes": [{"key": "telemetry.sdk.name", "value": {"stringValue": "x"}}]},
+            "scopeMetrics": [{"metrics": [{"name": "otlp.new", "sum": {
             "aggregationTemporality": 2, "isMonotonic": true, "dataPoints": [
               {"asInt": "5", "timeUnixNano": "%d000000", "startTimeUnixNano": "%d000000"}]}}]}]}]}
           """
@@ -164,6 +166,27 @@ final class OtherProtocolsTest {
                 + (seconds(nowMs - 2000) + ",\"5\"],[")
                 + (seconds(nowMs - 1000) + ",\"5\"],[")
                 + (seconds(nowMs) + ",\"5\"]]"));
+  }
+
+  /** Also where relabeling makes one series of two, and would drop the label of deltas. */
+  @Test
+  void eachDeltaCountsOnceInAnyOrder() throws Exception {
+    setRules("[{regex: 'worker|__temp.*', action: labeldrop}]");
+    for (int second : List.of(3, 1, 2, 1, 3)) {
+      byte[] body = OtlpBodies.deltas("otlp.jobs", nowMs - 1000L * second, "worker", "a", "b");
+      assertThat(nodes.post(0, OTLP, body, PROTOBUF).body()).isEmpty();
+    }
+    setRules("");
+
+    assertThat(query("increase(otlp_jobs_total[1m])"))
+        .contains("\"result\":[{\"metric\":{},", ",\"6\"]");
+    assertThat(query("otlp_jobs_total")).contains("\"__temporality__\":\"delta\"", ",\"2\"]");
+  }
+
+  private static void setRules(String rules) throws Exception {
+    String path =
+        "/api/v1/cluster/settings?receive_relabel_configs=" + URLEncoder.encode(rules, UTF_8);
+    assertThat(nodes.post(0, path, new byte[0]).statusCode()).isEqualTo(200);
   }
 
   private static String seconds(long timeMs) {

@@ -164,6 +164,7 @@ final class DataPoint {
   int scale;
   long zeroCount;
   double zeroThreshold; // largest absolute value counted as zero; 0 if absent
+  boolean isDelta;
   private long startNanos;
   private long flags;
   private boolean hasValue;
@@ -222,6 +223,7 @@ final class DataPoint {
     boundBits.clear();
     positive.clear();
     negative.clear();
+    isDelta = false;
     startNanos = 0;
     timeNanos = 0;
     flags = 0;
@@ -317,6 +319,10 @@ final class DataPoint {
   /** The start time; 0 if absent. */
   long startMs() {
     return startNanos / NANOS_PER_MS;
+  }
+
+  void dropStart() {
+    startNanos = 0;
   }
 
   /** Whether the point has a number or is a stale marker. */

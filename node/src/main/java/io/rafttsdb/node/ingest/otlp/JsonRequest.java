@@ -236,7 +236,7 @@ final class JsonRequest {
   private long temporality() throws BadRequest, IOException {
     return switch (text()) {
       case "AGGREGATION_TEMPORALITY_UNSPECIFIED" -> 0;
-      case "AGGREGATION_TEMPORALITY_DELTA" -> 1;
+      case "AGGREGATION_TEMPORALITY_DELTA" -> OtlpTranscoder.DELTA;
       case "AGGREGATION_TEMPORALITY_CUMULATIVE" -> OtlpTranscoder.CUMULATIVE;
       default -> whole();
     };

@@ -5,6 +5,7 @@ import static io.rafttsdb.wire.WireType.TYPE_BITS;
 import static io.rafttsdb.wire.WireType.VARINT;
 
 import io.rafttsdb.node.ingest.BudgetMeter;
+import io.rafttsdb.node.ingest.DeltaSums;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
@@ -13,6 +14,7 @@ import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Temporality;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.nio.ByteBuffer;
@@ -27,9 +29,9 @@ import java.util.Optional;
 /**
  * Transcodes an {@code ExportMetricsServiceRequest} to remote write messages, as Prometheus 3.5
  * does by default. Resource attributes yield the {@link ResourceLabels}, and go into {@code
- * target_info}. The instrumentation scope is ignored, and delta temporality is refused. Unlike in
- * Prometheus, invalid points are dropped and reported one by one, a point without a timestamp gets
- * the arrival time, and the zero threshold is kept as sent.
+ * target_info}. The instrumentation scope is ignored. Unlike in Prometheus, deltas are stored, with
+ * the label of their {@link Temporality}; invalid points are dropped and reported one by one, a
+ * point without a timestamp gets the arrival time, and the zero threshold is kept as sent.
  *
  * <p>One instance per request.
  */
@@ -64,6 +66,7 @@ final class OtlpTranscoder {
       Otlp.Sum.AGGREGATION_TEMPORALITY_FIELD_NUMBER << TYPE_BITS | VARINT;
   private static final int MONOTONIC = Otlp.Sum.IS_MONOTONIC_FIELD_NUMBER << TYPE_BITS | VARINT;
 
+  static final long DELTA = 1;
   static final long CUMULATIVE = 2;
 
   private static final long NANOS_PER_MS = 1_000_000;
@@ -79,6 +82,8 @@ final class OtlpTranscoder {
 
   private final long arrivalNanos;
   private final Refusals refusals;
+  private final boolean takesDeltas;
+  private final DeltaSums deltas;
   private final SeriesWriter series;
   private final SeriesWriter added;
   private final TargetInfoSeries targetInfo;
@@ -105,7 +110,9 @@ final class OtlpTranscoder {
       RequestBudget budget) {
     this.arrivalNanos = arrivalMs * NANOS_PER_MS;
     this.refusals = refusals;
-    this.series = new SeriesWriter(sink, refusals, budget);
+    this.takesDeltas = sink.takesDeltas();
+    this.deltas = new DeltaSums(sink, budget);
+    this.series = new SeriesWriter(deltas, refusals, budget);
     this.added = new SeriesWriter(added, refusals, budget);
     this.targetInfo = new TargetInfoSeries(this.added, new BudgetMeter(budget));
     this.point = new DataPoint(new BudgetMeter(budget));
@@ -121,14 +128,16 @@ final class OtlpTranscoder {
     while (cursor.findField(RESOURCE_METRICS)) {
       resourceMetrics(cursor.message());
       if (targetInfo.isFull()) {
-        flush();
+        series.end();
+        writeTargetInfo();
       }
     }
-    flush();
+    series.end();
+    deltas.end();
+    writeTargetInfo();
   }
 
-  private void flush() throws MessageSink.Stopped, InterruptedException {
-    series.end();
+  private void writeTargetInfo() throws MessageSink.Stopped, InterruptedException {
     targetInfo.write();
     added.end();
   }
@@ -196,7 +205,7 @@ final class OtlpTranscoder {
     if (refused.isEmpty()) {
       series.metadata(aggregation.kind.type(), translated, description, unit);
     }
-    points(aggregation.kind, translated, refused, data);
+    points(aggregation, translated, refused, data);
   }
 
   private String text(ProtoReader cursor) throws MalformedMessage {
@@ -231,11 +240,16 @@ final class OtlpTranscoder {
     }
   }
 
-  private void points(Kind kind, String name, Optional<Refusal> refused, ProtoReader data)
+  private void points(
+      Aggregation aggregation, String name, Optional<Refusal> refused, ProtoReader data)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
     while (data.findField(POINT)) {
-      point.read(kind.form(), data);
-      if (point.timeNanos == 0) {
+      point.read(aggregation.kind.form(), data);
+      point.isDelta = aggregation.temporality == DELTA;
+      if (point.isDelta) {
+        point.dropStart();
+      }
+      if (point.timeNanos == 0 && !point.isDelta) { // a retry of a delta would count again
         point.timeNanos = arrivalNanos;
       }
       note(point.timeNanos);
@@ -245,21 +259,36 @@ final class OtlpTranscoder {
         String found = point.timeNanos + " in \"" + Refusals.excerpt(name) + "\"";
         refusals.addOne("expected a time in nanoseconds since 1970, found " + found);
       } else {
-        series.point(kind, name, labels(), point);
+        Map<String, String> labels = labels();
+        setTemporality(aggregation.kind, labels);
+        series.point(aggregation.kind, name, labels, point);
       }
     }
   }
 
+  /** Only a gauge may have the label of deltas from an attribute, since it has no temporality. */
+  private void setTemporality(Kind kind, Map<String, String> labels) {
+    if (point.isDelta) {
+      labels.put(Temporality.LABEL, Temporality.DELTA);
+      labels.values().removeIf(String::isEmpty); // so that equal series have equal bytes
+      deltas.expectDelta();
+    } else if (kind != Kind.GAUGE) {
+      labels.remove(Temporality.LABEL, Temporality.DELTA);
+    }
+  }
+
   /** Why the metric's points can't be stored; empty if they can. */
-  private static Optional<Refusal> refusal(
-      String name, Aggregation aggregation, String translated) {
-    if (aggregation.temporality != CUMULATIVE) {
+  private Optional<Refusal> refusal(String name, Aggregation aggregation, String translated) {
+    boolean isDelta = aggregation.temporality == DELTA;
+    if (isDelta ? !takesDeltas : aggregation.temporality != CUMULATIVE) {
       return Refusal.because(
           "invalid temporality and type combination for metric \""
               + name
-              + "\": expected cumulative; set"
-              + " OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative, the SDKs'"
-              + " default");
+              + "\": expected cumulative"
+              + (isDelta
+                  ? " until all nodes are upgraded; finish the upgrade, or set"
+                      + " OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative"
+                  : " or delta"));
     }
     return translated.isEmpty()
         ? Refusal.because("expected a metric name, found no usable characters in \"" + name + "\"")

@@ -7,6 +7,7 @@ import io.rafttsdb.node.ingest.otlp.DataPoint.Exemplar;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.wire.HistogramMessage;
@@ -234,6 +235,9 @@ final class SeriesWriter {
     histogram
         .varint(HistogramMessage.TIMESTAMP, point.timestampMs())
         .varint(HistogramMessage.START, point.startMs());
+    if (point.isDelta) { // its counts go down without a reset
+      histogram.varint(HistogramMessage.RESET_HINT, CounterResetHint.GAUGE.code());
+    }
   }
 
   /** Writes a sample with labels encoded by {@link #written}. */

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.node.ingest.RawRequest;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Whole OTLP requests. */
 public final class OtlpBodies {
@@ -17,6 +18,15 @@ public final class OtlpBodies {
     return OtlpRequest.of(
         OtlpRequest.resource("service.name", "shop", "tenant", "y"),
         OtlpRequest.gauge(name, "", points));
+  }
+
+  /** A delta of 1 for each value of an attribute. */
+  public static byte[] deltas(String name, long timestampMs, String key, String... values) {
+    RawRequest[] points =
+        Stream.of(values)
+            .map(value -> OtlpRequest.number(timestampMs, 1, key, value))
+            .toArray(RawRequest[]::new);
+    return OtlpRequest.of(OtlpRequest.resource(), OtlpRequest.sum(name, "", 1, true, points));
   }
 
   /** Counters of one name and value that differ in the label n, of the service shop on h1. */

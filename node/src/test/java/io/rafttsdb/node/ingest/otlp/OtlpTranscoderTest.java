@@ -200,12 +200,12 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void cumulativeMetricsCarryTheirStartTime() throws Exception {
+  void cumulativeMetricsOfAnSdkCarryTheirStartTime() throws Exception {
     long start = (T - 60_000) * OtlpRequest.MS;
     RawRequest quantile = new RawRequest().fixed64(1, Double.doubleToRawLongBits(0.5));
     byte[] request =
         OtlpRequest.of(
-            resource(),
+            resource("telemetry.sdk.name", "opentelemetry"),
             sum("requests", "", 2, true, number(T, 7).fixed64(2, start)),
             sum("queue", "", 2, false, number(T, 7).fixed64(2, start)),
             gauge("g", "", number(T, 7).fixed64(2, start)),
@@ -232,13 +232,13 @@ final class OtlpTranscoderTest {
   }
 
   @Test
-  void deltasAreRefusedPointByPoint() throws Exception {
+  void anUnknownTemporalityIsRefusedPointByPoint() throws Exception {
     byte[] request =
         OtlpRequest.of(
             resource(),
-            sum("requests", "", 1, true, number(T, 7), number(T, 8, "path", "/")),
+            sum("requests", "", 0, true, number(T, 7), number(T, 8, "path", "/")),
             histogram("took", "s", 0, histogramPoint(T, new long[] {1}, new double[] {}, 1)),
-            exponential("exp", 1, new RawRequest().fixed64(3, T)),
+            exponential("exp", 3, new RawRequest().fixed64(3, T)),
             gauge("g", "", number(T, 1)));
     assertThat(transcode(request))
         .containsExactly("{__name__=\"g\"} 1.0 @" + T, "# GAUGE g [Help.] []");

@@ -94,9 +94,9 @@ final class RandomOtlp {
     return switch (kind) {
       case 0 -> OtlpRequest.gauge(name, unit, points);
       case 1 -> OtlpRequest.sum(name, unit, 2, true, points);
-      case 2 -> OtlpRequest.sum(name, unit, random.nextInt(1, 3), false, points);
-      case 3 -> OtlpRequest.histogram(name, unit, random.nextInt(1, 3), points);
-      case 4 -> OtlpRequest.exponential(name, random.nextInt(1, 3), points);
+      case 2 -> OtlpRequest.sum(name, unit, 2, false, points);
+      case 3 -> OtlpRequest.histogram(name, unit, 2, points);
+      case 4 -> OtlpRequest.exponential(name, 2, points);
       default -> OtlpRequest.summary(name, points);
     };
   }
