@@ -2,7 +2,7 @@
 // Counts something and sends it once: node send.js URL http/json|http/protobuf [gzip]
 const { diag } = require('@opentelemetry/api');
 const { AggregationType, MeterProvider, PeriodicExportingMetricReader } = require('@opentelemetry/sdk-metrics');
-const { resourceFromAttributes } = require('@opentelemetry/resources');
+const { defaultResource, resourceFromAttributes } = require('@opentelemetry/resources');
 
 const [url, protocol, compression] = process.argv.slice(2);
 const kind = protocol === 'http/json' ? 'http' : 'proto';
@@ -16,7 +16,9 @@ function fail(...message) {
 diag.setLogger({ error: fail, warn: fail, info() {}, debug() {}, verbose() {} });
 
 const provider = new MeterProvider({
-  resource: resourceFromAttributes({ 'service.name': 'js', 'service.instance.id': protocol, 'host.name': 'h1' }),
+  resource: defaultResource().merge(
+    resourceFromAttributes({ 'service.name': 'js', 'service.instance.id': protocol, 'host.name': 'h1' }),
+  ),
   readers: [
     new PeriodicExportingMetricReader({ exporter: new OTLPMetricExporter({ url, compression }), exportIntervalMillis: 3600000 }),
   ],

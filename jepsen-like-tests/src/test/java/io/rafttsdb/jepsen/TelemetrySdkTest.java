@@ -59,11 +59,13 @@ class TelemetrySdkTest {
     try (SdkMeterProvider provider =
         SdkMeterProvider.builder()
             .setResource(
-                Resource.create(
-                    Attributes.of(
-                        AttributeKey.stringKey("service.name"), "java",
-                        AttributeKey.stringKey("service.instance.id"), "http/protobuf",
-                        AttributeKey.stringKey("host.name"), "h1")))
+                Resource.getDefault()
+                    .merge(
+                        Resource.create(
+                            Attributes.of(
+                                AttributeKey.stringKey("service.name"), "java",
+                                AttributeKey.stringKey("service.instance.id"), "http/protobuf",
+                                AttributeKey.stringKey("host.name"), "h1"))))
             .registerView(
                 InstrumentSelector.builder().setName("sizes").build(),
                 View.builder()

@@ -15,6 +15,7 @@ import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
@@ -531,7 +532,9 @@ final class RequestDecoder {
       }
       if (isAccepted(timestampMs, SAMPLE_BYTES + SliceCost.logBytes(decoded), context)) {
         context.meter.charge(SliceCost.memoryBytes(decoded));
-        if (needsStartSample(histogram.startMs(), timestampMs, context) && !decoded.isStale()) {
+        if (decoded.hint() != CounterResetHint.GAUGE
+            && needsStartSample(histogram.startMs(), timestampMs, context)
+            && !decoded.isStale()) {
           context.meter.charge(SliceCost.memoryBytes(decoded));
           batch.histogram(histogram.startMs(), decoded.empty()).asStart();
         }

@@ -11,8 +11,11 @@ import io.rafttsdb.protocol.prometheus.RemoteWrite2;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Temporality;
+import io.rafttsdb.wire.HistogramMessage;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
+import io.rafttsdb.wire.ProtoWriter;
 import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.Arrays;
@@ -21,12 +24,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Transcodes remote write 2.0 ({@code io.prometheus.write.v2.Request}) to 1.0. In 2.0, series,
  * exemplars and metadata refer to strings by index into a symbol table. Samples and histograms are
- * encoded alike in both versions; that includes start times, which nodes also accept in 1.0.
+ * encoded alike in both versions; that includes start times, which nodes also accept in 1.0, and
+ * which only counters keep.
  *
  * <p>For one thread; reuses its buffers.
  */
@@ -46,6 +51,11 @@ final class Version2Transcoder {
   private static final int SYMBOL_BITS = Integer.numberOfTrailingZeros(SYMBOLS_MAX);
 
   private static final byte[] METRIC_NAME = Labels.METRIC_NAME.getBytes(UTF_8);
+
+  private static final byte[] TEMPORALITY = Temporality.LABEL.getBytes(UTF_8);
+  private static final byte[] DELTA = Temporality.DELTA.getBytes(UTF_8);
+  private static final List<byte[]> COUNTER_SUFFIXES =
+      Stream.of("_total", "_sum", "_count", "_bucket").map(each -> each.getBytes(UTF_8)).toList();
 
   private static final int VERSION_1_SERIES =
       RemoteWrite.WriteRequest.TIMESERIES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
@@ -81,6 +91,8 @@ final class Version2Transcoder {
   private final ProtoReader series = new ProtoReader();
   private final ProtoReader nested = new ProtoReader();
   private final WriteMessage out = new WriteMessage(MessageSink.MESSAGE_BYTES_MAX, this::grow);
+  private final ProtoWriter withoutStart =
+      new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, this::grow);
 
   // The current request.
   private byte[] in = new byte[0];
@@ -109,6 +121,8 @@ final class Version2Transcoder {
   private int samples; // and histograms
   private int exemplars;
   private boolean hasMetadata;
+  private boolean hasFloats;
+  private MetricType seriesType = MetricType.UNKNOWN;
 
   /** This transcoder, or a new one if it holds on to a large request. */
   Version2Transcoder recycled() {
@@ -182,6 +196,7 @@ final class Version2Transcoder {
 
   private void clear() {
     out.clear();
+    withoutStart.clear(HistogramDecoder.BYTES_MAX);
     meter.releaseAll();
     meter = BudgetMeter.unlimited();
     budget = RequestBudget.UNLIMITED;
@@ -268,7 +283,8 @@ final class Version2Transcoder {
               + (refusals.isFull() ? "" : labelsText()));
       return;
     }
-    int nameSymbol = nameSymbol();
+    int nameSymbol = valueSymbol(METRIC_NAME);
+    boolean keepsStarts = isCounter(nameSymbol);
     series.reset(in, start, end);
     while (series.hasMore()) {
       int tag = series.tag();
@@ -276,7 +292,11 @@ final class Version2Transcoder {
         case SERIES_SAMPLE, SERIES_HISTOGRAM -> {
           int fieldEnd = series.lengthDelimitedEnd();
           int field = tag == SERIES_SAMPLE ? SeriesMessage.SAMPLE : SeriesMessage.HISTOGRAM;
-          out.field(field, in, series.position(), fieldEnd);
+          if (keepsStarts) {
+            out.field(field, in, series.position(), fieldEnd);
+          } else {
+            copyWithoutStart(field, series.position(), fieldEnd);
+          }
           series.moveTo(fieldEnd);
         }
         case SERIES_EXEMPLAR -> exemplar(refusals);
@@ -287,6 +307,52 @@ final class Version2Transcoder {
     if (samples + exemplars > 0) {
       out.endSeries();
     }
+  }
+
+  /**
+   * Whether the current series was zero at its start time. Gauges that came from OTLP have start
+   * times too. Prometheus sends types only behind a flag, so without one the name decides; a native
+   * histogram says itself if it is a gauge.
+   */
+  private boolean isCounter(int nameSymbol) {
+    boolean isOfCounters =
+        switch (seriesType) {
+          case COUNTER, HISTOGRAM -> true;
+          case UNKNOWN, SUMMARY -> !hasFloats || (nameSymbol >= 0 && hasCounterSuffix(nameSymbol));
+          case GAUGE, GAUGEHISTOGRAM, INFO, STATESET -> false;
+        };
+    int temporality = isOfCounters ? valueSymbol(TEMPORALITY) : -1;
+    return isOfCounters && (temporality < 0 || !is(temporality, DELTA));
+  }
+
+  private boolean hasCounterSuffix(int symbol) {
+    int end = symbolEnds[symbol];
+    for (byte[] suffix : COUNTER_SUFFIXES) {
+      int start = Math.max(symbolStarts[symbol], end - suffix.length);
+      if (Arrays.equals(in, start, end, suffix, 0, suffix.length)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void copyWithoutStart(int field, int start, int end) throws MalformedMessage {
+    int startTag =
+        field == SeriesMessage.SAMPLE ? SeriesMessage.SAMPLE_START : HistogramMessage.START;
+    int kept = start; // what comes before this is in the copy, or left out
+    withoutStart.clear();
+    nested.reset(in, start, end);
+    while (nested.hasMore()) {
+      int at = nested.position();
+      int tag = nested.tag();
+      nested.skip(tag);
+      if (tag == startTag) {
+        withoutStart.raw(in, kept, at);
+        kept = nested.position();
+      }
+    }
+    withoutStart.raw(in, kept, end);
+    out.field(field, withoutStart.bytes(), 0, withoutStart.length());
   }
 
   private void beginSeries() {
@@ -314,13 +380,21 @@ final class Version2Transcoder {
     samples = 0;
     exemplars = 0;
     hasMetadata = false;
+    hasFloats = false;
+    seriesType = MetricType.UNKNOWN;
     series.reset(in, start, end);
     while (series.hasMore()) {
       int tag = series.tag();
-      if (!isRef(tag, series)) {
+      if (tag == SERIES_METADATA) {
+        hasMetadata = true;
+        nested.enter(series);
+        while (nested.findField(METADATA_TYPE)) {
+          seriesType = MetricType.orUnknown(nested.varint());
+        }
+      } else if (!isRef(tag, series)) {
         samples += tag == SERIES_SAMPLE || tag == SERIES_HISTOGRAM ? 1 : 0;
         exemplars += tag == SERIES_EXEMPLAR ? 1 : 0;
-        hasMetadata |= tag == SERIES_METADATA;
+        hasFloats |= tag == SERIES_SAMPLE;
         series.skip(tag);
       }
     }
@@ -366,16 +440,18 @@ final class Version2Transcoder {
     return null;
   }
 
-  /** The symbol index of the current series' metric name, or -1. */
-  private int nameSymbol() {
+  /** The symbol index of the value of one of the current series' labels, or -1. */
+  private int valueSymbol(byte[] name) {
     for (int i = 0; i < refCount; i += 2) {
-      int name = (int) refs[i];
-      if (Arrays.equals(
-          in, symbolStarts[name], symbolEnds[name], METRIC_NAME, 0, METRIC_NAME.length)) {
+      if (is((int) refs[i], name)) {
         return (int) refs[i + 1];
       }
     }
     return -1;
+  }
+
+  private boolean is(int symbol, byte[] text) {
+    return Arrays.equals(in, symbolStarts[symbol], symbolEnds[symbol], text, 0, text.length);
   }
 
   private void exemplar(Refusals refusals) throws MalformedMessage {
@@ -413,20 +489,18 @@ final class Version2Transcoder {
    * strings created when many names share a long text. Ignores metadata with invalid references.
    */
   private void metadata(int nameSymbol) throws MalformedMessage {
-    long type = 0;
     long help = 0;
     long unit = 0;
     nested.enter(series);
     while (nested.hasMore()) {
       int tag = nested.tag();
       switch (tag) {
-        case METADATA_TYPE -> type = nested.varint();
         case METADATA_HELP -> help = nested.varint() & 0xffff_ffffL;
         case METADATA_UNIT -> unit = nested.varint() & 0xffff_ffffL;
         default -> nested.skip(tag);
       }
     }
-    boolean saysNothing = type == 0 && help == 0 && unit == 0;
+    boolean saysNothing = seriesType == MetricType.UNKNOWN && help == 0 && unit == 0;
     if (saysNothing || nameSymbol < 0 || help >= symbols || unit >= symbols) {
       return;
     }
@@ -434,12 +508,11 @@ final class Version2Transcoder {
       return; // all series of a name usually have the same metadata
     }
     seenHelp[nameSymbol] = (int) help + 1;
-    MetricType known = MetricType.orUnknown(type);
-    Family family = family(known, nameSymbol);
+    Family family = family(seriesType, nameSymbol);
     if (writtenMetadata.add(((long) family.number << SYMBOL_BITS | help) << SYMBOL_BITS | unit)) {
       meter.charge(ENTRY_BYTES);
       long mark = meter.used();
-      out.metadata(known.number(), family.name, symbol((int) help), symbol((int) unit));
+      out.metadata(seriesType.number(), family.name, symbol((int) help), symbol((int) unit));
       meter.releaseTo(mark);
     }
   }

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
@@ -199,6 +200,26 @@ final class RequestDecoderTest {
     assertThat(decode(again).hasStarts()).isTrue();
     byte[] ended = RawRequest.sample(NOW, Double.longBitsToDouble(Samples.STALE));
     assertThat(decode(body(series(UP, since(NOW - 999, ended)))).hasStarts()).isFalse();
+  }
+
+  @Test
+  void aGaugeHistogramGetsNoZeroAtItsStart() throws BadRequest {
+    for (int version = 1; version <= ClusterVersions.START_TIMES; version++) {
+      assertThat(storage.raiseClusterVersion(version)).isTrue();
+    }
+    storage.publish(++index);
+
+    for (CounterResetHint hint : CounterResetHint.values()) {
+      RawRequest histogram =
+          new RawRequest().varint(14, hint.code()).varint(15, NOW).varint(17, NOW - 5_000);
+      RawRequest series =
+          new RawRequest()
+              .raw(RawRequest.labels("__name__", "took"))
+              .field(RawRequest.HISTOGRAM, histogram.bytes());
+      assertThat(decode(body(series.bytes())).hasStarts())
+          .as("%s", hint)
+          .isEqualTo(hint != CounterResetHint.GAUGE);
+    }
   }
 
   @Test

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.RequestSplitter.Destinations;
+import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What remote write 2.0 says, in the bytes of 1.0. */
 final class Version2TranscoderTest {
@@ -71,6 +75,49 @@ final class Version2TranscoderTest {
             .bytes();
     assertThat(transcode(request)).isEqualTo(expected);
     assertThat(refusals.isEmpty()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "COUNTER, requests, , true",
+    "COUNTER, requests_total, delta, false",
+    "COUNTER, requests_total, cumulative, true",
+    "HISTOGRAM, took_bucket, , true",
+    "SUMMARY, took_sum, , true",
+    "SUMMARY, took, , false",
+    "GAUGE, memory_total, , false",
+    "GAUGEHISTOGRAM, waiting_bucket, , false",
+    "INFO, build_info, , false",
+    "STATESET, state, , false",
+    "UNKNOWN, requests_total, , true",
+    "UNKNOWN, t, , false",
+  })
+  void onlyACounterKeepsItsStartTime(
+      MetricType type, String name, @Nullable String temporality, boolean isKept) throws Exception {
+    RawRequest2 request = new RawRequest2();
+    request.series(
+        request
+            .labels("__name__", name, "__temporality__", temporality == null ? "" : temporality)
+            .field(
+                RawRequest2.SAMPLE,
+                new RawRequest().varint(3, 9).raw(RawRequest.sample(17, 21.5)).bytes())
+            .field(RawRequest2.METADATA, request.metadata(type.number(), "", "")));
+
+    assertThat(MessageText.of(transcode(request)).getFirst())
+        .endsWith(isKept ? "} 21.5 @17 from 9" : "} 21.5 @17");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HISTOGRAM, @17 from 9", "UNKNOWN, @17 from 9", "GAUGEHISTOGRAM, @17"})
+  void aNativeHistogramKeepsItUnlessItIsAGauge(MetricType type, String end) throws Exception {
+    RawRequest2 request = new RawRequest2();
+    request.series(
+        request
+            .labels("__name__", "took")
+            .field(RawRequest2.HISTOGRAM, new RawRequest().varint(15, 17).varint(17, 9).bytes())
+            .field(RawRequest2.METADATA, request.metadata(type.number(), "", "")));
+
+    assertThat(MessageText.of(transcode(request)).getFirst()).endsWith(end);
   }
 
   /** As each Prometheus sends them. */

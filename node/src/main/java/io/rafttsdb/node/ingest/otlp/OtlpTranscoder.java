@@ -69,6 +69,9 @@ final class OtlpTranscoder {
   static final long DELTA = 1;
   static final long CUMULATIVE = 2;
 
+  /** The resource attribute that every SDK sets, and a Collector's receivers don't. */
+  private static final String SDK_NAME = "telemetry.sdk.name";
+
   private static final long NANOS_PER_MS = 1_000_000;
 
   /** A time in 1973. Anything earlier was sent in seconds, milliseconds or microseconds. */
@@ -97,6 +100,12 @@ final class OtlpTranscoder {
 
   private long earliestNanos;
   private long latestNanos;
+
+  /**
+   * Whether the resource's counters were zero at their start times. A Collector gives its own start
+   * to counters that another program has kept for long, whose whole past would then count as new.
+   */
+  private boolean isOfSdk;
 
   /**
    * The sender's series go to {@code sink}, and the derived {@code target_info} to {@code added}.
@@ -158,6 +167,7 @@ final class OtlpTranscoder {
       }
     }
     inherited.moveTo(resource);
+    isOfSdk = resource.get(SDK_NAME) != null;
     cursor.moveTo(start);
     while (cursor.findField(SCOPE_METRICS)) {
       ProtoReader scope = cursor.message();
@@ -246,7 +256,7 @@ final class OtlpTranscoder {
     while (data.findField(POINT)) {
       point.read(aggregation.kind.form(), data);
       point.isDelta = aggregation.temporality == DELTA;
-      if (point.isDelta) {
+      if (point.isDelta || !isOfSdk) {
         point.dropStart();
       }
       if (point.timeNanos == 0 && !point.isDelta) { // a retry of a delta would count again

@@ -231,6 +231,26 @@ final class OtlpTranscoderTest {
     assertThat(transcode(request)).filteredOn(line -> line.contains(" from ")).hasSize(7);
   }
 
+  /** A Collector gives its own start to the counters of nginx, which has counted for a year. */
+  @Test
+  void otherResourcesHaveNoStartTime() throws Exception {
+    long start = (T - 60_000) * OtlpRequest.MS;
+    RawRequest[] metrics = {
+      sum("requests", "", 2, true, number(T, 5e6).fixed64(2, start)),
+      histogram(
+          "took", "", 2, histogramPoint(T, new long[] {1}, new double[] {}, 1).fixed64(2, start)),
+      exponential("exp", 2, new RawRequest().fixed64(3, T * OtlpRequest.MS).fixed64(2, start)),
+      summary("sizes", number(T, 1).fixed64(2, start))
+    };
+    byte[] request =
+        new RawRequest()
+            .raw(OtlpRequest.of(resource("telemetry.sdk.name", "opentelemetry")))
+            .raw(OtlpRequest.of(resource("host.name", "web1"), metrics))
+            .bytes();
+
+    assertThat(transcode(request)).hasSize(11).noneMatch(line -> line.contains(" from "));
+  }
+
   @Test
   void anUnknownTemporalityIsRefusedPointByPoint() throws Exception {
     byte[] request =
