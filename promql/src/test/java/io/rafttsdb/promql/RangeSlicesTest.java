@@ -91,6 +91,7 @@ class RangeSlicesTest {
         "stdvar({__name__=~\"m|o\"} * 3)",
         "stdvar(avg_over_time({__name__=~\"m|o\"}[2m]))",
         "stdvar(m > bool on (g) group_left o * 0.3)",
+        "stdvar(max_over_time(avg_over_time({__name__=~\"m|o\"}[5m])[5m:5m]))",
       })
   void seriesComeInTheSameOrderInAnySlice(String query) {
     Expr expr = engine.parse(query);
@@ -110,7 +111,7 @@ class RangeSlicesTest {
               timeMs,
               isThere ? value : Samples.STALE);
           if (n < 4) {
-            source.add(Labels.of("__name__", "o", "a", "o" + n, "g", "g" + n), timeMs, value);
+            source.add(Labels.of("__name__", "o", "a", "a" + n, "g", "g" + n), timeMs, value);
           }
         }
       }

@@ -71,6 +71,7 @@ class RenamedMetricTest {
           "limitk(2, rate(%s[2m]))",
           "max_over_time((%s > 0)[4m:10s])",
           "max(sum_over_time(rate(%s[1m])[1h:1m]))",
+          "max(max_over_time((rate(%s[1m]) * on () group_left (__name__) 2)[1h:1m]))",
           "label_replace(rate(%s[2m]), \"C\", \"$1\", \"le\", \"(.*)\")",
           "histogram_quantile(0.9, rate(%s[2m]))");
 

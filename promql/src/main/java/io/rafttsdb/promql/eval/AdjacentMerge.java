@@ -22,14 +22,17 @@ record AdjacentMerge(Evaluator evaluator, Expr range, Grid grid) {
   void withoutNames(SeriesSink sink, Consumer<SeriesSink> producer) {
     if (evaluator.staysDistinct(range)) {
       producer.accept((labels, column) -> sink.accept(evaluator.names.without(labels), column));
-    } else if (grid.count() == 1) {
+    } else if (grid.count() == 1 && evaluator.plan.query.count() == 1) {
       refuseRepeats(sink, producer);
     } else {
       merge(sink, producer);
     }
   }
 
-  /** A single step has nothing to merge, and its series keep their order, as in Prometheus. */
+  /**
+   * A single step has nothing to merge, and its series keep their order, as in Prometheus. Not so
+   * within a range query, whose order must be the same in each of its {@link RangeSlices}.
+   */
   private void refuseRepeats(SeriesSink sink, Consumer<SeriesSink> producer) {
     Kept kept = new Kept(evaluator.budget);
     Set<Labels> seen = new HashSet<>();

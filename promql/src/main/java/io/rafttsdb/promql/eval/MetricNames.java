@@ -140,14 +140,14 @@ public final class MetricNames {
   private record Removal(Set<String> labels, Predicate<VectorSelector> isUniform) {
 
     boolean isSafe(Expr expr) {
-      if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
-        List<String> included = binary.matching().include();
-        return Collections.disjoint(included, labels) && !included.contains(Temporality.LABEL);
-      }
       // No record pattern: with one, javac 25.0.2 compiles this method to invalid bytecode.
       SeriesMapping mapping = SeriesMapping.of(expr);
       if (mapping != null) {
         return !mapping.keepsNames() || isSafe(mapping.operand());
+      }
+      if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
+        List<String> included = binary.matching().include();
+        return Collections.disjoint(included, labels) && !included.contains(Temporality.LABEL);
       }
       return switch (expr) {
         case VectorSelector selector -> selector.metricName() != null && isUniform.test(selector);
