@@ -271,8 +271,10 @@ final class AlertingRule {
       context.queries.nextAlert();
       AlertValues values = values(each);
       NavigableMap<String, String> labels = new TreeMap<>(values.labels());
-      labels.remove(Labels.METRIC_NAME);
-      labels.remove(Temporality.LABEL, Temporality.DELTA);
+      if (labels.remove(Labels.METRIC_NAME) != null) {
+        // A result without a name has this label only where it is needed to tell two apart.
+        labels.remove(Temporality.LABEL, Temporality.DELTA);
+      }
       Set<String> unavailable = new HashSet<>();
       boolean isWhole = expand(labelFields, field -> label(field, values, unavailable), labels);
       labels.values().removeIf(String::isEmpty);

@@ -110,6 +110,20 @@ final class AlertingRuleTest {
   }
 
   @Test
+  void aSwitchToDeltasFailsNoRule() throws Exception {
+    Labels before = SERIES.without(Labels.METRIC_NAME);
+    Labels after = before.with(Temporality.LABEL, Temporality.DELTA);
+
+    List<Alert> alerts =
+        rule(annotated(0, "text"), 0, (_, _) -> List.of(), RequestBudget.UNLIMITED)
+            .next(List.of(), List.of(new Element(before, 30), new Element(after, 7)));
+
+    assertThat(alerts)
+        .extracting(alert -> alert.labels().get(Temporality.LABEL))
+        .containsExactlyInAnyOrder(null, Temporality.DELTA);
+  }
+
+  @Test
   void aLabelWhoseQueryIsUnavailableEndsNoAlertAndHoldsNoneBack() throws Exception {
     SortedMap<String, String> team =
         new TreeMap<>(Map.of("team", "{{ query `owner` | first | label `job` }}"));

@@ -264,7 +264,7 @@ final class RangeCall {
   }
 
   private boolean isSummed(Labels labels) {
-    return needsTotals && Temporality.isDelta(labels);
+    return needsTotals && (Temporality.isDelta(labels) || Deltas.isMarked(labels));
   }
 
   /** The sums of a series of deltas are its increase. Other functions have no answer for it. */
@@ -272,10 +272,11 @@ final class RangeCall {
     String obstacle = obstacleToSums();
     if (obstacle != null) {
       evaluator.dropHistograms(sums);
+      String name = labels.metricName();
       evaluator.annotations.warning(
           obstacle
-              + " leaves out deltas; use rate or increase of a plain range selector: "
-              + Quoting.quote(labels.metricName()),
+              + " leaves out deltas; use rate or increase of a plain range selector"
+              + (name.isEmpty() ? "" : ": " + Quoting.quote(name)),
           place);
       return;
     }
