@@ -54,6 +54,10 @@ final class InitTemplates {
           # This is the initial value: change it with `raft-tsdb settings block_encoding=prometheus`.
           storage.block-encoding = dense
 
+          # Each OTLP resource, such as a queue or a database, gets its attributes as labels.
+          # This is the initial value of the setting promote_resource_attributes: *.
+          otlp.promote-all-resource-attributes = true
+
           # TLS and users. These files are reloaded when they change.
           security {
             certificate = ${RAFT_TSDB_CONFIG_DIR}"/%1$s.crt"

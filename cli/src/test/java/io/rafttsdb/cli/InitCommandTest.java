@@ -136,6 +136,7 @@ final class InitCommandTest {
         ConfigReader.read(Files.writeString(directory.resolve("node.conf"), text), Map.of());
 
     assertThat(text).contains("storage.block-encoding = dense");
+    assertThat(config.firstSettings(1000).ingest().protocols().promoted().isAll()).isTrue();
     assertThat(config.members()).isEqualTo(plan.members());
     assertThat(config.httpBind()).hasToString("0.0.0.0:9090");
     assertThat(config.raftBind()).hasToString("0.0.0.0:10090");

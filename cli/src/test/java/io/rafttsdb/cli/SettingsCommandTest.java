@@ -139,6 +139,9 @@ final class SettingsCommandTest {
                 + "k8s.volume.name,container.name,k8s.deployment.name,k8s.replicaset.name,"
                 + "k8s.statefulset.name,k8s.daemonset.name,k8s.job.name,"
                 + "k8s.cronjob.name,k8s.hpa.name",
+            "ignore_resource_attributes   telemetry.*,os.*,process.*,webengine.*,service.version,"
+                + "host.arch,host.cpu.*,host.image.*,host.ip,host.mac,host.type,container.command*,"
+                + "container.image.*,container.runtime*,k8s.pod.start_time",
             "otlp_instance_from_host      true",
             "start_time_zeros             true",
             "block_encoding               dense",

@@ -9,6 +9,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.io.IOException;
@@ -90,7 +91,8 @@ final class ShardSettings {
 
   private void proposeFirst() {
     int version = storage.clusterVersion();
-    Settings wanted = prepared.config.firstSettings().with(IngestSettings.NEW_CLUSTER);
+    IngestSettings ingest = IngestSettings.NEW_CLUSTER.with(prepared.config.configured().ingest());
+    Settings wanted = prepared.config.firstSettings().with(ingest);
     if (!propose(missingShards(wanted).over(wanted).knownAt(version), () -> {})) {
       return;
     }
@@ -99,6 +101,12 @@ final class ShardSettings {
       LOG.warn(
           "the cluster starts without dense blocks, because a member runs an earlier release; once"
               + " all are upgraded, `raft-tsdb settings block_encoding=dense` turns them on");
+    }
+    if (version < ClusterVersions.OTLP && ingest.protocols().promoted().isAll()) {
+      LOG.warn(
+          "the cluster starts without promoting all OTLP resource attributes, because a member runs"
+              + " an earlier release; once all are upgraded, `raft-tsdb settings '{}=*'` turns it on",
+          ProtocolSettings.PROMOTED_ATTRIBUTES);
     }
     if (version < ClusterVersions.HA_PAIRS) {
       LOG.warn(

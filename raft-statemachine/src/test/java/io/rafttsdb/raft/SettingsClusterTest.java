@@ -9,6 +9,7 @@ import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
@@ -280,6 +281,22 @@ class SettingsClusterTest {
         .isEqualTo(TestCluster.SETTINGS.with(IngestSettings.DEFAULT));
     change(on);
     awaitSettings(TestCluster.SETTINGS);
+  }
+
+  @Test
+  void aConfiguredWildcardWaitsForAllMembers() throws Exception {
+    SettingsChange all =
+        new SettingsChange(
+            null,
+            null,
+            null,
+            null,
+            Map.of(ProtocolSettings.PROMOTED_ATTRIBUTES, PromotedAttributes.STORED_ALL));
+    cluster.knownVersion = ClusterVersions.OTLP - 1;
+    cluster.configured = all;
+    start();
+    awaitSettings(TestCluster.SETTINGS);
+    assertThatThrownBy(() -> change(all)).hasMessageContaining("upgrade them first");
   }
 
   @AfterEach

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.api.CutResult;
 import io.rafttsdb.storage.api.HeadStats;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
@@ -211,7 +212,8 @@ final class StartZerosTest {
   @Test
   void theImageOfVersion9StaysTheSame() throws IOException {
     raiseClusterVersion(ClusterVersions.SENDERS);
-    ProtocolSettings protocols = new ProtocolSettings("b", List.of("a.b", "c"), true, false);
+    ProtocolSettings protocols =
+        new ProtocolSettings("b", PromotedAttributes.only(List.of("a.b", "c")), true, false);
     Settings settings = new Settings(RANGE_MS, 0).with(IngestSettings.OFF.with(protocols.texts()));
     shard.tsdb().configure(settings);
     start(10);

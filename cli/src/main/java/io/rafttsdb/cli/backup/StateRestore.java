@@ -22,6 +22,7 @@ import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
@@ -75,9 +76,9 @@ final class StateRestore {
     this.present = answer.settings();
     this.explicit = requireNonNullElse(answer.explicit(), List.of());
     // The series of a backup without these settings must go on under the names that they have.
-    if (present.keySet().containsAll(ProtocolSettings.NAMES)) {
-      ProtocolSettings.LEGACY.texts().forEach(wanted::putIfAbsent);
-    }
+    Map<String, String> legacy = ProtocolSettings.LEGACY.texts();
+    legacy.keySet().retainAll(present.keySet());
+    legacy.forEach(wanted::putIfAbsent);
   }
 
   /** The cluster's settings as they will be after {@link #restoreSettings}. */
@@ -119,7 +120,7 @@ final class StateRestore {
 
   private Map<String, String> changes() {
     Map<String, String> changes = new LinkedHashMap<>(wanted);
-    changes.keySet().removeIf(name -> !differs(name) || !isUntouched(name));
+    changes.keySet().removeIf(name -> !differs(name) || !isKnown(name) || !isUntouched(name));
     changes.remove(BLOCK_RANGE);
     changes.remove(ALERTMANAGERS);
     return changes;
@@ -129,15 +130,28 @@ final class StateRestore {
     return !Objects.equals(wanted.get(name), present.get(name));
   }
 
-  /** A value other than the default was set by someone, even if this node has no record of it. */
+  /** A release without the ignored attributes would accept a *, and promote nothing. */
+  private boolean isKnown(String name) {
+    boolean isWildcard =
+        name.equals(ProtocolSettings.PROMOTED_ATTRIBUTES)
+            && wanted.getOrDefault(name, "").contains(PromotedAttributes.WILDCARD);
+    return present.containsKey(isWildcard ? ProtocolSettings.IGNORED_ATTRIBUTES : name);
+  }
+
+  /**
+   * A value other than the default, or the * that `init` configures, was set by someone, even if
+   * this node has no record of it.
+   */
   private boolean isUntouched(String name) {
     Settings first =
         new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.NEW_CLUSTER);
     Map<String, String> defaults = new LinkedHashMap<>(SettingsTable.texts(first));
     defaults.putAll(SettingsTable.texts(RuleSettings.DEFAULT));
-    return present.containsKey(name)
-        && !explicit.contains(name)
-        && Objects.equals(defaults.get(name), present.get(name));
+    boolean isOfInit =
+        name.equals(ProtocolSettings.PROMOTED_ATTRIBUTES)
+            && PromotedAttributes.WILDCARD.equals(present.get(name));
+    return !explicit.contains(name)
+        && (isOfInit || Objects.equals(defaults.get(name), present.get(name)));
   }
 
   /** Restores all settings but the Alertmanagers, and waits until every shard has them. */
@@ -145,7 +159,7 @@ final class StateRestore {
     Map<String, String> changes = changes();
     set(changes);
     for (String name : wanted.keySet()) {
-      if (!present.containsKey(name)) {
+      if (!isKnown(name)) {
         omit("setting " + name, "this cluster's release does not have it");
       } else if (differs(name) && !changes.containsKey(name) && !name.equals(ALERTMANAGERS)) {
         sayKept(name);

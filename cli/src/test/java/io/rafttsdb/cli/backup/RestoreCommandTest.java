@@ -246,6 +246,36 @@ final class RestoreCommandTest {
   }
 
   @Test
+  void theBackupsPromotedAttributesWinOverTheWildcardOfInit() throws Exception {
+    String ofInit = "otlp.promote-all-resource-attributes = true";
+    String name = "promote_resource_attributes";
+    NodesInProcess plain = start("");
+    NodesInProcess made = start(ofInit);
+    assertThat(settings(made)).containsEntry(name, "*");
+    ran(made, "settings", "ignore_resource_attributes=");
+    String withDefault = backUp(plain);
+    String withWildcard = backUp(made);
+    assertThat(Path.of(withDefault, "raft-tsdb.json")).content().doesNotContain("ignore_resource");
+
+    NodesInProcess fresh = start(ofInit);
+    assertThat(ran(fresh, "restore", "--from", withDefault))
+        .contains(name + ": changed from * to k8s");
+    assertThat(settings(fresh)).isEqualTo(settings(plain));
+
+    ran(plain, "restore", "--from", withWildcard);
+    assertThat(settings(plain)).isEqualTo(settings(made));
+
+    ran(made, "settings", name + "=*");
+    assertThat(ran(made, "restore", "--from", backup.toString()))
+        .contains(name + ": kept this cluster's *");
+  }
+
+  private String backUp(NodesInProcess cluster) throws IOException {
+    Path to = Files.createTempDirectory(directory, "backups");
+    return ran(cluster, "backup", "--to", to.toString()).strip();
+  }
+
+  @Test
   void aReplacedStartZeroStaysReplacedWhenItsSenderGoesOn() throws Exception {
     NodesInProcess source = start("");
     long startMs = NOW_MS - 600_000;

@@ -7,6 +7,8 @@ import io.rafttsdb.node.settings.SettingsTable;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.PromotedAttributes;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -24,8 +26,8 @@ import java.util.stream.Stream;
  * What a backup holds besides samples, in the forms that users give and see, so that any later
  * release can take it in through its API.
  *
- * @param settings by name, as {@code raft-tsdb settings} shows them, but external labels and
- *     relabeling rules in their stored form, which says how they are read
+ * @param settings by name, as {@code raft-tsdb settings} shows them, but external labels, promoted
+ *     attributes and relabeling rules in their stored form, which says how they are read
  * @param rules a Prometheus rule file for each namespace
  */
 public record BackupState(
@@ -48,7 +50,12 @@ public record BackupState(
     if (settings != null) {
       texts.putAll(SettingsTable.texts(settings));
       texts.put(IngestSettings.RELABEL_CONFIGS, settings.ingest().relabelConfigs());
-      // An earlier release would report them as not restored.
+      PromotedAttributes promoted = settings.ingest().protocols().promoted();
+      texts.put(ProtocolSettings.PROMOTED_ATTRIBUTES, promoted.storedNames());
+      // An earlier release would report these as not restored.
+      if (promoted.equals(PromotedAttributes.only(promoted.names()))) {
+        texts.remove(ProtocolSettings.IGNORED_ATTRIBUTES);
+      }
       if (settings.ingest().tenants().equals(TenantSettings.NONE)) {
         SettingsTable.names(Setting.Topic.TENANTS).forEach(texts::remove);
       }

@@ -15,6 +15,8 @@ import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.storage.api.BlockEncoding;
 import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.PromotedAttributes;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -261,7 +263,9 @@ public final class ConfigReader {
         time == null ? null : time.toMillis(),
         optional("storage.retention-size", PrometheusSize::parse),
         optional("storage.block-range-factor", Integer::parseInt),
-        Map.of(),
+        bool("otlp.promote-all-resource-attributes")
+            ? Map.of(ProtocolSettings.PROMOTED_ATTRIBUTES, PromotedAttributes.STORED_ALL)
+            : Map.of(),
         encoding == null ? Map.of() : Map.of(HistorySettings.BLOCK_ENCODING, encoding.toString()));
   }
 

@@ -10,6 +10,7 @@ import io.rafttsdb.node.config.PrometheusSize;
 import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.time.Duration;
@@ -71,6 +72,9 @@ public final class ConfigText {
     values.put("storage.head-bytes-max", config.headBytesMax());
     values.put("storage.snapshot-log-bytes", config.snapshotLogBytes());
     values.put("storage.free-bytes-margin", config.freeBytesMargin());
+    values.put(
+        "otlp.promote-all-resource-attributes",
+        named.ingest().containsKey(ProtocolSettings.PROMOTED_ATTRIBUTES));
     values.put("query.slow-log-threshold", config.slowQueryThreshold());
     values.put("query.cache-bytes-max", config.queryCacheBytesMax());
     values.put("query.remote-shards-only", config.queries().isRemoteShardsOnly());
@@ -150,6 +154,9 @@ public final class ConfigText {
           "storage.out-of-order-window", SettingsText.duration(settings.outOfOrderWindowMs()));
       texts.put("storage.block-range-factor", Integer.toString(settings.rangeFactor()));
       texts.put("storage.block-encoding", settings.history().blockEncoding().toString());
+      texts.put(
+          "otlp.promote-all-resource-attributes",
+          Boolean.toString(settings.ingest().protocols().promoted().isAll()));
     }
     return texts;
   }

@@ -120,6 +120,8 @@ public record SettingsEndpoint(
 
   private List<String> explicit() {
     Set<String> names = new TreeSet<>(SettingsTable.names(configured));
+    // `init` configures this one unasked, and the series of a backup must keep their labels.
+    names.remove(ProtocolSettings.PROMOTED_ATTRIBUTES);
     for (String prefix : List.of(RuleSettings.PREFIX, EXPLICIT)) {
       store.applied(prefix).forEach(each -> names.add(each.key().substring(prefix.length())));
     }
@@ -240,11 +242,13 @@ public record SettingsEndpoint(
     if (rest.isEmpty()) {
       return present(request);
     }
-    // A leader of an earlier release reads lists only in their stored form.
-    for (String list : List.of(ProtocolSettings.PROMOTED_ATTRIBUTES, TenantSettings.OVERRIDES)) {
-      rest.computeIfPresent(
-          list, (_, _) -> List.of(wanted.ofShards().ingest().getOrDefault(list, "")));
-    }
+    // A leader of an earlier release reads lists only with commas, and without quotes.
+    Map<String, String> lists = wanted.ofShards().ingest();
+    rest.computeIfPresent(
+        TenantSettings.OVERRIDES, (name, _) -> List.of(lists.getOrDefault(name, "")));
+    rest.computeIfPresent(
+        ProtocolSettings.PROMOTED_ATTRIBUTES,
+        (name, _) -> List.of(SettingsList.typedAttributes(lists.getOrDefault(name, ""))));
     HttpReply reply = change(request.withParameters(rest), wanted::ofShards);
     if (reply.status() == 200) {
       stored.accept(rest.keySet());

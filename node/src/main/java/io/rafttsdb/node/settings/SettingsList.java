@@ -1,5 +1,8 @@
 package io.rafttsdb.node.settings;
 
+import static io.rafttsdb.storage.api.PromotedAttributes.STORED_ALL;
+import static io.rafttsdb.storage.api.PromotedAttributes.STORED_NONE;
+import static io.rafttsdb.storage.api.PromotedAttributes.WILDCARD;
 import static java.util.stream.Collectors.joining;
 
 import io.rafttsdb.promql.ast.Quoting;
@@ -25,8 +28,6 @@ final class SettingsList {
   /** In a value: what looks like another pair. */
   private static final Pattern NEXT_PAIR = Pattern.compile("[\\s;]\\w++=");
 
-  private static final String WILDCARD = "*";
-
   private SettingsList() {}
 
   /** The stored form of a list of single values. */
@@ -39,14 +40,28 @@ final class SettingsList {
     return items(typed).map(SettingsList::pair).collect(joining(","));
   }
 
-  /** The same as {@link #ofValues}, but without patterns, which would match no attribute. */
+  /** The stored form of the promoted attributes. */
   static String ofAttributes(String typed) {
-    String stored = ofValues(typed);
-    if (stored.contains(WILDCARD)) {
-      throw new IllegalArgumentException(
-          "* is not a wildcard here: name each attribute, as in k8s.namespace.name,host.name");
+    return items(typed)
+        .map(SettingsList::unquoted)
+        .map(SettingsList::attribute)
+        .collect(joining(","));
+  }
+
+  private static String attribute(String name) {
+    if (name.equals(WILDCARD)) {
+      return STORED_ALL;
     }
-    return stored;
+    if (name.contains(WILDCARD)) {
+      throw new IllegalArgumentException(
+          "expected whole names such as host.name, or * alone for all attributes, got " + name);
+    }
+    return name;
+  }
+
+  static String ofIgnoredAttributes(String typed) {
+    String stored = ofValues(typed);
+    return stored.isEmpty() ? STORED_NONE : stored;
   }
 
   private static Stream<String> items(String typed) {
@@ -109,10 +124,14 @@ final class SettingsList {
     return isPlain ? item : item.substring(0, start) + Quoting.quote(value);
   }
 
-  /** A text that {@link #ofAttributes} accepts, and that promotes what the stored one does. */
+  /**
+   * A text that {@link #ofAttributes} accepts, and that promotes what the stored one does. So it
+   * lacks a * that an earlier release has stored, which promotes nothing.
+   */
   static String typedAttributes(String stored) {
     return storedItems(stored).stream()
-        .filter(name -> !name.contains(WILDCARD))
+        .filter(name -> name.equals(STORED_ALL) || !name.contains(WILDCARD))
+        .map(name -> name.equals(STORED_ALL) ? WILDCARD : name)
         .collect(joining(","));
   }
 }

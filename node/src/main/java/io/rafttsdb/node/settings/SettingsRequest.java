@@ -4,6 +4,8 @@ import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.Spelling;
 import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.PromotedAttributes;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
@@ -76,6 +78,10 @@ public record SettingsRequest(
           && (names.contains(each.name()) || ofRules.containsKey(each.name()))) {
         throw needsVersion(each.name(), each.version());
       }
+    }
+    String promoted = ofShards.ingest().getOrDefault(ProtocolSettings.PROMOTED_ATTRIBUTES, "");
+    if (clusterVersion < ClusterVersions.OTLP && promoted.contains(PromotedAttributes.STORED_ALL)) {
+      throw needsVersion(ProtocolSettings.PROMOTED_ATTRIBUTES + "=*", ClusterVersions.OTLP);
     }
     if (clusterVersion < ClusterVersions.ALERTING) {
       Optional<Refusal> unknown =

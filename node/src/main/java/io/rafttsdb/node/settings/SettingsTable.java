@@ -10,6 +10,7 @@ import static io.rafttsdb.storage.api.IngestSettings.REPLICA_LABEL;
 import static io.rafttsdb.storage.api.IngestSettings.SERIES_MAX;
 import static io.rafttsdb.storage.api.IngestSettings.SERIES_OF_METRIC_MAX;
 import static io.rafttsdb.storage.api.ProtocolSettings.BUCKET_LABEL;
+import static io.rafttsdb.storage.api.ProtocolSettings.IGNORED_ATTRIBUTES;
 import static io.rafttsdb.storage.api.ProtocolSettings.INSTANCE_FROM_HOST;
 import static io.rafttsdb.storage.api.ProtocolSettings.PROMOTED_ATTRIBUTES;
 import static io.rafttsdb.storage.api.ProtocolSettings.START_TIME_ZEROS;
@@ -137,7 +138,13 @@ public final class SettingsTable {
               Topic.PROTOCOLS,
               ClusterVersions.SENDERS,
               SettingsList::ofAttributes,
-              s -> String.join(",", s.ingest().protocols().promotedAttributes())),
+              s -> SettingsList.typedAttributes(s.ingest().protocols().promoted().storedNames())),
+          new Setting<>(
+              IGNORED_ATTRIBUTES,
+              Topic.PROTOCOLS,
+              ClusterVersions.OTLP,
+              SettingsList::ofIgnoredAttributes,
+              s -> String.join(",", s.ingest().protocols().promoted().ignored())),
           new Setting<>(
               INSTANCE_FROM_HOST,
               Topic.PROTOCOLS,

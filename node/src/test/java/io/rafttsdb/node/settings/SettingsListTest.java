@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.util.HashMap;
@@ -82,8 +84,9 @@ final class SettingsListTest {
           external_labels             | site="north "           | end in white space
           external_labels             | site="\\x2"              | escape
           external_labels             | site: north             | expected name=value
-          promote_resource_attributes | *                       | name each attribute
-          promote_resource_attributes | host.name,k8s.*         | name each attribute
+          promote_resource_attributes | [*]                     | * alone for all
+          promote_resource_attributes | host.name,k8s.*         | * alone for all
+          ignore_resource_attributes  | k8s.*.uid               | only at the end
           """)
   void whatWouldBeMisreadIsRefused(String name, String typed, String problem) {
     assertThatThrownBy(() -> stored(name, typed))
@@ -126,8 +129,35 @@ final class SettingsListTest {
 
     Settings loaded = other.over(earlier.over(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0)));
 
-    assertThat(SettingsTable.texts(loaded)).containsEntry(ATTRIBUTES, "*,host.name");
+    assertThat(SettingsTable.texts(loaded)).containsEntry(ATTRIBUTES, "host.name");
+    assertThat(loaded.texts().get(ATTRIBUTES)).isEqualTo("*,host.name");
+    assertThat(loaded.knownAt(ClusterVersions.TENANTS)).isEqualTo(loaded);
     assertThat(restored(ATTRIBUTES, "*,host.name")).isEqualTo("host.name");
     assertThat(restored(ATTRIBUTES, "*")).isEmpty();
+  }
+
+  @Test
+  void aNewWildcardIsShownAndRestoredAsTyped() {
+    String stored = stored(ATTRIBUTES, "process.pid\n*");
+    Settings settings =
+        SettingsTable.changeOf(Map.of(ATTRIBUTES, stored)).over(new Settings(1000, 0));
+
+    assertThat(settings.texts().get(ATTRIBUTES)).isEqualTo("[*],process.pid");
+    assertThat(SettingsTable.texts(settings)).containsEntry(ATTRIBUTES, "*,process.pid");
+    assertThat(restored(ATTRIBUTES, "[*],process.pid")).isEqualTo("[*],process.pid");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"promote_resource_attributes, *", "ignore_resource_attributes, ''"})
+  void whatAnEarlierReleaseWouldMisreadWaitsForIt(String name, String typed) throws Exception {
+    SettingsRequest request = SettingsRequest.parse(Map.of(name, List.of(typed)));
+    Settings first = new Settings(1000, 0).with(IngestSettings.NEW_CLUSTER);
+    Settings changed = request.ofShards().over(first);
+
+    assertThatThrownBy(() -> request.requireKnownAt(ClusterVersions.OTLP - 1))
+        .hasMessageContainingAll(name, "needs cluster version 15");
+    request.requireKnownAt(ClusterVersions.OTLP);
+    assertThat(first.withTexts(changed.texts())).isEqualTo(changed).isNotEqualTo(first);
+    assertThat(changed.knownAt(ClusterVersions.OTLP - 1)).isEqualTo(first);
   }
 }

@@ -5,6 +5,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.IngestSettings.Preference;
+import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
@@ -118,11 +119,16 @@ final class RandomSettings {
 
   /** Drawn apart, so that the seeds keep the histories in which they find rare faults. */
   private static ProtocolSettings protocols(SplittableRandom random) {
+    String bucketLabel = random.nextBoolean() ? "bucket" : "";
+    List<String> names = List.of("host.name", "é").subList(0, random.nextInt(3));
+    boolean instanceFromHost = random.nextBoolean();
+    boolean startTimeZeros = random.nextInt(8) > 0;
+    List<String> ignored = List.of("os.*", "ü").subList(0, random.nextInt(3));
     return new ProtocolSettings(
-        random.nextBoolean() ? "bucket" : "",
-        List.of("host.name", "é").subList(0, random.nextInt(3)),
-        random.nextBoolean(),
-        random.nextInt(8) > 0);
+        bucketLabel,
+        new PromotedAttributes(random.nextBoolean(), names, ignored),
+        instanceFromHost,
+        startTimeZeros);
   }
 
   /** Drawn apart, like the settings of the protocols. */

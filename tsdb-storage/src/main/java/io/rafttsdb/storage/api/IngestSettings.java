@@ -136,9 +136,7 @@ public record IngestSettings(
     }
     IngestSettings known =
         clusterVersion < ClusterVersions.TENANTS ? with(TenantSettings.NONE.texts()) : this;
-    return clusterVersion < ClusterVersions.SENDERS
-        ? known.with(ProtocolSettings.LEGACY.texts())
-        : known;
+    return known.with(protocols.knownAt(clusterVersion).texts());
   }
 
   private static void check(boolean isRight, String expected, Object got) {

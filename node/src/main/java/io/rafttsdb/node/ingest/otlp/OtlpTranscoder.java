@@ -315,6 +315,7 @@ final class OtlpTranscoder {
 
   private Map<String, String> labels() {
     Map<String, String> labels = point.attributes.labels(_ -> true);
+    meter.work((long) ITEM_WORK * inherited.promotedCount());
     inherited.addTo(labels);
     return labels;
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ final class ResourceLabels {
 
   private static final String PROCESS_ID = "process.pid";
 
+  private final PromotedAttributes promotion;
   private final Set<String> promotedKeys;
   private final boolean instanceFromHost;
 
@@ -36,7 +38,8 @@ final class ResourceLabels {
   private Map<String, String> sourceLabels = Map.of();
 
   ResourceLabels(ProtocolSettings settings) {
-    this.promotedKeys = Set.copyOf(settings.promotedAttributes());
+    this.promotion = settings.promoted();
+    this.promotedKeys = Set.copyOf(promotion.names());
     this.instanceFromHost = settings.instanceFromHost();
   }
 
@@ -44,7 +47,7 @@ final class ResourceLabels {
   void moveTo(Attributes resource) {
     identity.clear();
     resource.identify(identity);
-    promoted = resource.labels(promotedKeys::contains);
+    promoted = resource.labels(key -> promotedKeys.contains(key) || (promotion.isAll() && isInWildcard(key)));
     promoted.remove(Labels.METRIC_NAME);
     boolean hasInstance = !identity.getOrDefault(Attributes.INSTANCE, "").isEmpty();
     List<String> keys = instanceFromHost && !hasInstance ? sourceKeys(resource) : List.of();
@@ -53,6 +56,16 @@ final class ResourceLabels {
     if (!source.isEmpty()) {
       identity.remove(Attributes.INSTANCE);
     }
+  }
+
+  /** Whether a * promotes the attribute. Those of the service are job and instance already. */
+  boolean isInWildcard(String key) {
+    return !key.isEmpty() && !Attributes.IDENTIFYING.contains(key) && !promotion.ignores(key);
+  }
+
+  /** How many labels the attributes add to each point, beside job and instance. */
+  int promotedCount() {
+    return promoted.size();
   }
 
   private static List<String> sourceKeys(Attributes resource) {

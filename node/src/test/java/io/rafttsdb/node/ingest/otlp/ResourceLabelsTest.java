@@ -7,10 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.Refusals;
+import io.rafttsdb.node.settings.SettingsRequest;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.PromotedAttributes;
 import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -88,7 +94,10 @@ final class ResourceLabelsTest {
     String resource = "host.name=h service.name=s instance=i";
     assertThat(series(ProtocolSettings.DEFAULT, resource))
         .containsExactly("g instance=h job=s", "target_info host_name=h instance=h job=s");
-    assertThat(series(new ProtocolSettings("", List.of("instance"), true, true), resource))
+    assertThat(
+            series(
+                new ProtocolSettings("", PromotedAttributes.only(List.of("instance")), true, true),
+                resource))
         .containsExactly(
             "g host_name=h instance=i job=s", "target_info host_name=h instance=i job=s");
   }
@@ -96,9 +105,58 @@ final class ResourceLabelsTest {
   @Test
   void promotedAttributesGiveWayToThoseOfThePoint() throws Exception {
     List<String> promoted = List.of("service.name", "a.b", "c.d", "absent");
-    ProtocolSettings settings = new ProtocolSettings("", promoted, false, true);
+    ProtocolSettings settings =
+        new ProtocolSettings("", PromotedAttributes.only(promoted), false, true);
     assertThat(series(settings, "service.name=s a.b=1 c.d=2 e=3", "c_d", "own"))
         .containsExactly(
             "g a_b=1 c_d=own job=s service_name=s", "target_info a_b=1 c_d=2 e=3 job=s");
+  }
+
+  /** The settings of a new cluster after changes such as {@code name=value}. */
+  static ProtocolSettings after(String... changes) {
+    Map<String, List<String>> typed = new TreeMap<>();
+    for (String change : changes) {
+      typed.put(change.split("=", 2)[0], List.of(change.split("=", 2)[1]));
+    }
+    Settings first = new Settings(7_200_000, 0).with(IngestSettings.NEW_CLUSTER);
+    return SettingsRequest.parse(typed).ofShards().over(first).ingest().protocols();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "queue.name=mail, g queue_name=mail",
+    "host.name=h host.ip=1 host.ipx=2 os.type=linux osmium=3, g host_ipx=2 host_name=h instance=h osmium=3",
+    "service.name=s service.namespace=n service.instance.id=i service.version=2, g instance=i job=n/s",
+    "service.name=s job=j process.pid=4 telemetry.sdk.name=t, g job=s",
+    "__name__=other =nameless a=1, g a=1",
+  })
+  void aWildcardPromotesAllButWhatOnlyDescribes(String resource, String expected) throws Exception {
+    assertThat(series(after("promote_resource_attributes=*"), resource))
+        .first()
+        .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          *             | ''          | g a_b=1 os_type=linux process_pid=4
+          *             | a.*,os.type | g process_pid=4
+          *,process.pid | *           | g process_pid=4
+          a.b           | a.b         | g a_b=1
+          """)
+  void aNamedAttributeIsPromotedEvenIfItIsIgnored(String promoted, String ignored, String expected)
+      throws Exception {
+    ProtocolSettings settings =
+        after("promote_resource_attributes=" + promoted, "ignore_resource_attributes=" + ignored);
+    assertThat(series(settings, "a.b=1 os.type=linux process.pid=4")).containsExactly(expected);
+  }
+
+  @Test
+  void aWildcardThatAnEarlierReleaseStoredPromotesNothing() throws Exception {
+    IngestSettings stored =
+        IngestSettings.NEW_CLUSTER.with(Map.of(ProtocolSettings.PROMOTED_ATTRIBUTES, "*,a"));
+    assertThat(series(stored.protocols(), "a=1 b=2")).containsExactly("g a=1");
   }
 }
