@@ -12,6 +12,13 @@ interface Refused {
   remedy: string;
 }
 
+interface Warning {
+  reason: string;
+  agoMs: number;
+  text: string;
+  remedy: string;
+}
+
 interface Sender {
   caller: Caller;
   protocol: string;
@@ -21,6 +28,7 @@ interface Sender {
   lagMs: number | null;
   seenAgoMs: number;
   refusals: Refused[];
+  warnings?: Warning[];
 }
 
 interface Senders {
@@ -54,7 +62,7 @@ function draw({ senders, omitted }: Senders): HTMLElement[] {
       Lag: ({ lagMs }) => (lagMs === null ? "" : `${elapsed(Math.abs(lagMs) / 1000)}${lagMs < 0 ? " ahead" : ""}`),
       "Last seen": (each) => `${elapsed(each.seenAgoMs / 1000)} ago`,
       Dropped: (each) => (each.dropped ? count(each.dropped) : ""),
-      Refused: (each) => h("div", {}, ...each.refusals.map(refusal)),
+      Problems: ({ refusals, warnings = [] }) => h("div", {}, ...warnings.map(warning), ...refusals.map(refusal)),
     },
     "No such sender has written in the last day.",
   );
@@ -68,6 +76,19 @@ function draw({ senders, omitted }: Senders): HTMLElement[] {
     ),
   ];
 }
+
+const warning = (each: Warning): HTMLElement =>
+  h(
+    "div",
+    {},
+    h(
+      "p",
+      {},
+      h("b", { class: each.agoMs < RECENT_MS && "bad" }, each.reason),
+      `: ${each.text}; last ${elapsed(each.agoMs / 1000)} ago`,
+    ),
+    advice(each.remedy),
+  );
 
 const refusal = (each: Refused): HTMLElement =>
   h(

@@ -95,6 +95,52 @@ final class IncidentCommandsTest {
 
   @Test
   @Order(1)
+  void resourcesThatShareSeriesAreReportedWithTheCommandThatMendsIt() throws Exception {
+    String change = "promote_resource_attributes=*";
+    String[] advice = {"differ in \"queue.name\"", "raft-tsdb settings '" + change + "'"};
+    String[] anonymous = {"job \"broker\" have no instance", "service.instance.id"};
+
+    assertThat(exportQueues()).contains("queue.name", change).contains(anonymous[1]);
+    assertThat(cluster.ran("senders")).contains(advice).contains(anonymous);
+    assertThat(cluster.run("overview").out().replaceAll("\\s+", " "))
+        .contains(advice)
+        .contains(anonymous);
+    assertThat(cluster.nodes.get(1, "/metrics").body())
+        .contains("raft_tsdb_received_writes_warned_total{reason=\"shared_series\"} 1");
+
+    cluster.ran("settings", change);
+    await().atMost(NodesInProcess.LIMIT).until(() -> !exportQueues().contains("queue.name"));
+    assertThat(cluster.ran("export", "sent_total"))
+        .contains("queue_name=\"mail\"", "queue_name=\"orders\"");
+  }
+
+  private static String exportQueues() throws Exception {
+    String queue =
+        """
+        {"resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "broker"}},
+                                     {"key": "queue.name", "value": {"stringValue": "%s"}}]},
+         "scopeMetrics": [{"metrics": [{"name": "sent", "sum":
+           {"aggregationTemporality": 2, "isMonotonic": true, "dataPoints": [{"asInt": 1}]}}]}]}
+        """;
+    byte[] body =
+        ("{\"resourceMetrics\": ["
+                + queue.formatted("mail")
+                + ","
+                + queue.formatted("orders")
+                + "]}")
+            .getBytes(UTF_8);
+    return await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(
+            () ->
+                cluster.nodes.post(
+                    1, "/api/v1/otlp/v1/metrics", body, "Content-Type", "application/json"),
+            answer -> answer.statusCode() == 200)
+        .body();
+  }
+
+  @Test
+  @Order(1)
   void aQueryOfAnotherNodeIsCanceledWithItsParts() throws Exception {
     long now = System.currentTimeMillis() / 1000;
     String query =

@@ -103,6 +103,18 @@ public final class SendersCommand implements Callable<Integer> {
         cluster.say("  " + Shown.oneLine(each.example()));
         cluster.say("  " + each.remedy());
       }
+      for (SenderReport.Warning each : sender.warnings()) {
+        cluster.say("");
+        cluster.say(
+            sender.caller()
+                + ": "
+                + each.reason()
+                + ", last "
+                + Shown.time(each.agoMs() / 1e3)
+                + " ago");
+        cluster.say("  " + each.text());
+        cluster.say("  " + each.remedy());
+      }
     }
     Shown.silentNodes(report.silentNodes(), cluster);
   }

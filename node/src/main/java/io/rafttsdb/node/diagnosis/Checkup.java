@@ -172,6 +172,16 @@ final class Checkup {
             "senders");
       }
     }
+    List<SenderReport.Sender> warned =
+        report.senders().stream()
+            .filter(sender -> !sender.recentWarnings().isEmpty())
+            .limit(SENDERS_MAX)
+            .toList();
+    for (SenderReport.Sender sender : warned) {
+      for (SenderReport.Warning each : sender.recentWarnings()) {
+        warn("In the writes of " + sender.caller() + ", " + each.text(), each.remedy(), "senders");
+      }
+    }
   }
 
   /** Names no query, since readers may see only their own. */

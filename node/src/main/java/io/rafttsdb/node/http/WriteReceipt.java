@@ -21,6 +21,10 @@ public final class WriteReceipt {
   private static final int HEADER_CHARS_MAX = 3000;
 
   private final Map<RefusalReason, Refused> refused = new TreeMap<>();
+
+  /** Not in the header, since the node that receives a write finds them. */
+  private final Map<WriteWarning.Reason, WriteWarning> warnings = new TreeMap<>();
+
   private long newestMs = NO_TIME;
   private long dropped;
   private long newSeries;
@@ -39,6 +43,15 @@ public final class WriteReceipt {
           new Refused(count, Caller.shortened(example, EXAMPLE_CHARS_MAX)),
           (first, _) -> new Refused(first.count + count, first.example));
     }
+  }
+
+  /** The first warning of a reason stays. */
+  public void warn(WriteWarning warning) {
+    warnings.putIfAbsent(warning.reason(), warning);
+  }
+
+  public Map<WriteWarning.Reason, WriteWarning> warnings() {
+    return warnings;
   }
 
   public void saw(long timestampMs) {
@@ -61,6 +74,7 @@ public final class WriteReceipt {
 
   public void addAll(WriteReceipt other) {
     other.refused.forEach((reason, each) -> refuse(reason, each.count, each.example));
+    other.warnings.forEach(warnings::putIfAbsent);
     saw(other.newestMs);
     drop(other.dropped);
     introduce(other.newSeries);

@@ -6,6 +6,7 @@ import io.rafttsdb.node.ha.HaActivity.Duplicates;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.RefusalReason;
 import io.rafttsdb.node.http.WriteReceipt;
+import io.rafttsdb.node.http.WriteWarning;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.peer.PeerReply;
@@ -21,6 +22,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -173,6 +175,22 @@ public final class Refusals {
       text.append("\nand ").append(count - messages.size()).append(" more");
     }
     return text.append('\n').append(END).toString();
+  }
+
+  /** Only the first warning of each reason is kept. */
+  public void warn(WriteWarning warning) {
+    receipt.warn(warning);
+  }
+
+  public boolean hasWarning(WriteWarning.Reason reason) {
+    return receipt.warnings().containsKey(reason);
+  }
+
+  /** For a protocol that can warn in a response of success. Empty if there is nothing to say. */
+  public String textWithWarnings() {
+    StringJoiner lines = new StringJoiner("\n");
+    receipt.warnings().values().forEach(warning -> lines.add(warning.toString()));
+    return (isEmpty() ? lines : lines.add(text())).toString();
   }
 
   /** Parses another node's response to a write. Errors of the whole request list no refusals. */

@@ -1,19 +1,22 @@
 package io.rafttsdb.node.usage;
 
 import io.rafttsdb.node.http.Caller;
+import io.rafttsdb.node.http.WriteWarning;
+import io.rafttsdb.node.text.JsonRecords;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The senders of a node or of the cluster, those with recent refusals first. Ages are used for
- * times, since clocks may differ.
+ * The senders of a node or of the cluster, those with recent refusals first, then those with
+ * warnings. Ages are used for times, since clocks may differ.
  *
  * @param omitted senders beyond the length of the list, counted once for each node
  * @param silentNodes those that did not answer
@@ -36,7 +39,16 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
       long newSeries,
       @Nullable Long lagMs,
       long seenAgoMs,
-      List<Refused> refusals) {
+      List<Refused> refusals,
+      @JsonRecords.MayBeAbsent List<Warning> warnings) {
+
+    public Sender {
+      warnings = Objects.requireNonNullElse(warnings, List.of());
+    }
+
+    public List<Warning> recentWarnings() {
+      return warnings.stream().filter(each -> each.agoMs < RECENT_MS).toList();
+    }
 
     public List<Refused> recentRefusals() {
       return refusals.stream().filter(each -> each.agoMs < RECENT_MS).toList();
@@ -46,6 +58,9 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
       Map<String, Refused> all = new TreeMap<>();
       Stream.concat(refusals.stream(), other.refusals.stream())
           .forEach(each -> all.merge(each.reason, each, Refused::plus));
+      Map<String, Warning> latest = new TreeMap<>();
+      Stream.concat(warnings.stream(), other.warnings.stream())
+          .forEach(each -> latest.merge(each.reason, each, (a, b) -> a.agoMs <= b.agoMs ? a : b));
       Sender later = seenAgoMs <= other.seenAgoMs ? this : other;
       return new Sender(
           caller,
@@ -56,7 +71,8 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
           newSeries + other.newSeries,
           later.lagMs,
           later.seenAgoMs,
-          List.copyOf(all.values()));
+          List.copyOf(all.values()),
+          List.copyOf(latest.values()));
     }
   }
 
@@ -66,6 +82,13 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
     private Refused plus(Refused other) {
       Refused later = agoMs <= other.agoMs ? this : other;
       return new Refused(reason, count + other.count, unit, later.agoMs, later.example, remedy);
+    }
+  }
+
+  /** The latest {@link WriteWarning} of a reason. */
+  public record Warning(String reason, long agoMs, String text, String remedy) {
+    static Warning of(WriteWarning warning, long agoMs) {
+      return new Warning(warning.reason().toString(), agoMs, warning.text(), warning.remedy());
     }
   }
 
@@ -82,6 +105,7 @@ public record SenderReport(List<Sender> senders, long omitted, List<String> sile
         all.stream()
             .sorted(
                 Comparator.comparing((Sender each) -> each.recentRefusals().isEmpty())
+                    .thenComparing(each -> each.recentWarnings().isEmpty())
                     .thenComparingDouble(each -> -each.samplesPerSecond))
             .limit(LISTED_MAX)
             .toList();

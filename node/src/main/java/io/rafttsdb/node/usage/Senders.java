@@ -7,6 +7,7 @@ import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
 import io.rafttsdb.node.http.LogGate;
 import io.rafttsdb.node.http.RefusalReason;
 import io.rafttsdb.node.http.WriteReceipt;
+import io.rafttsdb.node.http.WriteWarning;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
@@ -43,11 +44,12 @@ public final class Senders implements HttpServer.Listener, MetricSource {
   private final Instruments instruments;
   private final InstantSource clock;
   private final Map<Integer, Counter> byStatus = new ConcurrentHashMap<>();
-  private final Map<RefusalReason, LogGate> gates = new ConcurrentHashMap<>();
+  private final Map<Enum<?>, LogGate> gates = new ConcurrentHashMap<>();
 
   // Guarded by this.
   private final Map<String, SequencedMap<Key, Counts>> byLabel = new LinkedHashMap<>();
   private final Map<RefusalReason, Long> refused = new EnumMap<>(RefusalReason.class);
+  private final Map<WriteWarning.Reason, Long> warned = new EnumMap<>(WriteWarning.Reason.class);
   private long samples;
   private long dropped;
   private long writes;
@@ -59,6 +61,8 @@ public final class Senders implements HttpServer.Listener, MetricSource {
 
   private record Refused(long count, long lastMs, String example) {}
 
+  private record Warned(WriteWarning warning, long lastMs) {}
+
   /** Since this node started. */
   public record Totals(
       long samples, long refusedSamples, long refusedRequests, long writes, long nanos) {}
@@ -66,6 +70,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
   private static final class Counts {
     final SampleRate rate;
     final Map<RefusalReason, Refused> refused = new TreeMap<>();
+    final Map<WriteWarning.Reason, Warned> warned = new TreeMap<>();
 
     long samples;
     long dropped;
@@ -85,6 +90,9 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     // increase() would miss the first refusals of a counter that did not start at zero.
     for (RefusalReason reason : RefusalReason.values()) {
       refused.put(reason, 0L);
+    }
+    for (WriteWarning.Reason reason : WriteWarning.Reason.values()) {
+      warned.put(reason, 0L);
     }
   }
 
@@ -123,6 +131,14 @@ public final class Senders implements HttpServer.Listener, MetricSource {
                 reason.remedy());
           }
         });
+    for (WriteWarning each : write.receipt().warnings().values()) {
+      if (gates.computeIfAbsent(each.reason(), _ -> new LogGate(Duration.ofHours(1))).pass()) {
+        log.warn(
+            "in a write of {}, {} At most one such line an hour is logged; see `raft-tsdb senders`",
+            Quoting.quote(write.caller().toString()),
+            each);
+      }
+    }
   }
 
   private synchronized void count(Write write, long nowMs) {
@@ -145,6 +161,10 @@ public final class Senders implements HttpServer.Listener, MetricSource {
               new Refused(each.count(), nowMs, each.example()),
               (before, now) -> new Refused(before.count + now.count, nowMs, now.example));
         });
+    for (WriteWarning each : receipt.warnings().values()) {
+      warned.merge(each.reason(), 1L, Long::sum);
+      sender.warned.put(each.reason(), new Warned(each, nowMs));
+    }
     samples += accepted;
     dropped += receipt.dropped();
     if (write.nanos() > 0) {
@@ -234,7 +254,10 @@ public final class Senders implements HttpServer.Listener, MetricSource {
         counts.newSeries,
         counts.lagMs,
         Math.max(0, nowMs - counts.rate.lastMs()),
-        refusals);
+        refusals,
+        counts.warned.values().stream()
+            .map(each -> SenderReport.Warning.of(each.warning, Math.max(0, nowMs - each.lastMs)))
+            .toList());
   }
 
   private static String protocolOf(String path) {
@@ -280,6 +303,13 @@ public final class Senders implements HttpServer.Listener, MetricSource {
         "raft_tsdb_received_samples_dropped_total",
         "Samples sent to this node that were dropped by relabeling, or as an HA pair's duplicates.",
         dropped);
+    warned.forEach((reason, count) ->
+        sink.counter(
+            "raft_tsdb_received_writes_warned_total",
+            "Writes sent to this node that were answered with a warning.",
+            (long) count,
+            "reason",
+            reason.label()));
     refused.forEach((reason, count) -> {
       if (reason.isOfRequests()) {
         sink.counter(

@@ -21,7 +21,8 @@ final class ReleasedReportMessagesTest {
   void senders() throws IOException {
     var refused = new SenderReport.Refused("too_old", 7, "samples", 8, "up", "Send sooner.");
     var sender =
-        new SenderReport.Sender(CALLER, "remote write", 1.5, 2, 3, 4, 5L, 6, List.of(refused));
+        new SenderReport.Sender(
+            CALLER, "remote write", 1.5, 2, 3, 4, 5L, 6, List.of(refused), List.of());
     assertRecord("reports/senders.json", new SenderReport(List.of(sender), 9, SILENT));
   }
 

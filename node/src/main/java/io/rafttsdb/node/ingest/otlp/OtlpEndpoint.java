@@ -44,6 +44,7 @@ public final class OtlpEndpoint {
 
   private final ShardWriter writer;
   private final InstantSource clock;
+  private final SeriesOwners owners = new SeriesOwners(SeriesOwners.SLOTS);
 
   public OtlpEndpoint(ShardWriter writer, InstantSource clock) {
     this.writer = writer;
@@ -71,6 +72,7 @@ public final class OtlpEndpoint {
       long made = format == OtlpReply.Format.JSON ? JSON_GROWTH_MAX * decoded : decoded;
       int bytesMax = (int) Math.min(made, REQUEST_BYTES_MAX);
       long arrivalMs = clock.millis();
+      var memory = new ResourceWatch.Memory(owners, String.valueOf(request.userLabel()));
       return writer.transcodeAndWrite(
           request,
           decoded,
@@ -79,7 +81,13 @@ public final class OtlpEndpoint {
             RequestBudget budget = messages.budget();
             OtlpTranscoder transcoder =
                 new OtlpTranscoder(
-                    messages, messages.added(), refusals, arrivalMs, messages.settings(), budget);
+                    messages,
+                    messages.added(),
+                    refusals,
+                    arrivalMs,
+                    messages.settings(),
+                    memory,
+                    budget);
             switch (format) {
               case PROTOBUF -> {
                 byte[] message = encoding.decode(request.body(), bytesMax, budget);
@@ -137,19 +145,20 @@ public final class OtlpEndpoint {
     }
 
     private static byte[] success(Refusals refusals, Format format) {
+      String text = refusals.textWithWarnings();
       if (format == Format.JSON) {
         String before =
             "{\"partialSuccess\":{\"rejectedDataPoints\":\""
                 + refusals.count()
                 + "\",\"errorMessage\":";
-        return refusals.isEmpty() ? "{}".getBytes(UTF_8) : json(before, refusals.text(), "}}");
+        return text.isEmpty() ? "{}".getBytes(UTF_8) : json(before, text, "}}");
       }
       var response = Otlp.ExportMetricsServiceResponse.newBuilder();
-      if (!refusals.isEmpty()) {
+      if (!text.isEmpty()) {
         response.setPartialSuccess(
             Otlp.ExportMetricsPartialSuccess.newBuilder()
                 .setRejectedDataPoints(refusals.count())
-                .setErrorMessageBytes(utf8(refusals.text())));
+                .setErrorMessageBytes(utf8(text)));
       }
       return response.build().toByteArray();
     }

@@ -97,6 +97,7 @@ final class OtlpTranscoder {
   private final BudgetMeter meter;
 
   private final ResourceLabels inherited;
+  private final ResourceWatch watch;
 
   private long earliestNanos;
   private long latestNanos;
@@ -116,6 +117,7 @@ final class OtlpTranscoder {
       Refusals refusals,
       long arrivalMs,
       ProtocolSettings settings,
+      ResourceWatch.Memory memory,
       RequestBudget budget) {
     this.arrivalNanos = arrivalMs * NANOS_PER_MS;
     this.refusals = refusals;
@@ -128,6 +130,25 @@ final class OtlpTranscoder {
     this.meter = new BudgetMeter(budget);
     this.inherited = new ResourceLabels(settings);
     this.resource = new Attributes(meter);
+    this.watch = new ResourceWatch(memory, resource, inherited, refusals);
+  }
+
+  /** For a request that is compared with no other. */
+  OtlpTranscoder(
+      MessageSink sink,
+      MessageSink added,
+      Refusals refusals,
+      long arrivalMs,
+      ProtocolSettings settings,
+      RequestBudget budget) {
+    this(
+        sink,
+        added,
+        refusals,
+        arrivalMs,
+        settings,
+        new ResourceWatch.Memory(new SeriesOwners(1), ""),
+        budget);
   }
 
   /** If the request is malformed, messages before the error may already have been emitted. */
@@ -178,6 +199,7 @@ final class OtlpTranscoder {
         meter.releaseTo(mark);
       }
     }
+    watch.endResource();
     if (earliestNanos <= latestNanos) {
       targetInfo.add(resource, inherited, earliestNanos, latestNanos);
     }
@@ -271,6 +293,7 @@ final class OtlpTranscoder {
       } else {
         Map<String, String> labels = labels();
         setTemporality(aggregation.kind, labels);
+        watch.point(aggregation.kind, name, point, labels);
         series.point(aggregation.kind, name, labels, point);
       }
     }

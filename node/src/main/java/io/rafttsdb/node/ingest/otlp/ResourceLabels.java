@@ -20,7 +20,8 @@ final class ResourceLabels {
   private static final List<String> SOURCES =
       List.of("k8s.pod.name", "k8s.pod.uid", HOST, NODE, "host.id");
 
-  private static final String PROCESS_ID = "process.pid";
+  static final String PROCESS_ID = "process.pid";
+  private static final String CONTAINER_ID = Attributes.labelName("container.id");
 
   private final PromotedAttributes promotion;
   private final Set<String> promotedKeys;
@@ -37,6 +38,8 @@ final class ResourceLabels {
   /** The attributes that {@link #source} is made of, for points that have their own instance. */
   private Map<String, String> sourceLabels = Map.of();
 
+  private boolean isAnonymousService;
+
   ResourceLabels(ProtocolSettings settings) {
     this.promotion = settings.promoted();
     this.promotedKeys = Set.copyOf(promotion.names());
@@ -47,7 +50,7 @@ final class ResourceLabels {
   void moveTo(Attributes resource) {
     identity.clear();
     resource.identify(identity);
-    promoted = resource.labels(key -> promotedKeys.contains(key) || (promotion.isAll() && isInWildcard(key)));
+    promoted = resource.labels(this::isPromoted);
     promoted.remove(Labels.METRIC_NAME);
     boolean hasInstance = !identity.getOrDefault(Attributes.INSTANCE, "").isEmpty();
     List<String> keys = instanceFromHost && !hasInstance ? sourceKeys(resource) : List.of();
@@ -56,6 +59,40 @@ final class ResourceLabels {
     if (!source.isEmpty()) {
       identity.remove(Attributes.INSTANCE);
     }
+    isAnonymousService =
+        identity.containsKey(Attributes.JOB)
+            && !hasInstance
+            && source.isEmpty()
+            && !promoted.containsKey(CONTAINER_ID)
+            && SOURCES.stream().map(Attributes::labelName).noneMatch(promoted::containsKey);
+  }
+
+  private boolean isPromoted(String key) {
+    return promotedKeys.contains(key) || (promotion.isAll() && isInWildcard(key));
+  }
+
+  /** Whether it is a service, and no label says where it runs. */
+  boolean isAnonymousService() {
+    return isAnonymousService;
+  }
+
+  /** Equal for resources that give their series the same labels. */
+  String text() {
+    StringBuilder text = new StringBuilder(source);
+    promoted.forEach((name, value) -> {
+      if (!value.isEmpty()) {
+        text.append('\0').append(name).append('\0').append(value);
+      }
+    });
+    text.append('\0').append(identity.getOrDefault(Attributes.JOB, ""));
+    return text.append('\0').append(identity.getOrDefault(Attributes.INSTANCE, "")).toString();
+  }
+
+  /** The attributes that are promoted now, and would not be by a * alone. */
+  List<String> namedBeyondWildcard() {
+    return promotion.names().stream()
+        .filter(name -> !isInWildcard(name) && !name.contains(PromotedAttributes.WILDCARD))
+        .toList();
   }
 
   /** Whether a * promotes the attribute. Those of the service are job and instance already. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.WriteWarning;
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.ingest.Refusals;
@@ -77,6 +78,19 @@ final class OtlpReplyTest {
     assertThat(json(WriteReply.of(new Refusals()))).isEqualTo("{}");
     assertThat(json(WriteReply.of(BadRequest.malformed("expected \"this\""))))
         .isEqualTo("{\"code\":3,\"message\":\"expected \\\"this\\\"\"}");
+  }
+
+  @Test
+  void aWarningIsAPartialSuccessThatRejectsNothing() throws Exception {
+    Refusals refusals = new Refusals();
+    refusals.warn(new WriteWarning(WriteWarning.Reason.NO_INSTANCE, "it has none", "Set one."));
+
+    assertThat(json(WriteReply.of(refusals)))
+        .isEqualTo(
+            "{\"partialSuccess\":{\"rejectedDataPoints\":\"0\",\"errorMessage\":\"it has none. Set one.\"}}");
+    byte[] partial = new RawRequest().field(2, "it has none. Set one.".getBytes(UTF_8)).bytes();
+    assertThat(body(OtlpReply.of(WriteReply.of(refusals), OtlpReply.Format.PROTOBUF)))
+        .isEqualTo(new RawRequest().field(1, partial).bytes());
   }
 
   private static String json(WriteReply reply) throws Exception {

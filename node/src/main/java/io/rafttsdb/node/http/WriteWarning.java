@@ -1,0 +1,31 @@
+package io.rafttsdb.node.http;
+
+import java.util.Locale;
+
+/**
+ * What may make a write's series wrong, even though its samples are stored.
+ *
+ * @param text may quote the sender
+ * @param remedy has commands in backticks, and no text of the sender that a shell would interpret
+ */
+public record WriteWarning(Reason reason, String text, String remedy) {
+
+  public enum Reason {
+    SHARED_SERIES,
+    NO_INSTANCE;
+
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public String toString() {
+      return label().replace('_', ' ');
+    }
+  }
+
+  @Override
+  public String toString() {
+    return text + ". " + remedy;
+  }
+}

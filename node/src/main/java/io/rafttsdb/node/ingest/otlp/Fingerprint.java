@@ -1,0 +1,51 @@
+package io.rafttsdb.node.ingest.otlp;
+
+import io.rafttsdb.node.ingest.otlp.Attributes.Attribute;
+import java.util.Arrays;
+import java.util.List;
+
+/** The attributes of a resource as hashes: enough to tell it from another, and to say by what. */
+final class Fingerprint {
+
+  private final int[] sorted;
+
+  Fingerprint(List<Attribute> attributes) {
+    int[] hashes = new int[attributes.size()];
+    int count = 0;
+    for (Attribute each : attributes) {
+      if (canBeLabel(each)) {
+        hashes[count++] = hash(each);
+      }
+    }
+    sorted = Arrays.copyOf(hashes, count);
+    Arrays.sort(sorted);
+  }
+
+  private static boolean canBeLabel(Attribute attribute) {
+    return !attribute.key().isEmpty() && !attribute.text().isEmpty();
+  }
+
+  private static int hash(Attribute attribute) {
+    return (int) mix(attribute.key().hashCode(), attribute.text().hashCode());
+  }
+
+  /** Spreads two hashes over all bits, so that a sum of results is a good hash of a set. */
+  static long mix(long first, long second) {
+    long hash = (first * 0x9E3779B97F4A7C15L + second) * 0xBF58476D1CE4E5B9L;
+    hash = (hash ^ hash >>> 32) * 0x94D049BB133111EBL;
+    return hash ^ hash >>> 29;
+  }
+
+  boolean isSameAs(Fingerprint other) {
+    return Arrays.equals(sorted, other.sorted);
+  }
+
+  /** The keys of those attributes that this resource lacks, or has with another value. */
+  List<String> differingKeys(List<Attribute> attributes) {
+    return attributes.stream()
+        .filter(each -> canBeLabel(each) && Arrays.binarySearch(sorted, hash(each)) < 0)
+        .map(Attribute::key)
+        .sorted()
+        .toList();
+  }
+}

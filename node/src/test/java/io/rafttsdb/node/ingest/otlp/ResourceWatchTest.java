@@ -1,0 +1,172 @@
+package io.rafttsdb.node.ingest.otlp;
+
+import static io.rafttsdb.node.ingest.otlp.OtlpRequest.gauge;
+import static io.rafttsdb.node.ingest.otlp.OtlpRequest.number;
+import static io.rafttsdb.node.ingest.otlp.OtlpRequest.resource;
+import static io.rafttsdb.node.ingest.otlp.OtlpRequest.sum;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.ingest.RawRequest;
+import io.rafttsdb.node.ingest.Refusals;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Which resources get a warning, and whether its advice helps. */
+final class ResourceWatchTest {
+
+  private static final long T = 1_700_000_000_000L;
+
+  private final SeriesOwners owners = new SeriesOwners(4096);
+  private ProtocolSettings settings = ProtocolSettings.DEFAULT;
+  private String userLabel = "";
+
+  /** Sends a request, and returns its warnings. */
+  private String send(String resource, RawRequest... metrics) throws Exception {
+    byte[] request = OtlpRequest.of(resource(resource.split("[ =]", -1)), metrics);
+    Refusals refusals = new Refusals();
+    var memory = new ResourceWatch.Memory(owners, userLabel);
+    new OtlpTranscoder(_ -> {}, _ -> {}, refusals, T, settings, memory, RequestBudget.UNLIMITED)
+        .transcode(request, request.length);
+    assertThat(refusals.isEmpty()).isTrue();
+    return refusals.textWithWarnings();
+  }
+
+  private static RawRequest gaugeAt(long second, String... attributes) {
+    return gauge("g", "", number(T + 1000 * second, 1, attributes));
+  }
+
+  /** A write is a resource's letter and a second. One that is warned has a "!". */
+  @ParameterizedTest
+  @CsvSource({
+    "at the same time, a0 b0! c0! a60 b60! c60!",
+    "in turns, a0 b10 a60! b70! a120! b130!",
+    "the second a little earlier, a10 b9 a70 b69! a130",
+    "at different intervals, a0 b10 b20 b30 a300! b310!",
+    "a restart, a0 a60 b70 b130 b190 c200 c900 c960",
+    "a late retry after a restart, a0 b70 a60 b130",
+    "repeated requests, a0 a0 b70 b70",
+    "one of them ends, a0 b10 a60! b70! b130 b190",
+    "the other ends, a0 b10 a60! a120 a180",
+    "the first is gone, a0 b60 c60! b120 c120!",
+    "the first is long gone, a0 b700 c710 b760! c770!",
+    "one clock was far ahead, a90000 a0 b10 a60!",
+  })
+  void onlyResourcesThatOverlapInTimeCollide(String story, String writes) throws Exception {
+    StringJoiner seen = new StringJoiner(" ");
+    for (String write : writes.replace("!", "").split(" ", -1)) {
+      String told = send("queue=" + write.charAt(0), gaugeAt(Long.parseLong(write.substring(1))));
+      seen.add(write + (told.isEmpty() ? "" : "!"));
+    }
+    assertThat(seen).as(story).hasToString(writes);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ''            | queue=a                       | queue=b                       | "queue"                     | *
+          ''            | db=a                          | db=a table=t                  | "table"                     | *
+          os.type,a,*.* | queue=a process.pid=1         | queue=b process.pid=2         | "process.pid", "queue"      | *,os.type
+          *             | process.owner=a process.pid=1 | process.owner=b process.pid=2 | "process.owner", "process.pid" | *,process.pid
+          [*],os.type   | host.ip=1                     | host.ip=2                     | "host.ip"                   | *,os.type,host.ip
+          """)
+  void theWarningNamesTheAttributesAndACommandThatHelps(
+      String stored, String first, String second, String named, String advised) throws Exception {
+    settings =
+        IngestSettings.NEW_CLUSTER
+            .with(Map.of(ProtocolSettings.PROMOTED_ATTRIBUTES, stored))
+            .protocols();
+    String change = "promote_resource_attributes=" + advised;
+    assertThat(send(first, gaugeAt(0)) + send(second, gaugeAt(0)))
+        .contains("differ in " + named + " write", "`raft-tsdb settings '" + change + "'`");
+
+    settings = ResourceLabelsTest.after(change);
+    assertThat(send(first, gaugeAt(60)) + send(second, gaugeAt(60))).isEmpty();
+  }
+
+  @Test
+  void anAttributeThatOnlyTheFirstHasIsNamedWhenThatWritesAgain() throws Exception {
+    assertThat(send("db=a table=t", gaugeAt(0)) + send("db=a", gaugeAt(1))).isEmpty();
+    assertThat(send("db=a table=t", gaugeAt(60))).contains("\"table\"");
+  }
+
+  @Test
+  void aSendersTextNeverBecomesPartOfACommand() throws Exception {
+    String key = "os.'`\u001b" + "x".repeat(1000);
+    assertThat(send(key + "=1", gaugeAt(0)) + send(key + "=2", gaugeAt(0)))
+        .endsWith("its own service.instance.id.")
+        .doesNotContain("\u001b")
+        .hasSizeLessThan(300);
+  }
+
+  @Test
+  void resourcesWithTheirOwnSeriesAreLeftAlone() throws Exception {
+    String told = send("queue=a", gaugeAt(0));
+    told += send("queue=b", gaugeAt(0, "queue", "b"));
+    told += send("queue=c", gauge("other", "", number(T, 1)));
+    told += send("queue=d host.name=h", gaugeAt(0));
+    told += send("queue=a empty=", gaugeAt(0));
+    userLabel = "tenant=x";
+    told += send("queue=e", gaugeAt(0));
+    assertThat(told).isEmpty();
+  }
+
+  @Test
+  void deltasCollideOnlyWithDeltas() throws Exception {
+    RawRequest delta = sum("c", "", 1, true, number(T, 1));
+    assertThat(send("queue=a", sum("c", "", 2, true, number(T, 1))) + send("queue=b", delta))
+        .isEmpty();
+    assertThat(send("queue=c", delta)).contains("differ in \"queue\" write");
+  }
+
+  @Test
+  void theOrderOfAttributesAndSeriesDoesNotMatter() throws Exception {
+    RawRequest[] up = new RawRequest[50];
+    RawRequest[] down = new RawRequest[50];
+    IntStream.range(0, 50)
+        .forEach(i -> {
+          up[i] = gaugeAt(0, "a", "1", "b", "" + i);
+          down[49 - i] = gaugeAt(0, "b", "" + i, "a", "1");
+        });
+    assertThat(send("x=1 queue=a", up) + send("queue=a x=1", down)).isEmpty();
+    assertThat(send("queue=b x=1", down)).contains("differ in \"queue\" write");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "service.name=shop telemetry.sdk.name=io.micrometer, , true",
+    "service.name=shop service.instance.id=, , true",
+    "service.name=shop, instance, false",
+    "service.name=shop service.instance.id=1, , false",
+    "service.name=shop host.name=h, , false",
+    "queue=mail, , false",
+  })
+  void aServicesCountersNeedAnInstance(String resource, @Nullable String own, boolean isWarned)
+      throws Exception {
+    RawRequest point = own == null ? number(T, 1) : number(T, 1, own, "1");
+    String told = send(resource, sum("c", "", 2, true, point));
+    assertThat(told.contains("job \"shop\" have no instance")).isEqualTo(isWarned);
+    assertThat(send(resource, gaugeAt(0), sum("u", "", 2, false, point))).isEmpty();
+  }
+
+  @Test
+  void aPromotedHostOrContainerIsAsGoodAsAnInstance() throws Exception {
+    RawRequest counter = sum("c", "", 2, true, number(T, 1));
+    settings = ResourceLabelsTest.after("otlp_instance_from_host=false");
+    assertThat(send("service.name=a host.name=h", counter)).contains("service.instance.id");
+
+    settings =
+        ResourceLabelsTest.after("otlp_instance_from_host=false", "promote_resource_attributes=*");
+    assertThat(send("service.name=b host.name=h", counter)).isEmpty();
+    assertThat(send("service.name=c container.id=7", counter)).isEmpty();
+  }
+}
