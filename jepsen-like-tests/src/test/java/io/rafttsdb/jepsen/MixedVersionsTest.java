@@ -139,7 +139,7 @@ class MixedVersionsTest {
     join(cluster, newcomer);
     assertVersions(cluster, release, runsRelease);
 
-    readAcrossNodes(cluster, newcomer);
+    readAcrossNodes(cluster, newcomer, runsRelease);
     backUpAndImport(cluster, newcomer);
     NodeProcess emptied = cluster.node(3);
     move(cluster, emptied, newcomer);
@@ -148,7 +148,7 @@ class MixedVersionsTest {
     // The shares of two shards with one leader are forwarded in one request.
     lead(newcomer, 2);
     lead(newcomer, 3);
-    readAcrossNodes(cluster, emptied);
+    readAcrossNodes(cluster, emptied, runsRelease);
     List<String> arguments = List.of("verify", "--url", newcomer.http().toString());
     ServerProcess verify = workshop.process("verify", NodeProcess.command(arguments));
     verify.start();
@@ -198,13 +198,19 @@ class MixedVersionsTest {
     newcomer.awaitReady();
   }
 
-  private void readAcrossNodes(Cluster cluster, NodeProcess asker) throws Exception {
+  private void readAcrossNodes(Cluster cluster, NodeProcess asker, Predicate<String> runsRelease)
+      throws Exception {
     assertThat(asker.shards()).as("no series on %s", asker.name()).containsExactly(0);
     writeAndRead(cluster);
     long second = sample(0, scrapes - 1).timestampMs() / 1000;
     long sum = IntStream.range(0, SERIES).mapToLong(id -> value(id, scrapes - 1)).sum();
     assertThat(get(asker, "/api/v1/query?query=sum(" + METRIC + ")&time=" + second))
         .contains("\"" + sum + "\"");
+    if (!runsRelease.test(asker.name())) { // a release needs a flag for info
+      String query = "sum(%1$s)+and+count(info(%1$s))".formatted(METRIC);
+      assertThat(get(asker, "/api/v1/query?query=" + query + "&time=" + second))
+          .contains("\"" + sum + "\"");
+    }
     // A part that the other version can't compute is declined, and the answer is still right.
     assertThat(get(asker, "/metrics"))
         .containsPattern("raft_tsdb_pushdown_queries_total\\{result=\"pushed\"} [1-9]")

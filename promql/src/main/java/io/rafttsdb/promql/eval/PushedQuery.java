@@ -45,10 +45,15 @@ public record PushedQuery(
   public static PushedQuery of(
       ShardText text, Set<Feature> features, PushPlan pushed, boolean withColumns, Budget budget) {
     Plan plan = pushed.plan;
+    Set<Feature> needed = Feature.none();
+    needed.addAll(features);
+    if (plan.callsInfo()) {
+      needed.add(Feature.EXPERIMENTAL_FUNCTIONS); // for a shard of a release up to 0.3.0
+    }
     return new PushedQuery(
         withColumns ? VERSION : FIRST_VERSION,
         text.text,
-        features,
+        needed,
         plan.query,
         plan.endMs,
         plan.stepMs,

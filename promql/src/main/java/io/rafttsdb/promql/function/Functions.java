@@ -53,7 +53,6 @@ public final class Functions {
           "double_exponential_smoothing",
           "end",
           "histogram_quantiles",
-          "info",
           "mad_over_time",
           "max_of",
           "min_of",

@@ -371,6 +371,12 @@ final class RuleFileTest {
   }
 
   @Test
+  void infoNeedsNoFeature() {
+    assertThat(RuleFile.parse("groups: [{name: a, rules: [{record: b, expr: info(up)}]}]"))
+        .hasSize(1);
+  }
+
+  @Test
   void expressionsMayUseWhatIsSwitchedOn() {
     String yaml = "groups: [{name: a, rules: [{record: b, expr: 'sort_by_label(up, \"a\")'}]}]";
     assertThatThrownBy(() -> RuleFile.parse(yaml)).isInstanceOf(RuleError.class);
