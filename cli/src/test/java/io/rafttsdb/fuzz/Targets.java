@@ -1,5 +1,6 @@
 package io.rafttsdb.fuzz;
 
+import io.rafttsdb.node.http.GrpcPrefixTarget;
 import io.rafttsdb.node.ingest.RemoteWrite1Target;
 import io.rafttsdb.node.ingest.RemoteWrite2Target;
 import io.rafttsdb.node.ingest.exposition.TextFormatsTarget;
@@ -18,6 +19,7 @@ final class Targets {
       Map.ofEntries(
           Map.entry("csv", CsvTarget::new),
           Map.entry("dense-chunk", DenseChunkTarget::new),
+          Map.entry("grpc-prefix", GrpcPrefixTarget::new),
           Map.entry("import-file", ImportFileTarget::new),
           Map.entry("line-protocol", LineProtocolTarget::new),
           Map.entry("otlp-json", OtlpJsonTarget::new),

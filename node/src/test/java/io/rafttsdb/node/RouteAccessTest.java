@@ -35,6 +35,7 @@ final class RouteAccessTest {
     "GET,     /nowhere,                              USER",
     "POST,    /api/v1/write,                         SEND",
     "POST,    /api/v1/otlp/v1/metrics,               SEND",
+    "POST,    /opentelemetry.proto.collector.metrics.v1.MetricsService/Export, SEND",
     "POST,    /api/v1/import/prometheus,             SEND",
     "POST,    /write,                                SEND",
     "POST,    /api/v2/write,                         SEND",

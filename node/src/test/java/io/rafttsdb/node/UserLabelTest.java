@@ -7,8 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.node.http.GrpcClient;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.ingest.otlp.OtlpBodies;
+import io.rafttsdb.node.ingest.otlp.OtlpEndpoint;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.testing.Slow;
@@ -27,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,6 +81,7 @@ final class UserLabelTest {
       Set.of(
           "/api/v1/write",
           "/api/v1/otlp/v1/metrics",
+          OtlpEndpoint.GRPC_METHOD,
           "/api/v1/import/prometheus",
           "/write",
           "/api/v2/write",
@@ -192,6 +197,7 @@ final class UserLabelTest {
 
   @TempDir private static Path directory;
   private static NodesInProcess nodes;
+  private static SSLContext tls;
   private static HttpClient http;
   private static String admin;
 
@@ -210,7 +216,8 @@ final class UserLabelTest {
     admin = authority.add("admin", Role.ADMIN);
     ofBackups = authority.add("nightly", Role.BACKUP);
     ofX = authority.add("team-x", UserLabel.parse("tenant=x"), Role.ADMIN);
-    http = HttpClient.newBuilder().sslContext(authority.client()).build();
+    tls = authority.client();
+    http = HttpClient.newBuilder().sslContext(tls).build();
     nodes = new NodesInProcess(directory, 2, more, authority.client(), admin);
     nodes.startAll();
     store("ours", "tenant=\"x\",");
@@ -425,6 +432,36 @@ final class UserLabelTest {
     assertThat(ask(node, admin, "GET", "/api/v1/query?query=" + encoded(stored)))
         .contains("[{\"metric\":{\"tenant\":\"x\"},")
         .endsWith(",\"5\"]}]}}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void grpcCallsAreCheckedLabeledAndCountedLikeOtherWrites(int node) throws Exception {
+    String[] attributes = {"tenant", "y", "node", "" + node};
+    byte[] body =
+        GrpcClient.framed(
+            OtlpBodies.gauges("called", List.<String[]>of(attributes), System.currentTimeMillis()));
+    byte[] tooOld =
+        GrpcClient.framed(OtlpBodies.gauges("called", List.<String[]>of(attributes), 1));
+    String method = OtlpEndpoint.GRPC_METHOD;
+    String[] asX = {"authorization", "Bearer " + ofX};
+    int port = nodes.uri(node, "/").getPort();
+    try (GrpcClient plain = GrpcClient.plain(port);
+        GrpcClient client = GrpcClient.secured(tls, port)) {
+      assertThat(plain.call(method, body, asX)).startsWith("INVALID_ARGUMENT expected HTTPS");
+      assertThat(client.call(method, body)).startsWith("UNAUTHENTICATED");
+      assertThat(client.call(method, body, "authorization", "Bearer " + ofBackups))
+          .startsWith("PERMISSION_DENIED");
+      assertThat(client.call(method, body, asX)).isEqualTo("OK");
+      assertThat(client.call(method, tooOld, asX))
+          .startsWith("OK")
+          .contains("expected a time in nanoseconds");
+    }
+    String stored = "count by (tenant) (called{node=\"" + node + "\"})";
+    assertThat(ask(node, admin, "GET", "/api/v1/query?query=" + encoded(stored)))
+        .contains("[{\"metric\":{\"tenant\":\"x\"},")
+        .endsWith(",\"1\"]}]}}");
+    assertThat(ask(node, ofX, "GET", "/api/v1/cluster/senders")).contains("OTLP/gRPC");
   }
 
   @Test

@@ -121,6 +121,10 @@ final class NodeProcess implements AutoCloseable {
         .until(condition);
   }
 
+  int port() {
+    return port;
+  }
+
   Reply send(Request request) throws IOException, InterruptedException {
     return send(request, TIMEOUT);
   }

@@ -4,8 +4,10 @@ import static io.rafttsdb.node.overload.Setup.floatAt;
 import static io.rafttsdb.node.overload.Setup.series;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.http.GrpcClient;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.ingest.RawRequest2;
+import io.rafttsdb.node.ingest.otlp.OtlpEndpoint;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -62,6 +64,13 @@ final class WriteRows {
         "remote write 2.0: too large", _ -> Request.post(REMOTE_WRITE, VERSION_2, snappyZeros()));
     addTooLarge("OTLP protobuf: too large", _ -> spaces(OTLP, Request.PROTOBUF, OTLP_BYTES_MAX));
     addTooLarge("OTLP JSON: too large", _ -> spaces(OTLP, JSON, OTLP_BYTES_MAX));
+    rows.add(
+        Row.of(
+                "OTLP over gRPC: too large",
+                Setup.EMPTY,
+                _ -> call(GrpcClient.gzip(new byte[3 * OTLP_BYTES_MAX])))
+            .covering("POST " + OtlpEndpoint.GRPC_METHOD)
+            .inFamily("too large"));
     addTooLarge("line protocol: too large", _ -> spaces("/write", PLAIN, MESSAGE_BYTES_MAX));
     addTooLarge("text format: a long line", _ -> spaces(TEXT, PLAIN, LINE_BYTES_MAX));
     addTooLarge("OpenMetrics: a long line", _ -> spaces(TEXT, OPEN_METRICS, LINE_BYTES_MAX));
@@ -69,6 +78,16 @@ final class WriteRows {
 
   private void addTooLarge(String name, Function<Limits, Row.Attempt> request) {
     rows.add(Row.of(name, Setup.EMPTY, request).inFamily("too large"));
+  }
+
+  private static Row.Attempt call(byte[] gzipped) {
+    byte[] body = GrpcClient.framedAsCompressed(gzipped);
+    return node -> {
+      try (GrpcClient client = GrpcClient.plain(node.port())) {
+        return Outcome.ofError(
+            client.call(OtlpEndpoint.GRPC_METHOD, body, "grpc-encoding", "gzip"));
+      }
+    };
   }
 
   private static byte[] snappyZeros() {

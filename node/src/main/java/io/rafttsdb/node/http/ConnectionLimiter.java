@@ -57,6 +57,7 @@ public final class ConnectionLimiter {
   private final int clientsLimit;
   private final LongSupplier filesLeft;
   private final LongSupplier nanoTime;
+  private final StreamCounts streams = new StreamCounts();
 
   // All below guarded by this.
   private final Set<Connection> clients = new HashSet<>();
@@ -129,6 +130,11 @@ public final class ConnectionLimiter {
 
   public synchronized Counts counts() {
     return new Counts(clients.size(), nodes.size(), clientsMax, refused, gaveWay);
+  }
+
+  /** Of the connections that speak HTTP/2. */
+  public StreamCounts streams() {
+    return streams;
   }
 
   private boolean isFull() {

@@ -1,15 +1,10 @@
 package io.rafttsdb.node.http;
 
 import io.netty.handler.codec.http.HttpRequest;
-import java.time.Duration;
 import java.util.Map;
-import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** What clients send that were set up for Mimir or for an OpenTelemetry Collector. Thread-safe. */
+/** What clients send that were set up for Mimir or for an OpenTelemetry Collector. */
 final class ForeignClients {
-  private static final Logger log = LoggerFactory.getLogger(ForeignClients.class);
 
   /** Mimir serves the Prometheus API under this prefix. */
   private static final String PREFIX = "/prometheus";
@@ -18,7 +13,7 @@ final class ForeignClients {
   private static final Map<String, String> OWN_PATHS =
       Map.of("/api/v1/push", "/api/v1/write", "/otlp/v1/metrics", OTLP, "/v1/metrics", OTLP);
 
-  private final LogGate grpc = new LogGate(Duration.ofHours(1));
+  private ForeignClients() {}
 
   /** Gives a request the path that its route has here. */
   static void translate(HttpRequest head) {
@@ -39,15 +34,5 @@ final class ForeignClients {
       return "/";
     }
     return path.startsWith(PREFIX + "/") ? path.substring(PREFIX.length()) : path;
-  }
-
-  /** Logs what would otherwise fail in silence. */
-  void warn(HttpRequest head, Supplier<String> address) {
-
-    if (head.method().name().equals("PRI") && grpc.pass()) {
-      log.warn(
-          "{} speaks HTTP/2, probably OTLP over gRPC, which is not supported: use the exporter otlphttp",
-          address.get());
-    }
   }
 }

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP/1.1 server that dispatches to a {@link Router}. Supports keep-alive, pipelining (one
- * request per connection runs at a time) and gzip.
+ * request per connection runs at a time) and gzip. On the same port it takes unary calls of gRPC,
+ * over HTTP/2 or HTTP/1.1.
  */
 public final class HttpServer implements AutoCloseable {
 
@@ -67,7 +68,6 @@ public final class HttpServer implements AutoCloseable {
   final HttpLimits limits;
   final Listener listener;
   final NodeHooks node;
-  final ForeignClients foreignClients = new ForeignClients();
   final @Nullable ServerSecurity security; // null without TLS: every request is allowed
   final Semaphore requests;
   final PerTenant<InFlight> tenants;
@@ -244,20 +244,31 @@ public final class HttpServer implements AutoCloseable {
                 .setMaxInitialLineLength(limits.lineBytes())
                 .setMaxHeaderSize(limits.headerBytes())
                 .setMaxChunkSize(CHUNK_BYTES);
-        long idleMs = limits.idle().toMillis();
-        channel.pipeline().addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
+        channel.pipeline().addLast(idleTimer());
         if (tls != null) {
           channel.pipeline().addLast(new OptionalSslHandler(tls)); // plain HTTP gets an error
         }
-        channel.pipeline().addLast(new LongRequestLimiter(longHeads, connection));
+        channel.pipeline().addLast(new Http2Streams.Preface(HttpServer.this, connection));
+        RequestReader reader = new RequestReader(HttpServer.this, connection, channel);
+        channel.pipeline().addLast(new LongRequestLimiter(longHeads, connection, reader));
         channel.pipeline().addLast(new HttpServerCodec(decoder));
-        PeerFilter filter = node.filter();
-        if (filter != null) {
-          channel.pipeline().addLast(filter.signature());
-        }
-        channel.pipeline().addLast(connection);
+        addReader(channel, reader);
       }
     };
+  }
+
+  /** For a connection or a stream. */
+  IdleStateHandler idleTimer() {
+    return new IdleStateHandler(true, 0, 0, limits.idle().toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Ends the pipeline of a connection or a stream, after its codec. */
+  void addReader(Channel channel, RequestReader reader) {
+    PeerFilter filter = node.filter();
+    if (filter != null) {
+      channel.pipeline().addLast(filter.signature());
+    }
+    channel.pipeline().addLast(reader);
   }
 
   /**
@@ -319,14 +330,16 @@ public final class HttpServer implements AutoCloseable {
 
     private final Semaphore room;
     private final Connection connection;
+    private final RequestReader reader;
     private int headBytes;
     private boolean isLong;
     private boolean isRefused;
     private int discardedBytes;
 
-    LongRequestLimiter(Semaphore room, Connection connection) {
+    LongRequestLimiter(Semaphore room, Connection connection, RequestReader reader) {
       this.room = room;
       this.connection = connection;
+      this.reader = reader;
     }
 
     @Override
@@ -336,15 +349,15 @@ public final class HttpServer implements AutoCloseable {
         discard(ctx, message, more);
         return;
       }
-      if (headBytes == 0 && connection.awaitsHead()) {
-        connection.begins((ByteBuf) message);
+      if (headBytes == 0 && reader.awaitsHead()) {
+        reader.begins((ByteBuf) message);
       }
-      headBytes = connection.awaitsHead() ? headBytes + more : 0;
+      headBytes = reader.awaitsHead() ? headBytes + more : 0;
       if (headBytes > USUAL_BYTES && !isLong) {
         isLong = room.tryAcquire();
         if (!isLong) {
           isRefused = true;
-          connection.refuseHead();
+          reader.refuseHead();
           discard(ctx, message, more);
           return;
         }
@@ -352,7 +365,7 @@ public final class HttpServer implements AutoCloseable {
         var _ = ctx.channel().closeFuture().addListener(closed -> room.release());
       }
       ctx.fireChannelRead(message);
-      if (!connection.awaitsHead()) {
+      if (!reader.awaitsHead()) {
         headBytes = 0; // the head is complete; the next one may arrive all at once after the reply
       }
     }

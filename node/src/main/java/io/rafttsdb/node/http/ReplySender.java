@@ -49,6 +49,7 @@ final class ReplySender {
   private final boolean knowsChunks;
   private final boolean gzip;
   private final boolean headOnly;
+  private final boolean isGrpc;
   private boolean keepAlive;
   private int status;
   private long endNanos; // deadline, if isHolding
@@ -61,6 +62,7 @@ final class ReplySender {
     this.knowsChunks = version.compareTo(HttpVersion.HTTP_1_1) >= 0;
     this.gzip = acceptsGzip(request.headers().get(HttpHeaderNames.ACCEPT_ENCODING, ""));
     this.headOnly = request.method().name().equals("HEAD");
+    this.isGrpc = GrpcCall.matches(request);
   }
 
   private static boolean acceptsGzip(String accepted) {
@@ -83,13 +85,20 @@ final class ReplySender {
     return knowsChunks || reply.body() instanceof HttpReply.Bytes;
   }
 
-  /** The status that was sent; 0 until then. */
+  /** The status that was sent, or that the status of a gRPC call stands for; 0 until then. */
   int status() {
     return status;
   }
 
   /** {@code sent} completes when the whole reply is written, or fails. */
   void send(HttpReply given, boolean keepAlive, ChannelPromise sent) throws IOException {
+    if (isGrpc) {
+      HttpResponse response = GrpcReply.of(given);
+      HttpUtil.setKeepAlive(response.headers(), version, keepAlive);
+      status = given.status();
+      var _ = channel.writeAndFlush(response, sent);
+      return;
+    }
     HttpReply reply =
         given.status() >= 400 && isOfQueryApi.getAsBoolean() ? QueryApiErrors.wrap(given) : given;
     this.keepAlive = keepAlive;

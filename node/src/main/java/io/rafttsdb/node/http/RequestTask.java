@@ -4,8 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.DefaultChannelPromise;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.admission.PerTenant;
@@ -47,8 +49,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
 
   private final HttpServer server;
   private final Connection connection;
+  private final RequestReader reader;
   private final Channel channel;
   private final io.netty.handler.codec.http.HttpRequest head;
+  private final @Nullable GrpcCall call; // null unless the request is one
   private volatile long replyingSinceNanos;
   private volatile boolean replying;
   private String pattern = Router.NO_ROUTE;
@@ -63,6 +67,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private PerTenant<HttpServer.InFlight>.@Nullable Lease ofTenant;
   private byte[] body = NO_BYTES;
   private int bodyLength;
+  private long announcedLength = -1;
   private Router.@Nullable Route route;
   private Map<String, String> headers = Map.of();
   private long startNanos;
@@ -78,12 +83,15 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   RequestTask(
       HttpServer server,
       Connection connection,
+      RequestReader reader,
       Channel channel,
       io.netty.handler.codec.http.HttpRequest head) {
     this.server = server;
     this.connection = connection;
     this.channel = channel;
+    this.reader = reader;
     this.head = head;
+    this.call = GrpcCall.matches(head) ? new GrpcCall(head.headers()) : null;
   }
 
   void needs(Access needed) {
@@ -131,6 +139,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     return QueryApiErrors.applyTo(server.router, head);
   }
 
+  boolean isGrpc() {
+    return call != null;
+  }
+
   String method() {
     return head.method().name();
   }
@@ -138,6 +150,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   /** Counts the request as in flight. Null if it is within the limits. */
   @Nullable Refusal admit(AccessCheck.Pass given, Access needed) {
     pass = given;
+    Refusal misplaced = GrpcCall.refusal(head, server.router.grpcMethods());
+    if (misplaced != null) {
+      return misplaced;
+    }
     isAudited = needed.isAdministrative() && !PeerFilter.isOfNode(head.headers());
     String tenant = tenant();
     if (!tenant.isEmpty()) {
@@ -159,18 +175,38 @@ final class RequestTask implements Runnable, HttpRequest.Client {
                 + "), try again later");
       }
     }
-    long length = HttpUtil.getContentLength(head, 0L);
+    return call == null ? expect(HttpUtil.getContentLength(head, -1L)) : null;
+  }
+
+  /** Prepares for a body whose length is announced, or negative if it is not. */
+  private @Nullable Refusal expect(long length) {
+    announcedLength = length;
     if (length > server.limits.bodyBytes()) {
       return tooLarge(length + " bytes");
     }
     boolean isOneOfFew = counted && server.requestsInFlight() <= FEW_REQUESTS;
     int first = isOneOfFew ? BODY_BYTES_FIRST_OF_FEW : BODY_BYTES_FIRST;
-    body = length == 0 ? NO_BYTES : new byte[(int) Math.min(length, first)];
+    body = length <= 0 ? NO_BYTES : new byte[(int) Math.min(length, first)];
     return null;
   }
 
-  /** Appends to the body. Null if that is within the limits. */
-  @Nullable Refusal receive(ByteBuf bytes) {
+  /** Takes the next bytes of the body. Null if they are well formed and within the limits. */
+  @Nullable Refusal receive(HttpContent content) {
+    ByteBuf bytes = content.content();
+    Refusal refusal = null;
+    if (call != null) {
+      refusal = call.take(bytes);
+      if (refusal == null && call.messageLength() != announcedLength) {
+        refusal = expect(call.messageLength());
+      }
+      if (refusal == null && content instanceof LastHttpContent) {
+        refusal = call.end();
+      }
+    }
+    return refusal != null ? refusal : append(bytes);
+  }
+
+  private @Nullable Refusal append(ByteBuf bytes) {
     int more = bytes.readableBytes();
     if (more > server.limits.bodyBytes() - bodyLength) {
       return tooLarge("more");
@@ -194,11 +230,11 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     return null;
   }
 
-  /** Twice what is needed, but not beyond what the head announced or the limit allows. */
+  /** Twice what is needed, but not beyond what was announced or the limit allows. */
   private int grown(int needed) {
-    long announced = HttpUtil.getContentLength(head, -1L);
     long size = Math.min((long) needed * 2, server.limits.bodyBytes());
-    return (int) Math.max(needed, announced < needed ? size : Math.min(size, announced));
+    return (int)
+        Math.max(needed, announcedLength < needed ? size : Math.min(size, announcedLength));
   }
 
   private Refusal tooLarge(String found) {
@@ -387,30 +423,24 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     }
   }
 
-  /**
-   * Whether to keep the connection alive. If this node can't serve, a client that is refused or
-   * gets a stale answer is disconnected, because a load balancer or DNS picks a node per
-   * connection. Other nodes pick their peer themselves.
-   */
+  /** Whether to keep the connection alive. */
   private boolean mayStay(HttpReply reply) {
-    boolean isSecondBest =
-        reply.status() == 503 || "stale".equals(reply.headers().get(HttpReply.CONSISTENCY_HEADER));
-    return !server.isDraining
-        && connection.mayStay()
-        && (!isSecondBest
-            || connection.isNode()
-            || !server.node.isElsewhereBetter().getAsBoolean());
+    if (reply.status() == 503
+        || "stale".equals(reply.headers().get(HttpReply.CONSISTENCY_HEADER))) {
+      connection.endIfElsewhereIsBetter();
+    }
+    return connection.mayStay();
   }
 
   private void finish(boolean keepAlive) {
-    if (channel.pipeline().context(connection) == null) {
+    if (channel.pipeline().context(reader) == null) {
       return; // closed meanwhile
     }
     try {
       if (channel.eventLoop().inEventLoop()) {
-        connection.answered(keepAlive);
+        reader.answered(keepAlive);
       } else {
-        channel.eventLoop().execute(() -> connection.answered(keepAlive));
+        channel.eventLoop().execute(() -> reader.answered(keepAlive));
       }
     } catch (RejectedExecutionException e) {
       LOG.debug("connection closed during server shutdown: {}", FailureText.of(e));

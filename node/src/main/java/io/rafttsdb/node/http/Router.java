@@ -2,6 +2,7 @@ package io.rafttsdb.node.http;
 
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -105,7 +106,11 @@ public final class Router {
 
   private final Map<String, Route> signposts;
 
-  private Router(Map<String, Route> routes, Map<String, Route> signposts) {
+  private final List<String> grpcMethods;
+
+  private Router(
+      Map<String, Route> routes, Map<String, Route> signposts, List<String> grpcMethods) {
+    this.grpcMethods = List.copyOf(grpcMethods);
     this.signposts = Map.copyOf(signposts);
     this.byPattern = Map.copyOf(routes);
     this.patterns = routes.values().stream().filter(route -> route.pattern.contains("{")).toList();
@@ -118,6 +123,11 @@ public final class Router {
       route.byMethod.keySet().forEach(method -> routes.add(method + " " + route.pattern));
     }
     return routes;
+  }
+
+  /** Their paths. */
+  List<String> grpcMethods() {
+    return grpcMethods;
   }
 
   /** Whether load balancers and orchestrators use this path to check the node. */
@@ -195,6 +205,7 @@ public final class Router {
   public static final class Builder {
     private final Map<String, Route> routes = new LinkedHashMap<>();
     private final Map<String, Route> signposts = new HashMap<>();
+    private final List<String> grpcMethods = new ArrayList<>();
 
     private Builder() {}
 
@@ -230,6 +241,15 @@ public final class Router {
       return add("POST", pattern, access, new DataHandler(handler, relay));
     }
 
+    /**
+     * A unary method of gRPC. The handler gets the message as the body, with a Content-Encoding if
+     * it is compressed. It answers 200 with the bytes of a message, or another status with a text.
+     */
+    public Builder grpc(String path, Access access, Handler handler) {
+      grpcMethods.add(path);
+      return postData(path, access, handler);
+    }
+
     /** Like {@link #postData}, for PUT. */
     public Builder putData(String pattern, Access access, Handler handler) {
       return add("PUT", pattern, access, new DataHandler(handler, null));
@@ -253,7 +273,7 @@ public final class Router {
     }
 
     public Router build() {
-      return new Router(routes, signposts);
+      return new Router(routes, signposts, grpcMethods);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.http;
 
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -24,8 +26,20 @@ public record ServerSecurity(
     Predicate<SSLSession> isTrusted,
     AccessCheck access) {
 
+  /**
+   * Only a client that does not offer HTTP/1.1 gets HTTP/2, as those of gRPC's libraries. Go's
+   * clients and browsers offer both, and stay with HTTP/1.1. So does the OkHttp of OpenTelemetry's
+   * Java SDK, which then makes its gRPC calls over that.
+   */
   SslContext tls() throws IOException {
     return SslContextBuilder.forServer(key)
+        .applicationProtocolConfig(
+            new ApplicationProtocolConfig(
+                ApplicationProtocolConfig.Protocol.ALPN,
+                ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+                ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                ApplicationProtocolNames.HTTP_1_1,
+                ApplicationProtocolNames.HTTP_2))
         .trustManager(trust)
         .clientAuth(ClientAuth.OPTIONAL)
         .sslProvider(SslProvider.JDK)

@@ -1,7 +1,7 @@
 /**
- * A node's HTTP/1.1 server. Connections run on Netty's threads, and each request runs a blocking
- * handler on its own thread. The package does not depend on what is served. Begin with {@link
- * HttpServer} and {@link Router}.
+ * A node's server of HTTP/1.1 and gRPC. Connections run on Netty's threads, and each request runs a
+ * blocking handler on its own thread. The package does not depend on what is served. Begin with
+ * {@link HttpServer} and {@link Router}.
  */
 @NullMarked
 package io.rafttsdb.node.http;

@@ -15,6 +15,7 @@ import io.rafttsdb.node.http.Access;
 import io.rafttsdb.node.http.ConnectionLimiter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.StreamCounts;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.nio.file.Path;
@@ -71,6 +72,7 @@ public final class NodeMetrics {
       clock(sink);
       cpu(sink);
       connections(sink);
+      streams(sink);
       head(sink);
     }
 
@@ -142,6 +144,26 @@ public final class NodeMetrics {
           "raft_tsdb_http_connections_gave_way_total",
           "Idle connections evicted to admit new ones.",
           counts.gaveWay());
+    }
+
+    private void streams(MetricSink sink) {
+      StreamCounts streams = connections.streams();
+      sink.gauge(
+          "raft_tsdb_http2_streams",
+          "Open streams of HTTP/2, one for each gRPC call.",
+          streams.open());
+      sink.counter(
+          "raft_tsdb_http2_streams_refused_total",
+          "Streams rejected at the limit of their connection.",
+          streams.refused());
+      sink.counter(
+          "raft_tsdb_http2_streams_reset_total",
+          "Streams that a client has reset, as after its deadline.",
+          streams.reset());
+      sink.counter(
+          "raft_tsdb_http2_connections_aborted_total",
+          "Connections closed for too many resets or another violation of HTTP/2.",
+          streams.abortedConnections());
     }
 
     private void head(MetricSink sink) {

@@ -264,6 +264,7 @@ public final class Senders implements HttpServer.Listener, MetricSource {
     return switch (path) {
       case "/api/v1/write" -> "remote write";
       case "/api/v1/otlp/v1/metrics" -> "OTLP";
+      case "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export" -> "OTLP/gRPC";
       case "/write", "/api/v2/write" -> "InfluxDB";
       case "/api/v1/import/prometheus" -> "text";
       default -> path;

@@ -767,6 +767,22 @@ class HttpServerTest {
   }
 
   @Test
+  void closingAnswersTheFirstRequestOfANewConnection() throws Exception {
+    try (RawClient used = start(HttpLimits.DEFAULT);
+        RawClient fresh = client()) {
+      assertThat(used.send(get("/hello")).reply().status()).isEqualTo(200);
+      fresh.send("GET /hello");
+      await().until(() -> server().node.limiter().counts().clients() == 2);
+      nanos.addAndGet(-Duration.ofMinutes(1).toNanos()); // so that it stays new on a slow machine
+      Thread closing = Thread.ofVirtual().start(() -> server().close(Duration.ofSeconds(20)));
+      assertThat(used.isClosed()).isTrue();
+      assertThat(fresh.send(" HTTP/1.1\r\n\r\n").reply().text()).isEqualTo("hello\n");
+      assertThat(fresh.isClosed()).isTrue();
+      closing.join();
+    }
+  }
+
+  @Test
   void closingInterruptsWhatRunsTooLong() throws Exception {
     try (RawClient running = start(HttpLimits.DEFAULT)) {
       running.send(get("/wait"));

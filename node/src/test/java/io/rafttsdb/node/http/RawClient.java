@@ -69,6 +69,7 @@ final class RawClient implements AutoCloseable {
     byte[] body = new byte[0];
     if ("chunked".equals(head.headers.get("transfer-encoding"))) {
       body = chunks();
+      readHeaders(head.headers); // the trailers
     } else if (head.headers.containsKey("content-length")) {
       body = in.readNBytes(Integer.parseInt(head.headers.get("content-length")));
     }
@@ -79,12 +80,16 @@ final class RawClient implements AutoCloseable {
   Reply head() throws IOException {
     List<String> statusLine = List.of(line().split(" ", 3));
     Map<String, String> headers = new HashMap<>();
+    readHeaders(headers);
+    return new Reply(Integer.parseInt(statusLine.get(1)), headers, new byte[0]);
+  }
+
+  private void readHeaders(Map<String, String> headers) throws IOException {
     for (String line = line(); !line.isEmpty(); line = line()) {
       int colon = line.indexOf(':');
       headers.put(
           line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).trim());
     }
-    return new Reply(Integer.parseInt(statusLine.get(1)), headers, new byte[0]);
   }
 
   private byte[] chunks() throws IOException {
@@ -96,10 +101,10 @@ final class RawClient implements AutoCloseable {
         throw new EOFException("the body ends within a chunk");
       }
       whole.writeBytes(chunk);
-      line();
       if (length == 0) {
         return whole.toByteArray();
       }
+      line();
     }
   }
 

@@ -14,10 +14,13 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** All that the server does, over TLS, and what it says to those who may not ask. */
 @Slow
@@ -123,6 +126,17 @@ final class SecuredHttpServerTest extends HttpServerTest {
                     .createSocket("127.0.0.1", server().address().getPort()))) {
       assertThatThrownBy(() -> client.send("GET /hello HTTP/1.1\r\nHost: a\r\n\r\n").reply())
           .isInstanceOf(IOException.class);
+    }
+  }
+
+  /** Go's clients, browsers and OkHttp offer both, and gRPC's libraries only HTTP/2. */
+  @ParameterizedTest
+  @CsvSource({"h2 http/1.1, http/1.1", "grpc-exp h2, h2", "http/1.0, ''"})
+  void onlyAClientWithoutHttp1GetsHttp2(String offered, String chosen) throws IOException {
+    try (RawClient _ = start(HttpLimits.DEFAULT);
+        SSLSocket socket =
+            GrpcClient.handshake(user, server().address().getPort(), offered.split(" "))) {
+      assertThat(socket.getApplicationProtocol()).isEqualTo(chosen);
     }
   }
 

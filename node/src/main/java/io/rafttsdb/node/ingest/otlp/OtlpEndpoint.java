@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code POST /api/v1/otlp/v1/metrics}: metrics by OTLP over HTTP, in protobuf or JSON, on any
- * node.
+ * node. The gRPC method {@code MetricsService/Export} takes the same messages.
  *
  * <p>200: stored, except for what the response's message lists. 400, 413, 415: not to be sent
  * again. 503 with Retry-After: nothing is known to be stored; the same request may be sent again.
@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 public final class OtlpEndpoint {
 
   public static final String PATH = "/api/v1/otlp/v1/metrics";
+
+  public static final String GRPC_METHOD =
+      "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
 
   /** Limit on the decompressed request, both as JSON and as protobuf. */
   static final int REQUEST_BYTES_MAX = 64 << 20;
@@ -53,6 +56,14 @@ public final class OtlpEndpoint {
 
   public void register(Router.Builder router) {
     router.postData(PATH, Access.SEND, this::handleWrite);
+    router.grpc(GRPC_METHOD, Access.SEND, this::handleCall);
+  }
+
+  private HttpReply handleCall(HttpRequest request) throws InterruptedException {
+    WriteReply reply = store(request, OtlpReply.Format.PROTOBUF).reportedTo(request.client());
+    return OtlpReply.isSuccess(reply)
+        ? OtlpReply.of(reply, OtlpReply.Format.PROTOBUF)
+        : reply.http();
   }
 
   private HttpReply handleWrite(HttpRequest request) throws InterruptedException {
@@ -129,11 +140,15 @@ public final class OtlpEndpoint {
     private OtlpReply() {}
 
     /** A request of which only some points were refused is a partial success. */
+    static boolean isSuccess(WriteReply reply) {
+      return reply.http().status() / 100 == 2 || !reply.refusals().isEmpty();
+    }
+
     static HttpReply of(WriteReply reply, Format format) {
       Refusals refusals = reply.refusals();
       int status = reply.http().status();
       HttpReply answer;
-      if (status / 100 == 2 || !refusals.isEmpty()) {
+      if (isSuccess(reply)) {
         answer = HttpReply.of(200, format.contentType(), success(refusals, format));
       } else {
         Code code = status / 100 == 5 ? Code.UNAVAILABLE : Code.INVALID_ARGUMENT;
