@@ -48,6 +48,7 @@ final class Connection {
   private long promptRequests; // in a row
   private int openRequests;
   private boolean mayPutOffDrain = true;
+  private boolean isAborted;
 
   /** Whether the client has a node's certificate; null before its first request. */
   private @Nullable Boolean hasCertificate;
@@ -102,6 +103,17 @@ final class Connection {
   /** Whether the connection may stay open after a reply. Any thread. */
   boolean mayStay() {
     return !server.isDraining && !endsAfterAnswer && (isNode || (!isOnTrial && !isEvicted));
+  }
+
+  /**
+   * For a client of HTTP/2 that does not take its replies. Closing a stream would not free them.
+   */
+  void abort() {
+    if (!isAborted) {
+      isAborted = true;
+      server.node.limiter().streams().addAbortedConnection();
+      var _ = channel.close();
+    }
   }
 
   void endAfterAnswer() {

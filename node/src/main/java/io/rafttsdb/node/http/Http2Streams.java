@@ -3,6 +3,7 @@ package io.rafttsdb.node.http;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
@@ -53,6 +54,7 @@ final class Http2Streams extends ChannelInboundHandlerAdapter {
   private final Channel channel;
   private final StreamCounts counts;
   private int openStreams;
+  private int unsentRefusals; // of closed streams
   private boolean isLeaving;
 
   private Http2Streams(HttpServer server, Connection connection, Channel channel) {
@@ -101,15 +103,22 @@ final class Http2Streams extends ChannelInboundHandlerAdapter {
   private void open(Channel stream) {
     openStreams++;
     counts.addOpen(1);
-    var _ = stream.closeFuture().addListener(_ -> closed());
+    RequestReader reader = new RequestReader(server, connection, stream);
+    var _ = stream.closeFuture().addListener(_ -> closed(reader.refusalSent()));
     // A timer of its own, since pings and other streams restart that of the connection.
     stream.pipeline().addLast(server.idleTimer(), new Http2StreamFrameToHttpObjectCodec(true));
-    server.addReader(stream, new RequestReader(server, connection, stream));
+    server.addReader(stream, reader);
   }
 
-  private void closed() {
+  /** A stream holds its memory, and so counts, until its last frame is sent. */
+  private void closed(ChannelFuture refusalSent) {
     openStreams--;
-    counts.addOpen(-1);
+    unsentRefusals++;
+    var _ =
+        refusalSent.addListener(_ -> {
+          unsentRefusals--;
+          counts.addOpen(-1);
+        });
     if (isLeaving || !connection.mayStay()) {
       leave();
     }
@@ -138,9 +147,24 @@ final class Http2Streams extends ChannelInboundHandlerAdapter {
     ReferenceCountUtil.release(frame);
   }
 
+  /** The codec always reads on, so a client that does not read could pile up refusals. */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    if (unsentRefusals > 0) {
+      ctx.flush();
+    }
+    if (unsentRefusals > (areTooMany(server) ? 0 : STREAMS_MAX)) {
+      connection.abort();
+    }
+  }
+
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (event == Connection.Signal.DRAIN || event instanceof IdleStateEvent) {
+    if (event == Connection.Signal.DRAIN) {
+      if (!connection.putsOffDrain()) {
+        leave();
+      }
+    } else if (event instanceof IdleStateEvent) {
       leave();
     } else {
       ctx.fireUserEventTriggered(event);

@@ -86,6 +86,11 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
     lineStart = QueryApiErrors.lineStart(bytes);
   }
 
+  /** Complete if there was no refusal. */
+  ChannelFuture refusalSent() {
+    return refusalSent;
+  }
+
   void refuseHead() {
     refuse(
         new Refusal(
@@ -325,7 +330,10 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
       }
     } else if (event instanceof IdleStateEvent) {
       RequestTask task = running;
-      if (task == null || task.isReplyingFor(server.limits.idle())) {
+      boolean isReplyStalled = task != null && task.isReplyingFor(server.limits.idle());
+      if (isReplyStalled && isStream()) {
+        connection.abort();
+      } else if (isReplyStalled || task == null) {
         var _ = ctx.close();
       }
     } else {

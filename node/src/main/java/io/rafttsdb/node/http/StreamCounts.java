@@ -35,6 +35,10 @@ public final class StreamCounts {
     return abortedConnections.get();
   }
 
+  void addAbortedConnection() {
+    abortedConnections.incrementAndGet();
+  }
+
   void addOpen(int count) {
     open.addAndGet(count);
   }
@@ -64,8 +68,11 @@ public final class StreamCounts {
           int lastStreamId,
           long errorCode,
           ByteBuf debugData) {
-        if (direction == Direction.OUTBOUND && errorCode != Http2Error.NO_ERROR.code()) {
-          abortedConnections.incrementAndGet();
+        // The codec also reports the writes that fail because the connection has closed.
+        if (direction == Direction.OUTBOUND
+            && errorCode != Http2Error.NO_ERROR.code()
+            && ctx.channel().isActive()) {
+          addAbortedConnection();
         }
       }
     };

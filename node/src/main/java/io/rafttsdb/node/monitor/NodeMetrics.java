@@ -162,7 +162,7 @@ public final class NodeMetrics {
           streams.reset());
       sink.counter(
           "raft_tsdb_http2_connections_aborted_total",
-          "Connections closed for too many resets or another violation of HTTP/2.",
+          "Connections closed for too many resets, unread replies or a violation of HTTP/2.",
           streams.abortedConnections());
     }
 

@@ -192,6 +192,14 @@ public final class GrpcClient implements AutoCloseable {
 
   /** Sends the head of a call, with further headers as names and values in turn. */
   public Call open(String path, String... more) throws IOException {
+    return sendHead(END_HEADERS, path, more);
+  }
+
+  Call sendWithoutBody(String path, String... more) throws IOException {
+    return sendHead(END_HEADERS | END_STREAM, path, more);
+  }
+
+  private Call sendHead(int flags, String path, String... more) throws IOException {
     Http2Headers headers = new DefaultHttp2Headers().method("POST").scheme("http").path(path);
     headers.authority("a").set("te", "trailers").set("content-type", GrpcCall.CONTENT_TYPE);
     for (int i = 0; i < more.length; i += 2) {
@@ -207,13 +215,20 @@ public final class GrpcClient implements AutoCloseable {
     } catch (Http2Exception e) {
       throw new IOException(e);
     }
-    write(Http2FrameTypes.HEADERS, END_HEADERS, call.id, ByteBufUtil.getBytes(block));
+    write(Http2FrameTypes.HEADERS, flags, call.id, ByteBufUtil.getBytes(block));
     return call;
   }
 
   /** See {@link Call#answer}. */
   public String call(String path, byte[] body, String... headers) throws IOException {
     return open(path, headers).send(body, true).answer();
+  }
+
+  /** From now on the server may send headers, but no byte of a body. */
+  void closeWindows() throws IOException {
+    ByteBuffer setting =
+        ByteBuffer.allocate(6).putChar(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE);
+    write(Http2FrameTypes.SETTINGS, 0, 0, setting.array());
   }
 
   Http2Error awaitGoAway() throws IOException {

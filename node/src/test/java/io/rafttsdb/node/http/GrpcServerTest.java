@@ -5,6 +5,7 @@ import static io.rafttsdb.node.http.GrpcClient.framedAsCompressed;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.handler.codec.http2.Http2Error;
@@ -294,6 +295,69 @@ final class GrpcServerTest {
     }
     assertThat(client.call(ECHO, framed(HELLO))).isEqualTo("OK hello");
     await().until(() -> streams(server).open() == 8);
+  }
+
+  /** A refusal is only headers, for which HTTP/2 has no window, and its stream ends at once. */
+  @Test
+  void aClientThatReadsNoRefusalsIsDisconnected() throws IOException {
+    HttpServer server = start();
+    GrpcClient client = connect(server);
+
+    assertThatIOException()
+        .isThrownBy(() -> {
+          for (int i = 0; i < 100_000; i++) { // far more than the sockets' buffers hold
+            client.open("/" + i + "~".repeat(700)).send(new byte[0], true);
+          }
+        });
+
+    awaitNothingHeld(server);
+    assertThat(streams(server).abortedConnections()).isEqualTo(1);
+  }
+
+  @Test
+  void refusalsThatWaitForAWindowCountAsOpenStreams() throws IOException {
+    HttpServer server = start(limits(8, 4, Duration.ofMinutes(1)));
+    GrpcClient client = connect(server);
+    client.closeWindows();
+
+    assertThatIOException()
+        .isThrownBy(() -> {
+          for (int i = 0; i < 20; i++) {
+            client.sendWithoutBody("/plain", "content-type", "text/plain");
+            boolean _ = client.pingFindsGoAway();
+          }
+        });
+
+    awaitNothingHeld(server);
+  }
+
+  @Test
+  void aReplyThatIsNotTakenEndsTheConnectionDespitePings() throws IOException {
+    HttpServer server = start(limits(8, 4, Duration.ofSeconds(1)));
+    GrpcClient client = connect(server);
+    client.closeWindows();
+    client.open(ECHO).send(framed(HELLO), true);
+
+    await().untilAsserted(() -> assertThatIOException().isThrownBy(client::pingFindsGoAway));
+
+    awaitNothingHeld(server);
+  }
+
+  @Test
+  void closingLetsANewConnectionMakeItsFirstCall() throws Exception {
+    HttpServer server = start();
+    GrpcClient fresh = connect(server);
+    GrpcClient used = connect(server);
+    assertThat(used.call(ECHO, framed(HELLO))).isEqualTo("OK hello");
+    nanos.addAndGet(-Duration.ofMinutes(1).toNanos()); // so it stays new on a slow machine
+
+    Thread closing = Thread.ofVirtual().start(() -> server.close(Duration.ofMinutes(1)));
+
+    assertThat(used.awaitGoAway()).isEqualTo(Http2Error.NO_ERROR);
+    assertThat(fresh.pingFindsGoAway()).isFalse();
+    assertThat(fresh.call(ECHO, framed(HELLO))).isEqualTo("OK hello");
+    assertThat(fresh.awaitGoAway()).isEqualTo(Http2Error.NO_ERROR);
+    closing.join();
   }
 
   @Test
