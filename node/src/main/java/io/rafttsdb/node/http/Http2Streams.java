@@ -9,6 +9,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2GoAwayFrame;
 import io.netty.handler.codec.http2.Http2CodecUtil;
@@ -18,6 +19,7 @@ import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
+import io.netty.handler.codec.http2.Http2UnknownFrame;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.time.Duration;
@@ -81,7 +83,9 @@ final class Http2Streams extends ChannelInboundHandlerAdapter {
             open(stream);
           }
         };
-    channel.pipeline().addLast(codec(), new Http2MultiplexHandler(eachStream), this);
+    channel
+        .pipeline()
+        .addLast(codec(), new UnknownFrames(), new Http2MultiplexHandler(eachStream), this);
   }
 
   private Http2FrameCodec codec() {
@@ -174,6 +178,14 @@ final class Http2Streams extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     Connection.fail(ctx, cause);
+  }
+
+  /**
+   * Drops them. No window limits them, and a stream would queue them, and take them for progress.
+   */
+  private static final class UnknownFrames extends SimpleChannelInboundHandler<Http2UnknownFrame> {
+    @Override
+    protected void channelRead0(ChannelHandlerContext ctx, Http2UnknownFrame frame) {}
   }
 
   /**

@@ -19,12 +19,17 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.handler.codec.http2.DefaultHttp2ResetFrame;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.rafttsdb.node.http.AccessCheck.Refusal;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +51,8 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
   /** How much of a refused request is drained before the connection is closed. */
   private static final long DISCARDED_BYTES_MAX = 64L << 20;
 
+  private static final Duration ABANDONED_AFTER = Duration.ofSeconds(1);
+
   private enum State {
     IDLE,
     READING,
@@ -63,6 +70,7 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
   private @Nullable RequestTask reading;
   private @Nullable RequestTask running;
   private ChannelFuture refusalSent;
+  private @Nullable Future<?> timer; // only of a stream
   private String lineStart = ""; // of the request that is arriving
   private long discardedBytes;
 
@@ -206,6 +214,7 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
   /** The task's answer is written; called on the event loop. */
   void answered(boolean keepAlive) {
     running = null;
+    cancelTimer();
     if (!keepAlive || inputEnded || !connection.mayStay() || state == State.CLOSED) {
       var _ = channel.close();
       return;
@@ -253,9 +262,52 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
     refusalSent = channel.writeAndFlush(reply);
     if (isStream() && Http2Streams.areTooMany(server)) {
       var _ = channel.close(); // a body could wait for the client's window; headers never do
+    } else if (isStream()) {
+      resetWhenAbandoned();
     }
     server.listener.answered(
         new HttpServer.Listener.Exchange(Router.NO_ROUTE, method, status, 0, 0));
+  }
+
+  /**
+   * After a refusal, Go's client stops sending without a word, and counts the stream as closed. A
+   * reset at once would make an error of each frame that is still on its way.
+   */
+  private void resetWhenAbandoned() {
+    long before = discardedBytes;
+    schedule(
+        ABANDONED_AFTER,
+        () -> {
+          if (discardedBytes > before) {
+            resetWhenAbandoned();
+          } else {
+            var _ = channel.writeAndFlush(new DefaultHttp2ResetFrame(Http2Error.NO_ERROR));
+          }
+        });
+  }
+
+  /** A closed stream has no idle timer, but its reply may still wait in the socket. */
+  private void abortIfReplyStalls(RequestTask task) {
+    schedule(
+        server.limits.idle(),
+        () -> {
+          if (task.isReplyingFor(server.limits.idle())) {
+            connection.abort();
+          } else {
+            abortIfReplyStalls(task);
+          }
+        });
+  }
+
+  private void schedule(Duration delay, Runnable action) {
+    timer = channel.eventLoop().schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel(false);
+      timer = null;
+    }
   }
 
   private FullHttpResponse plainResponse(HttpReply refusal) {
@@ -303,6 +355,10 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
     state = State.CLOSED;
     stopReading();
     peerGone();
+    cancelTimer();
+    if (running != null && isStream()) {
+      abortIfReplyStalls(running);
+    }
     pipelined.forEach(ReferenceCountUtil::release);
     pipelined.clear();
     ctx.fireChannelInactive();

@@ -89,6 +89,11 @@ public final class GrpcClient implements AutoCloseable {
       write(Http2FrameTypes.RST_STREAM, 0, id, error);
     }
 
+    /** A frame of a type that HTTP/2 does not define. */
+    void sendUnknownFrame() throws IOException {
+      write((byte) 0x50, 0, id, new byte[0]);
+    }
+
     Http2Error awaitReset() throws IOException {
       while (reset == null) {
         readFrame();

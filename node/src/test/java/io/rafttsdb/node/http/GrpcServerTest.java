@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.catchIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.handler.codec.http2.Http2Error;
@@ -292,9 +293,50 @@ final class GrpcServerTest {
     GrpcClient client = connect(server);
     for (int i = 0; i < 20; i++) {
       assertThat(client.open("/unknown").answer()).startsWith("UNIMPLEMENTED");
+      assertThat(client.pingFindsGoAway()).isFalse();
+      assertThat(streams(server).open()).isLessThanOrEqualTo(8);
     }
     assertThat(client.call(ECHO, framed(HELLO))).isEqualTo("OK hello");
-    await().until(() -> streams(server).open() == 8);
+  }
+
+  /** As Go's client does. Its further calls would be refused for the limit on streams. */
+  @Test
+  void aRefusedStreamThatTheClientAbandonsIsReset() throws IOException {
+    HttpServer server = start();
+    Call refused = connect(server).open("/unknown").send(framed(0, 9, HELLO), false);
+
+    assertThat(refused.answer()).startsWith("UNIMPLEMENTED");
+    assertThat(refused.awaitReset()).isEqualTo(Http2Error.NO_ERROR);
+    awaitNothingHeld(server);
+  }
+
+  @Test
+  void aResetCallWhoseReplyIsNotReadGivesUpItsPermit() throws IOException {
+    HttpServer server = start(limits(8, 100, Duration.ofSeconds(2)));
+    GrpcClient client = connect(server);
+    for (int sent = 40; streams(server).open() <= 40; sent += 40) { // until the socket is full
+      for (int i = 0; i < 40; i++) {
+        client.sendWithoutBody("/" + i + "~".repeat(700));
+      }
+      int all = sent;
+      await().pollInterval(Duration.ofMillis(1)).until(() -> heard.size() == all);
+    }
+    List<Call> calls = new ArrayList<>();
+    for (int i = 0; i < 10; i++) {
+      calls.add(client.open(WAIT).send(framed(HELLO), true));
+    }
+    entered.acquireUninterruptibly(10);
+    permits.release(10);
+    await().until(() -> !permits.hasQueuedThreads());
+    for (Call call : calls) {
+      call.cancel();
+    }
+
+    await()
+        .until(() -> {
+          var _ = catchIOException(client::closeWindows); // so the connection is not idle
+          return server.requestsInFlight() == 0;
+        });
   }
 
   /** A refusal is only headers, for which HTTP/2 has no window, and its stream ends at once. */
@@ -332,13 +374,13 @@ final class GrpcServerTest {
   }
 
   @Test
-  void aReplyThatIsNotTakenEndsTheConnectionDespitePings() throws IOException {
+  void aReplyThatIsNotTakenEndsTheConnectionDespiteOtherFrames() throws IOException {
     HttpServer server = start(limits(8, 4, Duration.ofSeconds(1)));
     GrpcClient client = connect(server);
     client.closeWindows();
-    client.open(ECHO).send(framed(HELLO), true);
+    Call call = client.open(ECHO).send(framed(HELLO), true);
 
-    await().untilAsserted(() -> assertThatIOException().isThrownBy(client::pingFindsGoAway));
+    await().untilAsserted(() -> assertThatIOException().isThrownBy(call::sendUnknownFrame));
 
     awaitNothingHeld(server);
   }
