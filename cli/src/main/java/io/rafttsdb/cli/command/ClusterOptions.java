@@ -259,7 +259,12 @@ public final class ClusterOptions {
   }
 
   public String get(String path) throws IOException, InterruptedException {
-    return request("GET", path).text();
+    HttpResponse<String> answer = request("GET", path).send();
+    if (answer.statusCode() != DONE) {
+      throw new IOException(
+          answer.statusCode() + ": " + problem(answer.statusCode(), answer.body()));
+    }
+    return answer.body();
   }
 
   public Request request(String method, String path) {

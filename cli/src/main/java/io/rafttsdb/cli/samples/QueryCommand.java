@@ -197,12 +197,14 @@ public final class QueryCommand implements Callable<Integer>, CommandErrors.Advi
     return request.with("start", range.start).with("end", range.end).with("step", stepSeconds);
   }
 
-  /** The expression with a caret under the parse error; empty if the response has no position. */
   @Override
   public String mistake(String answer) {
-    return mistake(expression, answer);
+    return answer.contains("consistency=stale reads")
+        ? "To read what the node has, add --stale"
+        : mistake(expression, answer);
   }
 
+  /** The expression with a caret under the parse error; empty if the response has no position. */
   public static String mistake(String expression, String answer) {
     Matcher place = PARSE_ERROR.matcher(answer);
     if (!place.find()) {
