@@ -67,7 +67,7 @@ final class ResourceLabels {
             && SOURCES.stream().map(Attributes::labelName).noneMatch(promoted::containsKey);
   }
 
-  private boolean isPromoted(String key) {
+  boolean isPromoted(String key) {
     return promotedKeys.contains(key) || (promotion.isAll() && isInWildcard(key));
   }
 
@@ -76,14 +76,22 @@ final class ResourceLabels {
     return isAnonymousService;
   }
 
-  /** Equal for resources that give their series the same labels. */
-  String text() {
+  /** Whether a point's attribute has taken the place of a promoted one. */
+  boolean isOverriddenIn(Map<String, String> pointLabels) {
+    return !pointLabels.entrySet().containsAll(promoted.entrySet());
+  }
+
+  /** Equal for resources that give such a point the same labels. */
+  String text(Map<String, String> pointLabels) {
     StringBuilder text = new StringBuilder(source);
-    promoted.forEach((name, value) -> {
-      if (!value.isEmpty()) {
-        text.append('\0').append(name).append('\0').append(value);
-      }
-    });
+    promoted
+        .keySet()
+        .forEach(name -> {
+          String value = pointLabels.getOrDefault(name, "");
+          if (!value.isEmpty()) {
+            text.append('\0').append(name).append('\0').append(value);
+          }
+        });
     text.append('\0').append(identity.getOrDefault(Attributes.JOB, ""));
     return text.append('\0').append(identity.getOrDefault(Attributes.INSTANCE, "")).toString();
   }

@@ -54,6 +54,7 @@ final class ResourceWatch {
   private final long[] timesMs = new long[PROBES];
   private int probeCount;
   private long labelsHash;
+  private boolean wasOverridden; // in the previous point
 
   /** The transcoder moves {@code resource} and {@code labels} from one resource to the next. */
   ResourceWatch(Memory memory, Attributes resource, ResourceLabels labels, Refusals refusals) {
@@ -65,9 +66,11 @@ final class ResourceWatch {
 
   /** Deltas count too: of two in one millisecond, from different requests, one is lost. */
   void point(MetricName.Kind kind, String name, DataPoint point, Map<String, String> pointLabels) {
-    if (probeCount == 0) {
-      labelsHash = Fingerprint.mix(longHash(memory.userLabel), longHash(labels.text()));
+    boolean isOverridden = labels.isOverriddenIn(pointLabels);
+    if (probeCount == 0 || isOverridden || wasOverridden) {
+      labelsHash = Fingerprint.mix(longHash(memory.userLabel), longHash(labels.text(pointLabels)));
     }
+    wasOverridden = isOverridden;
     long series = Fingerprint.mix(labelsHash + (point.isDelta ? 1 : 0), name.hashCode());
     for (Attribute each : point.attributes.all()) {
       series += Fingerprint.mix(each.key().hashCode(), each.text().hashCode());
@@ -149,7 +152,11 @@ final class ResourceWatch {
             remedy(keys)));
   }
 
-  private String remedy(List<String> keys) {
+  private String remedy(List<String> differing) {
+    List<String> keys = differing.stream().filter(key -> !labels.isPromoted(key)).toList();
+    if (keys.isEmpty()) {
+      return "Rename that attribute at the sender: it is promoted, but another takes its label.";
+    }
     List<String> promoted = new ArrayList<>(List.of(PromotedAttributes.WILDCARD));
     promoted.addAll(labels.namedBeyondWildcard());
     if (keys.stream().anyMatch(labels::isInWildcard)) {

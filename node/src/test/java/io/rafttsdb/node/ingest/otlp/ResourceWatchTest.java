@@ -100,6 +100,15 @@ final class ResourceWatchTest {
   }
 
   @Test
+  void aPromotedAttributeThatThePointsOverrideTellsNothingApart() throws Exception {
+    settings = ResourceLabelsTest.after("promote_resource_attributes=*");
+
+    assertThat(send("zone=a", gaugeAt(0, "zone", "a")) + send("zone=b", gaugeAt(0, "zone", "a")))
+        .contains("differ in \"zone\" write", "Rename")
+        .doesNotContain("raft-tsdb settings");
+  }
+
+  @Test
   void aSendersTextNeverBecomesPartOfACommand() throws Exception {
     String key = "os.'`\u001b" + "x".repeat(1000);
     assertThat(send(key + "=1", gaugeAt(0)) + send(key + "=2", gaugeAt(0)))
