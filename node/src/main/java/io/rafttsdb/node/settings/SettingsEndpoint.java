@@ -27,6 +27,7 @@ import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.ShardHistory;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,7 +55,8 @@ public record SettingsEndpoint(
     ShardLeaders leaders,
     ClusterStore store,
     SettingsChange configured,
-    History history) {
+    History history,
+    InstantSource clock) {
 
   private static final Logger log = LoggerFactory.getLogger(SettingsEndpoint.class);
 
@@ -296,8 +298,13 @@ public record SettingsEndpoint(
     }
   }
 
-  private @Nullable HttpReply configure(ShardReplica replica, SettingsChange change)
+  private @Nullable HttpReply configure(ShardReplica replica, SettingsChange wanted)
       throws IOException, InterruptedException {
+    Settings present = replica.storage().settings();
+    SettingsChange change =
+        present == null || replica.storage().clusterVersion() < ClusterVersions.OTLP
+            ? wanted
+            : wanted.madeAt(clock.millis(), present);
     try {
       CommandResult result =
           ReplicaFailure.await(

@@ -27,11 +27,15 @@ import java.util.List;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** OTLP and texts over HTTP, into a node with two shards. */
 @Integration
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class OtherProtocolsTest {
 
   private static final String OTLP = "/api/v1/otlp/v1/metrics";
@@ -123,6 +127,40 @@ final class OtherProtocolsTest {
     HttpResponse<String> answer =
         nodes.post(0, OTLP, OtlpBodies.counters("otlp.old", 1, yesterdayMs, 1), PROTOBUF);
     assertThat(answer.body()).contains("otlp_old_total").doesNotContain("target_info", "more");
+  }
+
+  /** The series with the earlier labels have counted its past already. */
+  @Test
+  @Order(Integer.MAX_VALUE) // the other tests' counters started before this change
+  void aCounterThatASettingRenamesGetsNoSecondZero() throws Exception {
+    String name = "renamed";
+    long startMs = System.currentTimeMillis() - 1;
+    sendCounter(name, startMs, startMs + 1);
+    String change = "/api/v1/cluster/settings?promote_resource_attributes=service.version";
+    assertThat(nodes.post(0, change, new byte[0]).statusCode()).isEqualTo(200);
+    long laterMs = System.currentTimeMillis();
+
+    sendCounter(name, startMs, laterMs + 1);
+    sendCounter(name + "_later", laterMs, laterMs + 1);
+
+    String at = "_total[10m] @ " + (laterMs / 1000 + 2) + "))";
+    assertThat(query("count(count_over_time(" + name + at)).contains(",\"2\"]");
+    assertThat(query("sum(count_over_time(" + name + at)).as("one zero").contains(",\"3\"]");
+    assertThat(query("sum(count_over_time(" + name + "_later" + at)).contains(",\"2\"]");
+  }
+
+  private static void sendCounter(String name, long startMs, long timeMs) throws Exception {
+    String json =
+        """
+        {"resourceMetrics": [{"resource": {"attributes": [
+            {"key": "service.name", "value": {"stringValue": "renamed"}},
+            {"key": "service.version", "value": {"stringValue": "1"}},
+            {"key": "telemetry.sdk.name", "value": {"stringValue": "opentelemetry"}}]},
+          "scopeMetrics": [{"metrics": [{"name": "%s", "sum": {"aggregationTemporality": 2, "isMonotonic": true,
+            "dataPoints": [{"asInt": "5", "startTimeUnixNano": "%d000000", "timeUnixNano": "%d000000"}]}}]}]}]}
+        """
+            .formatted(name, startMs, timeMs);
+    assertThat(nodes.post(0, OTLP, json.getBytes(UTF_8), JSON).statusCode()).isEqualTo(200);
   }
 
   @Test

@@ -128,7 +128,8 @@ final class RandomSettings {
         bucketLabel,
         new PromotedAttributes(random.nextBoolean(), names, ignored),
         instanceFromHost,
-        startTimeZeros);
+        startTimeZeros,
+        random.nextInt(3));
   }
 
   /** Drawn apart, like the settings of the protocols. */

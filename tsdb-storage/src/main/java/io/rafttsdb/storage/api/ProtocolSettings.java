@@ -15,18 +15,23 @@ import java.util.regex.Pattern;
  * @param instanceFromHost whether an OTLP resource without a service instance gets its {@code
  *     instance} label from its pod or host
  * @param startTimeZeros whether the start time of a counter is stored as a sample of 0
+ * @param labelsChangedMs when one of these last gave OTLP resources other labels; 0 if not known
  */
 public record ProtocolSettings(
     String bucketLabel,
     PromotedAttributes promoted,
     boolean instanceFromHost,
-    boolean startTimeZeros) {
+    boolean startTimeZeros,
+    long labelsChangedMs) {
 
   public static final String BUCKET_LABEL = "influx_bucket_label";
   public static final String PROMOTED_ATTRIBUTES = "promote_resource_attributes";
   public static final String IGNORED_ATTRIBUTES = "ignore_resource_attributes";
   public static final String INSTANCE_FROM_HOST = "otlp_instance_from_host";
   public static final String START_TIME_ZEROS = "start_time_zeros";
+
+  /** Recorded with a change, not set by users. */
+  public static final String LABELS_CHANGED = "labels_changed";
 
   static final int NAME_LENGTH_MAX = 256;
 
@@ -66,6 +71,19 @@ public record ProtocolSettings(
     }
   }
 
+  public ProtocolSettings(
+      String bucketLabel,
+      PromotedAttributes promoted,
+      boolean instanceFromHost,
+      boolean startTimeZeros) {
+    this(bucketLabel, promoted, instanceFromHost, startTimeZeros, 0);
+  }
+
+  /** Whether OTLP resources give their series the same labels under both. */
+  boolean labelsLike(ProtocolSettings other) {
+    return promoted.equals(other.promoted) && instanceFromHost == other.instanceFromHost;
+  }
+
   static boolean isName(String text, Pattern form) {
     return text.length() <= NAME_LENGTH_MAX && form.matcher(text).matches();
   }
@@ -95,6 +113,7 @@ public record ProtocolSettings(
     texts.put(IGNORED_ATTRIBUTES, promoted.storedIgnored());
     texts.put(INSTANCE_FROM_HOST, Boolean.toString(instanceFromHost));
     texts.put(START_TIME_ZEROS, Boolean.toString(startTimeZeros));
+    texts.put(LABELS_CHANGED, labelsChangedMs == 0 ? "" : Long.toString(labelsChangedMs));
     return texts;
   }
 
@@ -111,6 +130,7 @@ public record ProtocolSettings(
         texts.apply(BUCKET_LABEL),
         PromotedAttributes.of(texts.apply(PROMOTED_ATTRIBUTES), texts.apply(IGNORED_ATTRIBUTES)),
         texts.apply(INSTANCE_FROM_HOST).equals("true"),
-        !texts.apply(START_TIME_ZEROS).equals("false"));
+        !texts.apply(START_TIME_ZEROS).equals("false"),
+        texts.apply(LABELS_CHANGED).isEmpty() ? 0 : Long.parseLong(texts.apply(LABELS_CHANGED)));
   }
 }

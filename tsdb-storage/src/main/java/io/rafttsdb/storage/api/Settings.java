@@ -214,11 +214,19 @@ public record Settings(
 
     /** Adds the number of shards, among which any limits in this change are divided. */
     public SettingsChange ofShards(int shards) {
-      if (ingest.isEmpty()) {
-        return this;
-      }
+      return ingest.isEmpty() ? this : withIngest(IngestSettings.SHARDS, shards);
+    }
+
+    /** Adds the time, if this change gives the series of OTLP other labels. */
+    public SettingsChange madeAt(long nowMs, Settings present) {
+      return over(present).ingest().protocols().labelsLike(present.ingest().protocols())
+          ? this
+          : withIngest(ProtocolSettings.LABELS_CHANGED, nowMs);
+    }
+
+    private SettingsChange withIngest(String name, long value) {
       Map<String, String> texts = new TreeMap<>(ingest);
-      texts.put(IngestSettings.SHARDS, Integer.toString(shards));
+      texts.put(name, Long.toString(value));
       return new SettingsChange(
           outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, texts, history);
     }

@@ -85,6 +85,10 @@ final class OtlpTranscoder {
 
   private final long arrivalNanos;
   private final Refusals refusals;
+
+  /** A counter that is older than its labels has been counted under the earlier ones. */
+  private final long labelsChangedMs;
+
   private final boolean takesDeltas;
   private final DeltaSums deltas;
   private final SeriesWriter series;
@@ -121,6 +125,7 @@ final class OtlpTranscoder {
       RequestBudget budget) {
     this.arrivalNanos = arrivalMs * NANOS_PER_MS;
     this.refusals = refusals;
+    this.labelsChangedMs = settings.labelsChangedMs();
     this.takesDeltas = sink.takesDeltas();
     this.deltas = new DeltaSums(sink, budget);
     this.series = new SeriesWriter(deltas, refusals, budget);
@@ -278,7 +283,7 @@ final class OtlpTranscoder {
     while (data.findField(POINT)) {
       point.read(aggregation.kind.form(), data);
       point.isDelta = aggregation.temporality == DELTA;
-      if (point.isDelta || !isOfSdk) {
+      if (point.isDelta || !isOfSdk || point.startMs() < labelsChangedMs) {
         point.dropStart();
       }
       if (point.timeNanos == 0 && !point.isDelta) { // a retry of a delta would count again
