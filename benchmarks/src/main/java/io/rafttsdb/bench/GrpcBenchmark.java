@@ -36,7 +36,10 @@ final class GrpcBenchmark {
 
   private static final List<Integer> POINTS = List.of(10, 200, 5_000);
   private static final int SENDERS = 4;
-  private static final int WARM_UP_ROUNDS = 3;
+  private static final int WARM_UP_ROUNDS = 2;
+
+  /** Code that runs once a request is optimized only after many, and a turn has a few thousand. */
+  private static final int WARM_UP_REQUESTS = 200_000;
 
   private enum Transport {
     GRPC,
@@ -75,6 +78,13 @@ final class GrpcBenchmark {
 
   private void run(int rounds) throws IOException, InterruptedException, ExecutionException {
     List<List<Round>> results = POINTS.stream().<List<Round>>map(_ -> new ArrayList<>()).toList();
+    long warmUpPoints = (long) WARM_UP_REQUESTS * POINTS.getFirst();
+    while (pointsSent < warmUpPoints) {
+      System.out.println("warming up, " + 100 * pointsSent / warmUpPoints + "% ...");
+      for (Transport transport : Transport.values()) {
+        double _ = measure(0, transport);
+      }
+    }
     for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
       System.out.println(round < 0 ? "warming up ..." : "round " + (round + 1) + " of " + rounds);
       for (int size = 0; size < POINTS.size(); size++) {
