@@ -241,7 +241,8 @@ public final class Node implements AutoCloseable {
     UlidSource names = new UlidSource(clock, random, clockGauge::isTrusted);
     this.retention = new RetentionLoop(table, transport, names::trustedNowMs);
     this.settings =
-        new SettingsEndpoint(table, leaders, store, config.settings(), retention::history, clock);
+        new SettingsEndpoint(
+            table, leaders, store, config.settings(), retention::history, clockGauge.agreedClock());
     this.replicas = new HaEndpoint(table, activity, peers, settings, clock);
     this.locator = new ShardLocator(table, transport, config.queries().isRemoteShardsOnly());
     this.queries =

@@ -211,7 +211,7 @@ final class RequestReader extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** The task's answer is written; called on the event loop. */
+  /** The task's answer is written or has failed, also after a close; called on the event loop. */
   void answered(boolean keepAlive) {
     running = null;
     cancelTimer();

@@ -433,9 +433,6 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   private void finish(boolean keepAlive) {
-    if (channel.pipeline().context(reader) == null) {
-      return; // closed meanwhile
-    }
     try {
       if (channel.eventLoop().inEventLoop()) {
         reader.answered(keepAlive);

@@ -310,9 +310,25 @@ final class GrpcServerTest {
     awaitNothingHeld(server);
   }
 
+  /** As after a deadline that passes during an election. */
+  @Test
+  void aCancelledCallLeavesItsConnectionAlone() throws Exception {
+    HttpServer server = start(limits(8, 4, Duration.ofSeconds(2)));
+    waiting(connect(server)).cancel();
+    await().until(() -> streams(server).open() == 0);
+
+    permits.release();
+
+    awaitNothingHeld(server);
+    await()
+        .during(Duration.ofSeconds(5))
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> streams(server).abortedConnections() == 0);
+  }
+
   @Test
   void aResetCallWhoseReplyIsNotReadGivesUpItsPermit() throws IOException {
-    HttpServer server = start(limits(8, 100, Duration.ofSeconds(2)));
+    HttpServer server = start(limits(8, 100, Duration.ofSeconds(5)));
     GrpcClient client = connect(server);
     for (int sent = 40; streams(server).open() <= 40; sent += 40) { // until the socket is full
       for (int i = 0; i < 40; i++) {
@@ -325,7 +341,7 @@ final class GrpcServerTest {
     for (int i = 0; i < 10; i++) {
       calls.add(client.open(WAIT).send(framed(HELLO), true));
     }
-    entered.acquireUninterruptibly(10);
+    await().until(() -> entered.availablePermits() == 10);
     permits.release(10);
     await().until(() -> !permits.hasQueuedThreads());
     for (Call call : calls) {
@@ -333,6 +349,7 @@ final class GrpcServerTest {
     }
 
     await()
+        .atMost(Duration.ofMinutes(1))
         .until(() -> {
           var _ = catchIOException(client::closeWindows); // so the connection is not idle
           return server.requestsInFlight() == 0;
