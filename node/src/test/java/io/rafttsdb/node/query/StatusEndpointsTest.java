@@ -60,7 +60,12 @@ class StatusEndpointsTest {
           client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();
       assertThat(body)
           .startsWith("{\"status\":\"success\",\"data\":{\"api\":{\"admin\":true,")
-          .contains("\"fill\":true", "\"anchored\":false", "\"rate\":true", "\"info\":false")
+          .contains(
+              "\"fill\":true",
+              "\"anchored\":false",
+              "\"rate\":true",
+              "\"info\":true",
+              "\"sort_by_label\":false")
           .contains("\"promql_operators\":{", "\">=\":true", "\"</\":true", "\"limitk\":false");
     }
   }
