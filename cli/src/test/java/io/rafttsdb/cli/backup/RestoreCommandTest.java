@@ -242,7 +242,9 @@ final class RestoreCommandTest {
     assertThat(ran(fresh, "restore", "--from", older.toString(), "--accept-loss"))
         .contains("would drop samples of 2 blocks", "has no rules, settings or metadata");
     assertThat(samples(fresh)).contains("m 1 ");
-    assertThat(settings(fresh)).containsAllEntriesOf(ProtocolSettings.LEGACY.texts());
+    Map<String, String> legacy = ProtocolSettings.LEGACY.texts();
+    legacy.remove(ProtocolSettings.LABELS_CHANGED); // recorded, but no setting
+    assertThat(settings(fresh)).containsAllEntriesOf(legacy);
   }
 
   @Test
