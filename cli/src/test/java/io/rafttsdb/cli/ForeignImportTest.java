@@ -307,6 +307,31 @@ final class ForeignImportTest {
   }
 
   @Test
+  void aLaterLineOfLineProtocolCorrectsAPoint() throws Exception {
+    String time = " " + START_MS + "000000";
+    Path export =
+        Files.write(
+            bucket.resolve("meter.lp"), List.of("meter kwh=9999" + time, "meter kwh=5" + time));
+    assertThat(cluster.ran("import", "" + export, "--dry-run"))
+        .contains("overwrites, as in InfluxDB: 1");
+    assertThat(cluster.ran("import", "" + export)).contains("overwrites, as in InfluxDB: 1");
+    assertThat(cluster.values("meter_kwh")).containsExactly("5");
+  }
+
+  @Test
+  void aFileOfWhichNothingIsUnderstoodIsAnError() throws Exception {
+    for (String name : List.of("prose.lp", "prose.prom", "prose.om")) {
+      String file =
+          "" + Files.writeString(bucket.resolve(name), "Dear reader,\nno samples here.\n");
+      for (String option : List.of("--dry-run", "--accept-loss")) {
+        assertThat(cluster.failed("import", file, option))
+            .contains("line 1: ", "not done: ", "no sample was understood")
+            .doesNotContain("all others are imported");
+      }
+    }
+  }
+
+  @Test
   @Slow
   void aBackfillStoresWhatLiveEvaluationHasStored() throws Exception {
     Path rules =

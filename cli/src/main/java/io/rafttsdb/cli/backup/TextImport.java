@@ -12,8 +12,10 @@ import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
 import io.rafttsdb.node.text.CountedInput;
+import io.rafttsdb.node.text.TextInput.UnreadableText;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -86,15 +88,9 @@ public record TextImport(
       throws IOException {
     try (Progress reading = Progress.of(cluster.command(), Progress.Unit.BYTES, sizeBytes)) {
       reading.step("reading");
-      SampleReader.Sink past =
-          (series, timestampMs, bits) -> {
-            report.see(timestampMs, newest.toEpochMilli());
-            report.seeValue(bits);
-            if (timestampMs <= newest.toEpochMilli()) {
-              blocks.take(series, timestampMs, bits);
-            }
-          };
+      PastSamples past = new PastSamples(blocks, report, newest, (_, _, _) -> {});
       text.read(new CountedInput(in, reading::add), past, report);
+      past.requireAny(reading);
       long wrong = report.futureCount();
       if (report.doubt().isPresent()) {
         wrong += blocks.dropWithin(report.oldestMs(), report.newestMs());
@@ -104,6 +100,65 @@ public record TextImport(
         reading.say(Humanize.samples(wrong) + " left out: " + wrongTime(report) + report.remedy());
       }
       return wrong;
+    }
+  }
+
+  /** Shows every sample to the report and to {@code seen}, and collects those up to a time. */
+  private static final class PastSamples implements SampleReader.Sink {
+    private final SampleBlocks blocks;
+    private final ReadingReport report;
+    private final long newestMs;
+    private final SampleReader.Sink seen;
+    private long count;
+
+    PastSamples(SampleBlocks blocks, ReadingReport report, Instant newest, SampleReader.Sink seen) {
+      this.blocks = blocks;
+      this.report = report;
+      this.newestMs = newest.toEpochMilli();
+      this.seen = seen;
+    }
+
+    @Override
+    public void take(Labels series, long timestampMs, long bits) throws IOException {
+      if (admit(series, timestampMs, bits)) {
+        blocks.take(series, timestampMs, bits);
+      }
+    }
+
+    @Override
+    public void overwrite(Labels series, long timestampMs, int extraNanos, long bits)
+        throws IOException {
+      if (admit(series, timestampMs, bits)) {
+        blocks.overwrite(series, timestampMs, extraNanos, bits);
+      }
+    }
+
+    private boolean admit(Labels series, long timestampMs, long bits) throws IOException {
+      count++;
+      report.see(timestampMs, newestMs);
+      report.seeValue(bits);
+      seen.take(series, timestampMs, bits);
+      return timestampMs <= newestMs;
+    }
+
+    /** Ends the import of a text that has nothing but invalid lines. */
+    void requireAny(Progress progress) throws UnreadableText {
+      if (count == 0 && report.wrongCount() > 0) {
+        report.notes().forEach(progress::say);
+        report.wrong().forEach(progress::say);
+        throw new UnreadableText(
+            "no sample was understood, so nothing was imported; invalid lines: "
+                + Humanize.count(report.wrongCount())
+                + ". If the format was mistaken, name it with --format");
+      }
+    }
+  }
+
+  private static void reportOverwritten(SampleBlocks blocks, Progress progress) {
+    if (blocks.overwritten() > 0) {
+      progress.say(
+          "values that a later line overwrites, as in InfluxDB: "
+              + Humanize.count(blocks.overwritten()));
     }
   }
 
@@ -144,6 +199,7 @@ public record TextImport(
                 path -> built.add(new BuiltBlock(path, block.samples() - repeated, repeated)));
         progress.add(block.samples());
       });
+      reportOverwritten(blocks, progress);
     }
     return built;
   }
@@ -192,6 +248,7 @@ public record TextImport(
           repeated.add(block.refused());
           progress.add(block.samples());
         });
+        reportOverwritten(blocks, progress);
         if (repeated.sum() > 0) {
           progress.say(
               Humanize.samples(repeated.sum())
@@ -208,11 +265,6 @@ public record TextImport(
       try (Progress reading = Progress.of(spec, Progress.Unit.BYTES, sizeBytes)) {
         SampleReader.Sink sink =
             (series, timestampMs, bits) -> {
-              report.see(timestampMs, newest.toEpochMilli());
-              report.seeValue(bits);
-              if (timestampMs <= newest.toEpochMilli()) {
-                blocks.take(series, timestampMs, bits);
-              }
               count.increment();
               if (count.sum() <= SHOWN_MAX) {
                 String line =
@@ -220,7 +272,9 @@ public record TextImport(
                 reading.say(ReadingReport.printable(line));
               }
             };
-        text.read(new CountedInput(in, reading::add), sink, report);
+        PastSamples past = new PastSamples(blocks, report, newest, sink);
+        text.read(new CountedInput(in, reading::add), past, report);
+        past.requireAny(reading);
         report.notes().forEach(reading::say);
         report.wrong().forEach(reading::say);
         report.doubt().ifPresent(doubt -> reading.say(doubt + report.remedy()));

@@ -5,12 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.influx.PointReader;
 import io.rafttsdb.node.text.TextInput;
+import io.rafttsdb.node.text.TextInput.UnreadableText;
 import io.rafttsdb.storage.model.Labels;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,13 +25,21 @@ public final class InfluxSamples implements SampleReader {
   /** InfluxDB's own limit on a string is 64 KiB. */
   private static final int LINE_BYTES_MAX = 1 << 20;
 
+  private static final String EXPORT = "# INFLUXDB EXPORT";
+  private static final String WAL = "# writing wal data";
   private static final String DATABASE = "# CONTEXT-DATABASE:";
   private static final String POLICY = "# CONTEXT-RETENTION-POLICY:";
 
   private final LabelChanges changes;
   private final Options options;
   private String database = "";
+  private String precision;
   private PointReader points;
+  private final Set<String> policyBuckets = new TreeSet<>();
+  private @Nullable String databaseOfPrometheus;
+  private boolean isInWal;
+  private long walPoints;
+  private long samples;
   private PointReader.@Nullable Values previous;
   private long lineNumber;
   private long stringFields;
@@ -39,15 +50,16 @@ public final class InfluxSamples implements SampleReader {
   public InfluxSamples(LabelChanges changes, Options options) {
     this.changes = changes;
     this.options = options;
-    this.points = reader(options, "", "");
+    this.precision = options.precision;
+    this.points = reader("");
   }
 
-  private static PointReader reader(Options options, String database, String policy) {
+  private PointReader reader(String policy) {
     return new PointReader(
         options.bucket.isEmpty() ? database : "",
         policy,
         options.bucket,
-        options.precision,
+        precision,
         options.bucketLabel);
   }
 
@@ -56,24 +68,62 @@ public final class InfluxSamples implements SampleReader {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     for (; appendLine(in, line); line.reset()) {
       String text = line.toString(UTF_8).strip();
-      if (text.startsWith(DATABASE)) {
-        database = text.substring(DATABASE.length()).strip();
-        points = reader(options, database, "");
-      } else if (text.startsWith(POLICY)) {
-        points = reader(options, database, text.substring(POLICY.length()).strip());
+      if (text.startsWith("#")) {
+        readComment(text);
       } else if (!text.isEmpty()
-          && !text.startsWith("#")
           && !text.startsWith("CREATE DATABASE ")
           && !text.startsWith("CREATE RETENTION POLICY ")) {
         readPoint(in, line, sink, report);
       }
     }
+    if (lineNumber > 0 && samples == 0 && report.wrongCount() == 0) {
+      throw new UnreadableText(
+          stringFields > 0
+              ? "nothing to import: none of its fields is a number"
+              : "nothing to import: it has no points. Check the database, the directories and the times that the export was given");
+    }
+    addNotes(report);
+  }
+
+  private void readComment(String text) {
+    if (text.startsWith(EXPORT) && precision.isEmpty()) {
+      precision = "ns"; // before 1973, the size of a number does not tell
+      points = reader("");
+    } else if (text.startsWith(DATABASE)) {
+      database = text.substring(DATABASE.length()).strip();
+      isInWal = false;
+      points = reader("");
+    } else if (text.startsWith(POLICY)) {
+      points = reader(text.substring(POLICY.length()).strip());
+    } else if (text.startsWith(WAL)) {
+      isInWal = true;
+    }
+  }
+
+  private void addNotes(ReadingReport report) {
     if (stringFields > 0) {
       report.note("fields that are left out because they are no numbers: " + stringFields);
     }
-    if (database.isEmpty() && options.bucket.isEmpty()) {
+    if (database.isEmpty() && options.bucket.isEmpty() && databaseOfPrometheus == null) {
       report.note(
           "warning: the text names no database. To give it the labels of live writes, pass --influx-bucket NAME or --external-label db=NAME");
+    }
+    // An export does not say which policy is the default.
+    if (!policyBuckets.isEmpty() && !changes.setsOrRemoves(options.bucketLabel)) {
+      report.note(
+          "warning: series of a named retention policy get the label "
+              + options.bucketLabel
+              + ", here with "
+              + String.join(", ", policyBuckets)
+              + ". Senders that name no policy write without it. So export a database's default policy alone, and import it with --label "
+              + options.bucketLabel
+              + "=");
+    }
+    if (walPoints > 0) {
+      report.note(
+          "points from InfluxDB's WAL: "
+              + walPoints
+              + ". If influx_inspect has warned of deletes, some of them may be deleted ones");
     }
   }
 
@@ -90,19 +140,44 @@ public final class InfluxSamples implements SampleReader {
       case PointReader.Values values when collides(values) ->
           report.wrong(
               first, "its series already has a point in this millisecond, and stores only one");
-      case PointReader.Values values -> {
-        previous = values;
-        stringFields += values.stringFields();
-        for (Map.Entry<Labels, Double> each : values.bySeries().entrySet()) {
-          sink.take(
-              changes.on(each.getKey()),
-              values.timestampMs(),
-              Double.doubleToRawLongBits(each.getValue()));
-        }
-      }
+      case PointReader.Values values when values.isOfPrometheus() && isSecondOfPrometheus() ->
+          report.wrong(
+              first,
+              "Prometheus has written to the databases "
+                  + databaseOfPrometheus
+                  + " and "
+                  + database
+                  + ", whose series could mix: export each alone, and import it with its own --external-label");
+      case PointReader.Values values -> take(values, sink);
       case PointReader.Unfinished _ ->
           report.wrong(first, "expected a quote at the end of a string" + lines);
       case PointReader.Wrong(String problem) -> report.wrong(first, problem + lines);
+    }
+  }
+
+  /** Prometheus's series get no label for their database. */
+  private boolean isSecondOfPrometheus() {
+    return databaseOfPrometheus != null && !databaseOfPrometheus.equals(database);
+  }
+
+  private void take(PointReader.Values point, Sink sink) throws IOException {
+    previous = point;
+    stringFields += point.stringFields();
+    samples += point.bySeries().size();
+    walPoints += isInWal ? 1 : 0;
+    if (point.isOfPrometheus()) {
+      databaseOfPrometheus = database;
+    }
+    String bucket = points.policyBucket();
+    if (!bucket.isEmpty()) {
+      policyBuckets.add(bucket);
+    }
+    for (Map.Entry<Labels, Double> each : point.bySeries().entrySet()) {
+      sink.overwrite(
+          changes.on(each.getKey()),
+          point.timestampMs(),
+          point.extraNanos(),
+          Double.doubleToRawLongBits(each.getValue()));
     }
   }
 

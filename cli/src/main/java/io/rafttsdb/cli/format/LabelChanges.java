@@ -29,7 +29,11 @@ public final class LabelChanges {
   }
 
   boolean setsMetricName() {
-    return labels.extra().containsKey(Labels.METRIC_NAME);
+    return setsOrRemoves(Labels.METRIC_NAME);
+  }
+
+  boolean setsOrRemoves(String name) {
+    return labels.extra().containsKey(name);
   }
 
   Labels on(Labels series) {

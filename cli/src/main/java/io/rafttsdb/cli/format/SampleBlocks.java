@@ -35,9 +35,9 @@ import java.util.function.LongPredicate;
  * then memory holds only the label sets and 64 MiB of samples; a float takes 20 bytes on disk. Not
  * thread-safe.
  *
- * <p>A record is the series number (32 bits), the time and the float's bits. For a histogram the
- * number is stored as {@code ~number}, and the time is followed by a length (32 bits) and the
- * encoded histogram.
+ * <p>A record is the series number (32 bits), the nanoseconds since the window's start and the
+ * float's bits. For a histogram the number is stored as {@code ~number}, and the time is followed
+ * by a length (32 bits) and the encoded histogram.
  */
 public final class SampleBlocks implements SampleReader.Sink {
 
@@ -57,11 +57,21 @@ public final class SampleBlocks implements SampleReader.Sink {
 
   private static final int READ_BYTES = 1 << 16;
 
+  private static final long NANOS_PER_MS = 1_000_000;
+
+  /**
+   * Most points of a window that can overwrite others; each takes about 100 bytes. Beyond that the
+   * first value stays, and the block counts the other as {@linkplain NamedBlock#refused refused}.
+   */
+  private static final int LATE_POINTS_MAX = 1 << 20;
+
   private final Path scratch;
   private final Map<Labels, Integer> numbers = new HashMap<>();
   private final List<Labels> series = new ArrayList<>();
   private final Map<Long, Window> windows = new TreeMap<>();
   private int bufferedBytes;
+  private boolean overwrites;
+  private long overwritten;
 
   /** There may be as many windows as samples, so a buffer starts tiny. */
   private static final class Window {
@@ -73,6 +83,9 @@ public final class SampleBlocks implements SampleReader.Sink {
       this.startMs = startMs;
     }
   }
+
+  /** A series and an exact time within a window. */
+  private record Point(int series, long nanos) {}
 
   @FunctionalInterface
   public interface BlockSink {
@@ -86,13 +99,27 @@ public final class SampleBlocks implements SampleReader.Sink {
 
   @Override
   public void take(Labels labels, long timestampMs, long valueBits) throws IOException {
-    begin(numberOf(labels), timestampMs, RECORD_BYTES).putLong(valueBits);
+    begin(numberOf(labels), timestampMs, 0, RECORD_BYTES).putLong(valueBits);
     end();
+  }
+
+  /** Not to be mixed with {@link #take}. */
+  @Override
+  public void overwrite(Labels labels, long timestampMs, int extraNanos, long valueBits)
+      throws IOException {
+    overwrites = true;
+    begin(numberOf(labels), timestampMs, extraNanos, RECORD_BYTES).putLong(valueBits);
+    end();
+  }
+
+  /** How many values in the blocks that were made have given way to a later one. */
+  public long overwritten() {
+    return overwritten;
   }
 
   public void take(Labels labels, long timestampMs, NativeHistogram histogram) throws IOException {
     byte[] bytes = HistogramEncoding.encode(histogram);
-    begin(~numberOf(labels), timestampMs, RECORD_BYTES + bytes.length)
+    begin(~numberOf(labels), timestampMs, 0, RECORD_BYTES + bytes.length)
         .putInt(bytes.length)
         .put(bytes);
     end();
@@ -109,7 +136,7 @@ public final class SampleBlocks implements SampleReader.Sink {
   }
 
   /** Begins a record of at most so many bytes, and returns the buffer for its value. */
-  private ByteBuffer begin(int number, long timestampMs, int bytes) {
+  private ByteBuffer begin(int number, long timestampMs, int extraNanos, int bytes) {
     long start = Math.floorDiv(timestampMs, WINDOW_MS) * WINDOW_MS;
     Window window = windows.computeIfAbsent(start, Window::new);
     if (window.recent.remaining() < bytes) {
@@ -118,7 +145,7 @@ public final class SampleBlocks implements SampleReader.Sink {
     }
     window.count++;
     bufferedBytes += bytes;
-    return window.recent.putInt(number).putLong(timestampMs);
+    return window.recent.putInt(number).putLong((timestampMs - start) * NANOS_PER_MS + extraNanos);
   }
 
   private void end() throws IOException {
@@ -208,14 +235,18 @@ public final class SampleBlocks implements SampleReader.Sink {
 
   /** Passes on a window's samples in arrival order, and deletes the window. */
   private void drain(Window window, NamedBlock to) throws IOException {
-    try (DataInputStream in =
-        new DataInputStream(
-            new BufferedInputStream(Files.newInputStream(file(window)), READ_BYTES))) {
+    Map<Point, Long> lastValues = overwrites ? latePoints(window) : Map.of();
+    try (DataInputStream in = open(window)) {
       for (long left = window.count; left > 0; left--) {
         int number = in.readInt();
-        long timestampMs = in.readLong();
+        long nanos = in.readLong();
+        long timestampMs = window.startMs + nanos / NANOS_PER_MS;
         if (number >= 0) {
-          to.take(series.get(number), timestampMs, in.readLong());
+          long bits = in.readLong();
+          long lastBits =
+              lastValues.isEmpty() ? bits : lastValues.getOrDefault(new Point(number, nanos), bits);
+          overwritten += lastBits == bits ? 0 : 1;
+          to.take(series.get(number), timestampMs, lastBits);
         } else {
           byte[] histogram = in.readNBytes(in.readInt());
           to.take(series.get(~number), timestampMs, HistogramEncoding.decode(histogram));
@@ -223,6 +254,29 @@ public final class SampleBlocks implements SampleReader.Sink {
       }
     }
     forget(window);
+  }
+
+  /** The last value of each point that is no newer than all before it: only those can overwrite. */
+  private Map<Point, Long> latePoints(Window window) throws IOException {
+    Map<Point, Long> late = new HashMap<>();
+    Map<Integer, Long> newestNanos = new HashMap<>();
+    try (DataInputStream in = open(window)) {
+      for (long left = window.count; left > 0; left--) {
+        Point point = new Point(in.readInt(), in.readLong());
+        long bits = in.readLong();
+        if (point.nanos > newestNanos.getOrDefault(point.series, -1L)) {
+          newestNanos.put(point.series, point.nanos);
+        } else if (late.size() < LATE_POINTS_MAX || late.containsKey(point)) {
+          late.put(point, bits);
+        }
+      }
+    }
+    return late;
+  }
+
+  private DataInputStream open(Window window) throws IOException {
+    return new DataInputStream(
+        new BufferedInputStream(Files.newInputStream(file(window)), READ_BYTES));
   }
 
   /**

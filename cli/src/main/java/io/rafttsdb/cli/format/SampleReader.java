@@ -32,6 +32,14 @@ public interface SampleReader {
   interface Sink {
 
     void take(Labels series, long timestampMs, long valueBits) throws IOException;
+
+    /**
+     * A sample that replaces an earlier one of exactly the same time, as a point in InfluxDB does.
+     */
+    default void overwrite(Labels series, long timestampMs, int extraNanos, long valueBits)
+        throws IOException {
+      take(series, timestampMs, valueBits);
+    }
   }
 
   /** Passes the valid samples of a UTF-8 text to the sink, and reports the rest. */

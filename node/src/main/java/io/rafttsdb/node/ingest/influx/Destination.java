@@ -50,12 +50,35 @@ final class Destination {
    * renamed.
    */
   void addLabels(List<Tag> tags) {
-    if (isSet(bucket) && (!isOnlyDatabase || hasDatabase(tags))) {
-      tags.replaceAll(tag -> conflictsWithBucket(tag.name()) ? exported(tag) : tag);
-      tags.add(bucket);
+    if (!isOnlyDatabase || hasDatabase(tags)) {
+      addBucket(tags);
     }
     if (isSet(database) && !hasDatabase(tags)) {
       tags.add(database);
+    }
+  }
+
+  /**
+   * For a sample that Prometheus has written to InfluxDB. Its live successors come by remote write,
+   * which names no database, so only other retention policies and buckets are kept apart.
+   */
+  void addLabelsOfRemoteWrite(List<Tag> tags) {
+    if (!isOnlyDatabase) {
+      addBucket(tags);
+    }
+  }
+
+  /** The value of the bucket label, if it is only there for a retention policy; else empty. */
+  String policyBucket() {
+    return isSet(bucket) && isSet(database) && !isOnlyDatabase
+        ? new String(bucket.value(), UTF_8)
+        : "";
+  }
+
+  private void addBucket(List<Tag> tags) {
+    if (isSet(bucket)) {
+      tags.replaceAll(tag -> conflictsWithBucket(tag.name()) ? exported(tag) : tag);
+      tags.add(bucket);
     }
   }
 

@@ -55,6 +55,7 @@ final class LineParser {
   private boolean hasPairedBackslashes;
 
   private boolean endsInString;
+  private boolean hasTimeZero;
   private int stringFields;
 
   /** The text must not be modified during parsing. */
@@ -92,6 +93,11 @@ final class LineParser {
   /** Whether the text has ended inside a quoted string, which more lines might close. */
   boolean endsInString() {
     return endsInString;
+  }
+
+  /** Whether a point had the timestamp 0, which counts as none. */
+  boolean hasTimeZero() {
+    return hasTimeZero;
   }
 
   /** The fields that were skipped because they are no numbers. */
@@ -186,6 +192,7 @@ final class LineParser {
     try {
       if (isLineEnd()) {
         long count = Long.parseLong(time);
+        hasTimeZero |= count == 0;
         return count == 0 ? null : precision.time(count); // a device without a clock sends 0
       }
     } catch (NumberFormatException e) {

@@ -7,13 +7,24 @@ import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.influx.LineParser.Point;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** Reads single lines as the samples that {@code /write} would store of them. Immutable. */
+/**
+ * Reads single lines as the samples that their sender would write here: to {@code /write} or, if it
+ * was Prometheus, by remote write. Immutable.
+ */
 public final class PointReader {
+
+  private static final byte[] METRIC_NAME = Labels.METRIC_NAME.getBytes(UTF_8);
+
+  /** The field in which InfluxDB stores a sample of Prometheus. */
+  private static final byte[] VALUE = "value".getBytes(UTF_8);
 
   private final Destination destination;
   private final LineParser.Precision precision;
@@ -22,7 +33,11 @@ public final class PointReader {
 
   /** {@code extraNanos} can't be stored, and neither can the {@code stringFields}. */
   public record Values(
-      Map<Labels, Double> bySeries, long timestampMs, int extraNanos, int stringFields)
+      Map<Labels, Double> bySeries,
+      long timestampMs,
+      int extraNanos,
+      int stringFields,
+      boolean isOfPrometheus)
       implements Line {}
 
   /** It ends inside a quoted string, which may go on in the next line. */
@@ -48,6 +63,11 @@ public final class PointReader {
     }
   }
 
+  /** The value of the bucket label, if it is only there for a retention policy; else empty. */
+  public String policyBucket() {
+    return destination.policyBucket();
+  }
+
   public Line read(byte[] line) {
     LineParser parser = new LineParser(line, precision, RequestBudget.UNLIMITED);
     Point point;
@@ -57,10 +77,21 @@ public final class PointReader {
       return parser.endsInString() ? new Unfinished() : new Wrong(String.valueOf(e.getMessage()));
     }
     LineParser.Time time = point.time();
-    if (time == null) {
-      return new Wrong("expected a timestamp at the end");
+    if (time == null && parser.hasTimeZero() && precision != LineParser.Precision.UNSPECIFIED) {
+      time = precision.time(0);
     }
-    destination.addLabels(point.tags());
+    if (time == null) {
+      return new Wrong(
+          parser.hasTimeZero()
+              ? "expected a timestamp other than 0; if it means 1970, pass --time-format"
+              : "expected a timestamp at the end");
+    }
+    byte[] metric = takeMetricName(point.tags());
+    if (metric == null) {
+      destination.addLabels(point.tags());
+    } else {
+      destination.addLabelsOfRemoteWrite(point.tags());
+    }
     Labels.Builder labels = Labels.EMPTY.toBuilder();
     Set<String> names = new HashSet<>(Set.of(Labels.METRIC_NAME));
     for (Point.Tag tag : point.tags()) {
@@ -72,13 +103,26 @@ public final class PointReader {
     }
     Map<Labels, Double> values = new LinkedHashMap<>();
     for (Point.Field field : point.fields()) {
-      labels.set(
-          Labels.METRIC_NAME,
-          new String(PointWriter.metric(point.measurement(), field.name()), UTF_8));
+      byte[] name =
+          metric != null && Arrays.equals(field.name(), VALUE)
+              ? metric
+              : PointWriter.metric(metric == null ? point.measurement() : metric, field.name());
+      labels.set(Labels.METRIC_NAME, new String(name, UTF_8));
       if (values.put(labels.build(), field.value()) != null) {
         return new Wrong("duplicate field " + LineParser.excerpt(field.name()));
       }
     }
-    return new Values(values, time.timestampMs(), time.extraNanos(), parser.stringFields());
+    return new Values(
+        values, time.timestampMs(), time.extraNanos(), parser.stringFields(), metric != null);
+  }
+
+  /** Removes the tag that only Prometheus's samples have, and returns its value. */
+  private static byte @Nullable [] takeMetricName(List<Point.Tag> tags) {
+    for (int i = 0; i < tags.size(); i++) {
+      if (Arrays.equals(tags.get(i).name(), METRIC_NAME)) {
+        return tags.remove(i).value();
+      }
+    }
+    return null;
   }
 }
