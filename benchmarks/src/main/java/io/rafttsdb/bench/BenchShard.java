@@ -83,7 +83,7 @@ final class BenchShard implements Closeable {
   List<Ulid> compact() {
     List<Ulid> sources =
         tsdb.blocks()
-            .dueCompaction(settings, Set.of(), 0)
+            .dueCompaction(settings, Set.of(), 0, Long.MAX_VALUE)
             .map(due -> due.sources())
             .orElse(List.of());
     if (!sources.isEmpty()) {

@@ -146,7 +146,7 @@ final class BlockScalingBenchmark {
     Matcher half = new Matcher(Matcher.Type.EQUAL, Labels.METRIC_NAME, "job_0");
     tsdb.delete(List.of(half), 0, Long.MAX_VALUE);
     publish();
-    var _ = tsdb.blocks().dueCompaction(SETTINGS, Set.of(), 0);
+    var _ = tsdb.blocks().dueCompaction(SETTINGS, Set.of(), 0, Long.MAX_VALUE);
     compact(blocks());
   }
 

@@ -257,7 +257,8 @@ public final class BlockImport implements AutoCloseable {
     ShardDirectory directory = shards.get(shard);
     BlockMeta meta = foreign.meta();
     try (StoredParts stored =
-        StoredParts.open(directory.state, directory.store, meta.minMs(), meta.endMs())) {
+        StoredParts.open(
+            directory.state, directory.store, meta.minMs(), meta.endMs(), foreign.commonLabels())) {
       notCompared.put(shard, stored.unreadable());
       MissingSamples missing =
           MissingSamples.find(
@@ -280,7 +281,8 @@ public final class BlockImport implements AutoCloseable {
     long endMs = foreign.endMs() + SamplesForGaps.CONTEXT_MS;
     long cutUpToMs = directory.state.published().cutUpToMs();
     HeadConflicts head = new HeadConflicts(directory.state.published(), fromMs, endMs);
-    try (StoredParts stored = StoredParts.open(directory.state, directory.store, fromMs, endMs)) {
+    try (StoredParts stored =
+        StoredParts.open(directory.state, directory.store, fromMs, endMs, foreign.commonLabels())) {
       SamplesForGaps gaps = new SamplesForGaps(foreign.part(shard), foreign.scratch());
       gaps.compare(foreign.meta(), stored.readers(), head);
       // What was cut off meanwhile would look like a gap.

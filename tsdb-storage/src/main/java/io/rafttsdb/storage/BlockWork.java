@@ -357,8 +357,10 @@ public final class BlockWork {
    *
    * @param overdue scheduled compactions that no longer block others
    * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
+   * @param nowMs only says how long overlapping blocks have waited, so it need not be trusted
    */
-  public Optional<Compaction> dueCompaction(Settings settings, Set<Ulid> overdue, long cleanUpTo) {
+  public Optional<Compaction> dueCompaction(
+      Settings settings, Set<Ulid> overdue, long cleanUpTo, long nowMs) {
     Manifest manifest = state.manifest();
     Optional<ManifestPart> oldest =
         inherited(manifest).stream().filter(part -> !manifest.isSource(part.ulid())).findFirst();
@@ -380,7 +382,8 @@ public final class BlockWork {
                 version,
                 ulid -> tombstones.of(manifest, ulid),
                 overdue,
-                cleanUpTo))
+                cleanUpTo,
+                nowMs))
         .or(() ->
             CompactionPlanner.ofExpired(new ExpiryPlanner(manifest, settings), limits, overdue))
         .or(() -> ConversionPlanner.next(manifest, limits, wanted, overdue))

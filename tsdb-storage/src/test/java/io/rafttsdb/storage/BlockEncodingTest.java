@@ -127,8 +127,8 @@ final class BlockEncodingTest {
       Settings withoutMerges = new Settings(RANGE_MS, 0, 10 * RANGE_MS, Settings.UNLIMITED, 2);
       BlockWork work = shard.tsdb().blocks();
 
-      assertThat(work.dueCompaction(withoutMerges, Set.of(), 0)).isEmpty();
-      assertThat(work.dueCompaction(withoutMerges.with(DENSE), Set.of(), 0))
+      assertThat(work.dueCompaction(withoutMerges, Set.of(), 0, Long.MAX_VALUE)).isEmpty();
+      assertThat(work.dueCompaction(withoutMerges.with(DENSE), Set.of(), 0, Long.MAX_VALUE))
           .contains(new BlockWork.Compaction(List.of(ulid(2)), List.of(), DENSE));
     }
   }

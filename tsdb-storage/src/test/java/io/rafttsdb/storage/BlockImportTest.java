@@ -775,7 +775,8 @@ final class BlockImportTest {
 
     BlockWork.Compaction due =
         tsdb.blocks()
-            .dueCompaction(Objects.requireNonNull(tsdb.settings()), Set.of(), Long.MAX_VALUE)
+            .dueCompaction(
+                Objects.requireNonNull(tsdb.settings()), Set.of(), Long.MAX_VALUE, Long.MAX_VALUE)
             .orElseThrow();
     Ulid result = name();
     shard.apply(_ -> tsdb.compact(result, due.sources(), due.encoding()));

@@ -134,7 +134,10 @@ class InheritedBlocksTest {
   }
 
   private static Optional<BlockWork.Compaction> due(BlockShard shard) {
-    return shard.tsdb().blocks().dueCompaction(UNLIMITED.with(BlockEncoding.DENSE), Set.of(), 0);
+    return shard
+        .tsdb()
+        .blocks()
+        .dueCompaction(UNLIMITED.with(BlockEncoding.DENSE), Set.of(), 0, Long.MAX_VALUE);
   }
 
   /** Returns the sources in the order in which they were rewritten. */
@@ -171,7 +174,7 @@ class InheritedBlocksTest {
     }
     tsdb.select(ALL, expected.size())
         .close(); // the series of siblings do not count towards the limit
-    try (StoredParts parts = StoredParts.open(shard.parts.state, shard.store, 0, 1)) {
+    try (StoredParts parts = StoredParts.open(shard.parts.state, shard.store, 0, 1, Labels.EMPTY)) {
       assertThat(BlockReader.stream(parts.readers().getFirst().series()).map(each -> each.labels()))
           .as("what an import is compared with")
           .containsExactlyElementsOf(expected);

@@ -116,7 +116,7 @@ class RetentionBySizeTest {
       }
       work.dueDrops(settings, Long.MAX_VALUE).expired().forEach(shard::drop);
       Optional<BlockWork.Compaction> due =
-          work.dueCompaction(settings, Set.of(), tsdb.manifest().lastDelete());
+          work.dueCompaction(settings, Set.of(), tsdb.manifest().lastDelete(), Long.MAX_VALUE);
       if (due.isEmpty()) {
         return;
       }

@@ -103,7 +103,8 @@ class RetentionFilterTest {
       while (tsdb.blocks().keep()) {
         tsdb.blocks().pendingFacts().forEach(shard::built);
       }
-      Optional<BlockWork.Compaction> due = tsdb.blocks().dueCompaction(settings(), Set.of(), 0);
+      Optional<BlockWork.Compaction> due =
+          tsdb.blocks().dueCompaction(settings(), Set.of(), 0, Long.MAX_VALUE);
       if (due.isEmpty()) {
         return count;
       }

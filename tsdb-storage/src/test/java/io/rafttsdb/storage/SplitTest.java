@@ -218,7 +218,7 @@ class SplitTest {
 
     assertThat(blocks.dueDrops(bySize, large.endMs()))
         .isEqualTo(new BlockWork.Retention(List.of(), Optional.empty(), Optional.of(large)));
-    assertThat(blocks.dueCompaction(bySize, Set.of(), 0).orElseThrow().splitAtMs())
+    assertThat(blocks.dueCompaction(bySize, Set.of(), 0, Long.MAX_VALUE).orElseThrow().splitAtMs())
         .containsExactly(BASE_MS + RANGE_MS);
 
     fast.block(4);

@@ -162,7 +162,7 @@ public final class LeaderDuties {
       return Optional.of(new LogCommand.Spare(spared.get()));
     }
     return blocks
-        .dueCompaction(settings, late, cleanUpTo)
+        .dueCompaction(settings, late, cleanUpTo, names.clock().millis())
         .filter(due -> siblings.mayRewrite(due.sources().getFirst()))
         .map(this::commandOf);
   }

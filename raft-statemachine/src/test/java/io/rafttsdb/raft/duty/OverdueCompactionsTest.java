@@ -55,7 +55,8 @@ class OverdueCompactionsTest {
                 ClusterVersions.KNOWN,
                 _ -> 0,
                 overdue.in(manifest),
-                0)
+                0,
+                Long.MAX_VALUE)
             .map(CompactionPlan::sources)
             .orElse(List.of());
     if (!sources.isEmpty()) {

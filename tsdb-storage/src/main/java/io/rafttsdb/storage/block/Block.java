@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 
 /**
  * An open block, immutable. It stays memory-mapped until it is closed and the last {@link Lease} is
@@ -306,8 +307,27 @@ public final class Block implements BlockReader, Closeable {
 
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
+    return seriesOf(reading(index::streamAll));
+  }
+
+  private Iterator<ChunkSeries> seriesOf(LongStream ids) {
     BlockQuery query = query();
-    return reading(index::streamAll).mapToObj(id -> unchecked(() -> query.series(id))).iterator();
+    return ids.mapToObj(id -> unchecked(() -> query.series(id))).iterator();
+  }
+
+  /** A view that has all series with these labels, and skips most others without reading them. */
+  public BlockReader narrowedTo(Labels labels) {
+    return new BlockReader() {
+      @Override
+      public Iterator<String> symbols() throws IOException {
+        return Block.this.symbols();
+      }
+
+      @Override
+      public Iterator<ChunkSeries> series() throws IOException {
+        return seriesOf(reading(() -> index.streamRarest(labels)));
+      }
+    };
   }
 
   /** Random access to the series. For one thread, which must hold a lease. */

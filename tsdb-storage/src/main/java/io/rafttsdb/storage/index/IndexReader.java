@@ -18,6 +18,8 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +67,27 @@ public final class IndexReader {
 
   /** The ids of all series, in label order. Read errors are {@link UncheckedIOException}s. */
   public LongStream streamAll() throws IOException {
-    long position = table.postings("", "");
+    return stream(table.postings("", ""));
+  }
+
+  /** Likewise, the series with the rarest of these labels; so at least those that have them all. */
+  public LongStream streamRarest(Labels labels) throws IOException {
+    Map<String, String> values = new TreeMap<>(Map.of("", ""));
+    labels.forEach(values::put);
+    long rarest = PostingsTable.NONE;
+    long fewest = Long.MAX_VALUE;
+    for (Map.Entry<String, String> label : values.entrySet()) {
+      long position = table.postings(label.getKey(), label.getValue());
+      long count = position == PostingsTable.NONE ? 0 : idsAt(position).remaining();
+      if (count < fewest) {
+        rarest = position;
+        fewest = count;
+      }
+    }
+    return stream(rarest);
+  }
+
+  private LongStream stream(long position) throws IOException {
     if (position == PostingsTable.NONE) {
       return LongStream.empty();
     }

@@ -60,6 +60,11 @@ public record Ulid(long high, long low) implements Comparable<Ulid> {
     return new String(text);
   }
 
+  /** When it was made, in milliseconds since 1970. */
+  public long timeMs() {
+    return high >>> Short.SIZE;
+  }
+
   /** Another ULID of the same time, from this one and some distinguishing bytes. */
   public Ulid derived(byte[] difference) {
     long timeMask = ~0xffffL;

@@ -27,10 +27,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A block to be imported from another system, split by shard. Shards are given by their position
@@ -48,6 +51,7 @@ public final class ForeignBlock implements AutoCloseable {
   private BlockReader all;
 
   private BlockMeta meta;
+  private @Nullable Labels common;
 
   private final SortedSet<Integer> withSeries = new TreeSet<>();
 
@@ -150,6 +154,32 @@ public final class ForeignBlock implements AutoCloseable {
     } catch (UncheckedIOException e) {
       throw new IOException(e.getCause());
     }
+  }
+
+  /** The labels that all series have, such as a tenant's. Only such series need to be compared. */
+  public Labels commonLabels() throws IOException {
+    if (common == null) {
+      try {
+        common = commonTo(all.series());
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
+      }
+    }
+    return common;
+  }
+
+  private static Labels commonTo(Iterator<ChunkSeries> series) {
+    Map<String, String> common = new HashMap<>();
+    if (series.hasNext()) {
+      series.next().labels().forEach(common::put);
+    }
+    while (!common.isEmpty() && series.hasNext()) {
+      Labels labels = series.next().labels();
+      common.entrySet().removeIf(label -> !labels.get(label.getKey()).equals(label.getValue()));
+    }
+    Labels.Builder result = Labels.EMPTY.toBuilder();
+    common.forEach(result::set);
+    return result.build();
   }
 
   public Ulid ulid() {

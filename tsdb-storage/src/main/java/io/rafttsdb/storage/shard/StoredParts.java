@@ -9,6 +9,7 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.Blocks;
 import io.rafttsdb.storage.shard.part.PartDeletes;
@@ -24,21 +25,27 @@ public final class StoredParts implements AutoCloseable {
 
   private final ShardState state;
   private final Blocks store;
+  private final Labels wanted;
   private final List<Runnable> releases = new ArrayList<>();
   private final List<BlockReader> readers = new ArrayList<>();
   private final List<ManifestPart> readable = new ArrayList<>();
   private final List<Ulid> unreadable = new ArrayList<>();
 
-  private StoredParts(ShardState state, Blocks store) {
+  private StoredParts(ShardState state, Blocks store, Labels wanted) {
+    this.wanted = wanted;
     this.state = state;
     this.store = store;
   }
 
-  /** Opens the parts that overlap [minMs, endMs). */
-  public static StoredParts open(ShardState state, Blocks store, long minMs, long endMs) {
+  /**
+   * Opens the parts that overlap [minMs, endMs). Series that lack one of the {@code wanted} labels
+   * may be left out.
+   */
+  public static StoredParts open(
+      ShardState state, Blocks store, long minMs, long endMs, Labels wanted) {
     while (true) {
       Manifest manifest = state.manifest();
-      StoredParts parts = new StoredParts(state, store);
+      StoredParts parts = new StoredParts(state, store, wanted);
       for (ManifestPart part : manifest.parts()) {
         if (!part.overlaps(minMs, endMs)) {
           continue;
@@ -83,7 +90,7 @@ public final class StoredParts implements AutoCloseable {
 
   private BlockReader held(Lease lease) {
     releases.add(lease::close);
-    return lease.block();
+    return lease.block().narrowedTo(wanted);
   }
 
   private Optional<BlockReader> inMemory(Ulid ulid) {

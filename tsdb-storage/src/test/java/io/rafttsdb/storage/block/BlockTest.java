@@ -88,6 +88,24 @@ class BlockTest {
     }
   }
 
+  @SeededTest(8)
+  void aNarrowedBlockHasOnlyTheSeriesOfTheRarestLabel(long seed) throws IOException {
+    SortedMap<Labels, List<Sample>> series = new RandomSeries(seed).next(40);
+    try (Block block = Block.open(RandomSeries.write(directory, ULID, series))) {
+      assertThat(all(block.narrowedTo(Labels.EMPTY))).isEqualTo(series);
+      for (Labels wanted : series.keySet()) {
+        List<Long> counts = new ArrayList<>();
+        wanted.forEach((name, value) ->
+            counts.add(
+                series.keySet().stream().filter(each -> each.get(name).equals(value)).count()));
+        assertThat(all(block.narrowedTo(wanted)))
+            .containsEntry(wanted, series.get(wanted))
+            .hasSize(Math.toIntExact(counts.stream().reduce((long) series.size(), Math::min)));
+        assertThat(all(block.narrowedTo(wanted.with("tenant", "new")))).isEmpty();
+      }
+    }
+  }
+
   static SortedMap<Labels, List<Sample>> all(BlockReader source) throws IOException {
     SortedMap<Labels, List<Sample>> all = new TreeMap<>();
     Labels previous = null;

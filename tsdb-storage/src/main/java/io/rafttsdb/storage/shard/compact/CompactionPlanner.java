@@ -9,8 +9,11 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan.Reason;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -23,7 +26,7 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>{@linkplain Reason#OVERLAP overlaps}: the first run of overlapping blocks, including the
- *       newest
+ *       newest, as far as {@link OverlapPacing} finds it due
  *   <li>{@linkplain Reason#RANGE ranges}, without the newest block: for each range of the ladder
  *       above the first, from short to long, the first aligned window with more than one block
  *       wholly within it, if the blocks span it from end to end, or end before the newest of the
@@ -38,9 +41,9 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>A block that is {@linkplain BlockEntry#excluded excluded} is never a source (Prometheus
  *       checks this only in the second step, and would retry a failing overlap forever), nor is a
- *       block that overlaps one, directly or transitively. So the blocks outside of a plan never
- *       overlap its sources, and the result may take the place of the first source in the manifest
- *       without changing which duplicate sample wins: a compaction never changes a sample.
+ *       block that overlaps one, directly or transitively. So no block that overlaps a plan's
+ *       sources comes between them, and the result may take the place of the first source in the
+ *       manifest without changing which duplicate sample wins: a compaction never changes a sample.
  *   <li>Blocks with equal starts are ordered by ULID, not arbitrarily.
  *   <li>The ladder's factor is the caller's, and has no limit of ten ranges.
  *   <li>No merge exceeds the {@link BlockLimits}. A run of overlaps that is too long or too large
@@ -65,12 +68,14 @@ public final class CompactionPlanner {
   private static final int GROWTH_DIVISOR = 8;
 
   private final List<BlockEntry> manifest;
+  private final Map<Ulid, Integer> ranks = new HashMap<>();
   private final BlockLimits limits;
   private final Predicate<Ulid> isSplittable;
 
   private CompactionPlanner(
       List<BlockEntry> manifest, BlockLimits limits, Predicate<Ulid> isSplittable) {
     this.manifest = manifest;
+    manifest.forEach(block -> ranks.put(block.ulid(), ranks.size()));
     this.limits = limits;
     this.isSplittable = isSplittable;
   }
@@ -82,6 +87,7 @@ public final class CompactionPlanner {
    * @param tombstones the number of tombstone intervals of a built block
    * @param overdue scheduled compactions that no longer block others
    * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
+   * @param nowMs see {@link OverlapPacing}
    */
   public static Optional<CompactionPlan> next(
       Manifest manifest,
@@ -89,7 +95,8 @@ public final class CompactionPlanner {
       int clusterVersion,
       ToLongFunction<Ulid> tombstones,
       Set<Ulid> overdue,
-      long cleanUpTo) {
+      long cleanUpTo,
+      long nowMs) {
     if (manifest.compactions().stream().anyMatch(each -> !overdue.contains(each.result()))) {
       return Optional.empty();
     }
@@ -99,7 +106,11 @@ public final class CompactionPlanner {
                 && manifest.part(ulid).orElseThrow().isSplittable();
     Optional<Ulid> unclean = toClean(manifest, cleanUpTo).map(ManifestPart::ulid);
     if (unclean.isEmpty()) {
-      return plan(BlockEntry.of(manifest, tombstones, Set.of()), limits, isSplittable);
+      return plan(
+          BlockEntry.of(manifest, tombstones, Set.of()),
+          limits,
+          isSplittable,
+          OverlapPacing.of(manifest, nowMs));
     }
     List<BlockEntry> blocks = BlockEntry.built(manifest);
     CompactionPlanner planner = new CompactionPlanner(blocks, limits, isSplittable);
@@ -163,30 +174,34 @@ public final class CompactionPlanner {
 
   /** The next compaction by the steps above, given all blocks in manifest order. */
   public static Optional<CompactionPlan> plan(
-      List<BlockEntry> manifest, BlockLimits limits, Predicate<Ulid> isSplittable) {
-    return new CompactionPlanner(manifest, limits, isSplittable).plan();
+      List<BlockEntry> manifest,
+      BlockLimits limits,
+      Predicate<Ulid> isSplittable,
+      OverlapPacing pacing) {
+    return new CompactionPlanner(manifest, limits, isSplittable).plan(pacing);
   }
 
-  private Optional<CompactionPlan> plan() {
+  private Optional<CompactionPlan> plan(OverlapPacing pacing) {
     List<BlockEntry> byStart = manifest.stream().sorted(BlockEntry.BY_START).toList();
     List<List<BlockEntry>> runs = overlappingRuns(byStart);
     // If the step for overlaps finds nothing, those that are left can't be merged now.
     Set<Ulid> blocked = blockedOf(runs);
     List<BlockEntry> olders = byStart.subList(0, Math.max(0, byStart.size() - 1));
     return runs.stream()
-        .flatMap(run -> ofOverlaps(run).stream())
+        .flatMap(run -> ofOverlaps(run, pacing).stream())
         .findFirst()
         .or(() -> firstFullWindow(olders, blocked).map(window -> planOf(Reason.RANGE, window)))
         .or(() -> newestWithTombstones(olders, blocked).map(this::rewrite));
   }
 
   /** Merges a run, or else splits one of its blocks so that the run falls apart in the end. */
-  private Optional<CompactionPlan> ofOverlaps(List<BlockEntry> run) {
+  private Optional<CompactionPlan> ofOverlaps(List<BlockEntry> run, OverlapPacing pacing) {
     if (run.size() == 1 || run.stream().anyMatch(BlockEntry::excluded)) {
       return Optional.empty();
     }
     if (isPermitted(run)) {
-      return Optional.of(planOf(Reason.OVERLAP, run));
+      List<BlockEntry> due = pacing.due(inManifestOrder(run));
+      return due.isEmpty() ? Optional.empty() : Optional.of(planOf(Reason.OVERLAP, due));
     }
     long rangeMs = limits.splitRangeMs(run.getFirst().minMs(), endMsOf(run), mergedBytes(run));
     return run.stream()
@@ -247,9 +262,15 @@ public final class CompactionPlanner {
   }
 
   private CompactionPlan planOf(Reason reason, List<BlockEntry> blocks) {
-    List<Ulid> sources = manifest.stream().filter(blocks::contains).map(BlockEntry::ulid).toList();
-    return new CompactionPlan(
-        reason, sources, blocks.getFirst().minMs(), endMsOf(blocks), List.of());
+    List<Ulid> sources = inManifestOrder(blocks).stream().map(BlockEntry::ulid).toList();
+    long minMs = blocks.stream().mapToLong(BlockEntry::minMs).min().orElseThrow();
+    return new CompactionPlan(reason, sources, minMs, endMsOf(blocks), List.of());
+  }
+
+  private List<BlockEntry> inManifestOrder(List<BlockEntry> blocks) {
+    return blocks.stream()
+        .sorted(Comparator.comparing(block -> ranks.getOrDefault(block.ulid(), 0)))
+        .toList();
   }
 
   /** Groups blocks, sorted by start, so that blocks of different groups don't overlap. */

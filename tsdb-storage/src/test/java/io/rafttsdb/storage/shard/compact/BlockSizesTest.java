@@ -98,7 +98,8 @@ class BlockSizesTest {
   /** Carries out the next compaction; false if none is due. */
   private boolean compact(BlockLimits limits, int clusterVersion, long cleanUpTo) {
     return carryOut(
-        CompactionPlanner.next(manifest, limits, clusterVersion, _ -> 0, Set.of(), cleanUpTo),
+        CompactionPlanner.next(
+            manifest, limits, clusterVersion, _ -> 0, Set.of(), cleanUpTo, Long.MAX_VALUE),
         limits);
   }
 
@@ -170,7 +171,8 @@ class BlockSizesTest {
     }
     BlockLimits limits = new BlockLimits(RANGE_MS, 2, DAY_MS, Long.MAX_VALUE);
     assertThat(
-            CompactionPlanner.next(manifest, limits, ClusterVersions.KNOWN, _ -> 0, Set.of(), 0)
+            CompactionPlanner.next(
+                    manifest, limits, ClusterVersions.KNOWN, _ -> 0, Set.of(), 0, Long.MAX_VALUE)
                 .isPresent())
         .isEqualTo(merges);
   }

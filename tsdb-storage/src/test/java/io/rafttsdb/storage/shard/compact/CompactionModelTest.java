@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
@@ -84,12 +85,40 @@ class CompactionModelTest {
       assertThat(steps).isLessThan(50);
       assertThat(blocks.samples(Long.MIN_VALUE, Long.MAX_VALUE)).isEqualTo(expected);
       CompactionPlan plan =
-          CompactionPlanner.plan(blocks.entries(), RANGES, _ -> false).orElse(null);
+          CompactionPlanner.plan(blocks.entries(), RANGES, _ -> false, OverlapPacingTest.SETTLED)
+              .orElse(null);
       if (plan == null) {
         break;
       }
       blocks.compact(plan.sources());
     }
+  }
+
+  @SeededTest(3)
+  void mergingPartOfARunPreservesSamples(long seed) throws Exception {
+    SplittableRandom random = new SplittableRandom(seed);
+    RandomParts source = new RandomParts(random);
+    ManifestBlocks blocks = new ManifestBlocks(directory);
+    add(
+        blocks,
+        source.part(SERIES, START_MS, START_MS + 3 * RANGE_MS),
+        START_MS,
+        START_MS + 3 * RANGE_MS);
+    for (int i = 0; i < 10; i++) {
+      long minMs = START_MS + random.nextLong(3) * RANGE_MS;
+      add(blocks, source.part(SERIES, minMs, minMs + RANGE_MS), minMs, minMs + RANGE_MS);
+    }
+    List<BlockEntry> entries = new ArrayList<>();
+    for (BlockEntry each : blocks.entries()) {
+      long bytes = entries.isEmpty() ? 1 << 30 : 1 << 20;
+      entries.add(new BlockEntry(each.ulid(), each.minMs(), each.endMs(), 1, 1, 0, bytes, false));
+    }
+    OverlapPacing fresh = new OverlapPacing(Set.of(), entries.getLast().ulid().timeMs());
+    List<Ulid> sources =
+        CompactionPlanner.plan(entries, RANGES, _ -> false, fresh).orElseThrow().sources();
+    assertThat(sources).hasSize(entries.size() - 1);
+    blocks.compact(sources);
+    assertThat(blocks.samples(Long.MIN_VALUE, Long.MAX_VALUE)).isEqualTo(expected());
   }
 
   /** The same steps in two directories at the same time; every file is the same after each. */

@@ -143,7 +143,8 @@ class CompactionPlannerTest {
         CompactionPlanner.plan(
                 List.of(block("B60-80", 1), block("A0-20", 2), block("C80-100", 3)),
                 TWOFOLD,
-                _ -> false)
+                _ -> false,
+                OverlapPacingTest.SETTLED)
             .orElseThrow();
     assertThat(plan.minMs()).isZero();
     assertThat(plan.endMs()).isEqualTo(80);
@@ -162,7 +163,9 @@ class CompactionPlannerTest {
     int steps = 0;
     while (true) {
       List<BlockEntry> present = manifest;
-      CompactionPlan plan = CompactionPlanner.plan(present, TWOFOLD, _ -> false).orElse(null);
+      CompactionPlan plan =
+          CompactionPlanner.plan(present, TWOFOLD, _ -> false, OverlapPacingTest.SETTLED)
+              .orElse(null);
       checkOrderChangesNothing(present, plan, seed);
       if (plan == null) {
         break;
@@ -189,7 +192,7 @@ class CompactionPlannerTest {
     List<BlockEntry> shuffled = new ArrayList<>(manifest);
     Collections.shuffle(shuffled, new Random(seed));
     List<Ulid> again =
-        CompactionPlanner.plan(shuffled, TWOFOLD, _ -> false)
+        CompactionPlanner.plan(shuffled, TWOFOLD, _ -> false, OverlapPacingTest.SETTLED)
             .map(CompactionPlan::sources)
             .orElse(List.of());
     assertThat(again)
@@ -244,7 +247,7 @@ class CompactionPlannerTest {
       names.put(block.ulid(), text.substring(0, 1));
       blocks.add(block);
     }
-    return CompactionPlanner.plan(blocks, ranges, _ -> false)
+    return CompactionPlanner.plan(blocks, ranges, _ -> false, OverlapPacingTest.SETTLED)
         .map(plan ->
             plan.reason()
                 + plan.sources().stream().map(names::get).collect(Collectors.joining(" ", " ", "")))

@@ -42,7 +42,8 @@ final class ConversionPlannerTest {
   }
 
   private Optional<CompactionPlan> next(Set<Ulid> overdue) {
-    return CompactionPlanner.next(manifest, limits, ClusterVersions.KNOWN, _ -> 0, overdue, 0)
+    return CompactionPlanner.next(
+            manifest, limits, ClusterVersions.KNOWN, _ -> 0, overdue, 0, Long.MAX_VALUE)
         .or(() -> ConversionPlanner.next(manifest, limits, DENSE, overdue));
   }
 

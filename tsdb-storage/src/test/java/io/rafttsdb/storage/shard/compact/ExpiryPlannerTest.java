@@ -89,7 +89,8 @@ class ExpiryPlannerTest {
     }
     BlockLimits limits = BlockLimits.of(settings, 1);
     var next =
-        CompactionPlanner.next(manifest, limits, ClusterVersions.HISTORY, _ -> 0, overdue, 0)
+        CompactionPlanner.next(
+                manifest, limits, ClusterVersions.HISTORY, _ -> 0, overdue, 0, Long.MAX_VALUE)
             .or(() -> CompactionPlanner.ofExpired(planner, limits, overdue));
     next.ifPresent(plan -> {
       Ulid result = new Ulid(0, ++names);

@@ -65,15 +65,22 @@ class ManifestPlansTest {
             new BlockEntry(first, 0, 20, 1, 100, 1, 1000, false),
             new BlockEntry(second, 20, 40, 1, 100, 2, 1000, false),
             new BlockEntry(waiting, 40, 60, 1, 0, 0, 0, true));
-    CompactionPlan plan = CompactionPlanner.plan(entries(), RANGES, _ -> false).orElseThrow();
+    CompactionPlan plan =
+        CompactionPlanner.plan(entries(), RANGES, _ -> false, OverlapPacingTest.SETTLED)
+            .orElseThrow();
     assertThat(plan.sources()).containsExactly(first, second);
     assertThat(
             CompactionPlanner.plan(
-                BlockEntry.of(manifest, ulid -> 0, Set.of(first)), RANGES, _ -> false))
+                BlockEntry.of(manifest, ulid -> 0, Set.of(first)),
+                RANGES,
+                _ -> false,
+                OverlapPacingTest.SETTLED))
         .as("what failed is left alone")
         .isEmpty();
     accept(manifest.compact(nextUlid(), plan.sources()));
-    assertThat(CompactionPlanner.plan(entries(), RANGES, _ -> false)).as("one at a time").isEmpty();
+    assertThat(CompactionPlanner.plan(entries(), RANGES, _ -> false, OverlapPacingTest.SETTLED))
+        .as("one at a time")
+        .isEmpty();
   }
 
   @Test
@@ -125,7 +132,9 @@ class ManifestPlansTest {
         headMs += 20;
       }
       buildSome(random);
-      CompactionPlan plan = CompactionPlanner.plan(entries(), RANGES, _ -> false).orElse(null);
+      CompactionPlan plan =
+          CompactionPlanner.plan(entries(), RANGES, _ -> false, OverlapPacingTest.SETTLED)
+              .orElse(null);
       if (plan != null) {
         accept(manifest.compact(nextUlid(), plan.sources()));
         plans++;
