@@ -53,6 +53,13 @@ jobs:
           name=prometheus-$VERSION.linux-amd64
           curl -fsSL "https://github.com/prometheus/prometheus/releases/download/v$VERSION/$name.tar.gz" | tar -xz -C /opt
           echo "PROMETHEUS_HOME=/opt/$name" >>"$GITHUB_ENV"
+      - if: matrix.stage == 'thanos'
+        env:
+          VERSION: 0.41.0
+        run: |
+          name=thanos-$VERSION.linux-amd64
+          curl -fsSL "https://github.com/thanos-io/thanos/releases/download/v$VERSION/$name.tar.gz" | tar -xz -C /opt
+          echo "THANOS_HOME=/opt/$name" >>"$GITHUB_ENV"
       - run: .ci/nightly "$STAGE"
       - if: always()
         uses: actions/upload-artifact@v4

@@ -49,7 +49,8 @@ public record ThanosMeta(
     return String.format(
         Locale.ROOT,
         "was downsampled by Thanos, to a step of %sm: it holds sums, counts, minimums"
-            + " and maximums instead of samples. Import the raw block instead",
+            + " and maximums instead of samples. If its raw blocks are gone, let Thanos go on"
+            + " serving that time: see docs/thanos.md",
         resolution.toMinutes());
   }
 

@@ -10,6 +10,7 @@ import io.rafttsdb.node.config.PrometheusSize;
 import io.rafttsdb.node.config.ShardCounts;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.storage.api.HistorySettings;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
@@ -139,8 +140,20 @@ public final class ConfigText {
       SettingsTable.texts(settings)
           .forEach((name, value) ->
               yaml.append("  ").append(name).append(": ").append(scalar(value)).append('\n'));
+      yaml.append("global:\n  external_labels:\n    ")
+          .append(scalar(sidecarLabel(settings)))
+          .append(": raft-tsdb\n");
     }
     return yaml.toString();
+  }
+
+  /**
+   * A Thanos sidecar needs an external label, which it adds to every series. No stored series has
+   * the replica label, and Thanos Query removes it again.
+   */
+  private static String sidecarLabel(Settings settings) {
+    String label = settings.ingest().replicaLabel();
+    return label.isEmpty() ? IngestSettings.REPLICA_LABEL_DEFAULT : label;
   }
 
   /** The cluster's settings apply, whatever this node's file says or leaves out. */

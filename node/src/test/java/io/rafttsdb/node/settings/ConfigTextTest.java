@@ -10,11 +10,14 @@ import com.typesafe.config.ConfigValueFactory;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.api.Settings;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.yaml.snakeyaml.Yaml;
 
 class ConfigTextTest {
@@ -62,6 +65,19 @@ class ConfigTextTest {
         .contains("\n    retention-size: none\n")
         .contains("\ncluster-settings:\n  block_range: 2h\n")
         .contains("\n  retention_time: 15d\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"replica, replica", "__replica__, __replica__", "'', __replica__"})
+  void aThanosSidecarFindsTheReplicaLabelAsAnExternalOne(String setting, String label)
+      throws Exception {
+    Settings settings =
+        new Settings(7_200_000, 0)
+            .with(IngestSettings.DEFAULT.with(Map.of(IngestSettings.REPLICA_LABEL, setting)));
+    Map<String, Object> parsed =
+        new Yaml().load(ConfigText.yaml(ConfigReader.read(null, Map.of()), settings));
+    assertThat(parsed)
+        .containsEntry("global", Map.of("external_labels", Map.of(label, "raft-tsdb")));
   }
 
   @Test

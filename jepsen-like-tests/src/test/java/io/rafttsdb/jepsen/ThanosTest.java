@@ -1,0 +1,190 @@
+package io.rafttsdb.jepsen;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.testing.Executable;
+import io.rafttsdb.testing.Nightly;
+import io.rafttsdb.testing.ServerProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Thanos as docs/thanos.md sets it up answers like a node: through a sidecar, from a backup in its
+ * bucket, and from both. The samples are in the Head and in dense blocks, and partly deleted.
+ */
+@Nightly
+class ThanosTest {
+
+  private static final Executable THANOS = Executable.named("thanos", "THANOS_HOME");
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final long BEGIN_S = 1_700_000_100;
+  private static final int MINUTES = 240;
+  private static final List<String> QUERIES =
+      List.of(
+          "served_total",
+          "sum(served_total)",
+          "sum(rate(served_total[5m]))",
+          "count_over_time(served_total[30m])");
+
+  @RegisterExtension final Workshop workshop = new Workshop();
+
+  private final HttpClient client =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private record Part(URI http, String grpc) {}
+
+  @Test
+  void thanosAnswersLikeANodeThroughASidecarAndFromABackup() throws Exception {
+    Path thanos = THANOS.orSkip();
+    NodeProcess node =
+        workshop
+            .cluster(
+                1,
+                "shards = 2",
+                "storage.min-block-duration = 15m",
+                "storage.block-encoding = dense",
+                "admin-api = true")
+            .start()
+            .node(1);
+    run("settings", "ha_replica_label=replica", "--url=" + node.http());
+    store(node);
+
+    Part sidecar = start(thanos, "sidecar", "--prometheus.url=" + node.http());
+    Part second = start(thanos, "sidecar", "--prometheus.url=" + node.http());
+    assertAnswersLike(node, query(thanos, sidecar, second));
+
+    String bucket =
+        "--objstore.config={type: FILESYSTEM, config: {directory: '"
+            + workshop.directory().resolve("bucket").toAbsolutePath()
+            + "'}}";
+    var _ =
+        ServerProcess.outputOf(
+            List.of(
+                "" + thanos,
+                "tools",
+                "bucket",
+                "upload-blocks",
+                bucket,
+                "--path=" + convertedBackup(node),
+                "--label=replica=\"raft-tsdb\"",
+                "--shipper.upload-compacted"));
+    Part gateway =
+        start(thanos, "store", bucket, "--data-dir=" + workshop.directory().resolve("gateway"));
+    assertAnswersLike(node, query(thanos, gateway));
+    assertAnswersLike(node, query(thanos, gateway, sidecar));
+  }
+
+  private void store(NodeProcess node) throws Exception {
+    for (int minute = 0; minute < MINUTES; minute++) {
+      WriteBody body = new WriteBody();
+      for (int n = 0; n < 6; n++) {
+        body.sample(
+            new TreeMap<>(Map.of("__name__", "served_total", "n", "" + n)),
+            (BEGIN_S + 60L * minute) * 1000,
+            Double.doubleToRawLongBits(60.0 * minute * n));
+      }
+      assertThat(body.send(client, node.http()).statusCode()).isEqualTo(204);
+    }
+    Awaitility.await("dense blocks")
+        .atMost(LIMIT)
+        .until(() -> node.get("/api/v1/cluster/blocks").body().contains("\"dense\""));
+    String delete = "/api/v1/admin/tsdb/delete_series?match%5B%5D=%7Bn=%221%22%7D";
+    assertThat(node.post(delete).statusCode()).isEqualTo(204);
+  }
+
+  private Path convertedBackup(NodeProcess node) throws IOException {
+    Path backups = Files.createDirectory(workshop.directory().resolve("backups"));
+    Path converted = workshop.directory().resolve("converted");
+    run("backup", "--to=" + backups, "--url=" + node.http());
+    try (Stream<Path> made = Files.list(backups)) {
+      Path backup =
+          made.filter(each -> Files.exists(each.resolve("raft-tsdb.json")))
+              .findFirst()
+              .orElseThrow();
+      run("convert", "" + backup, "--to=" + converted);
+    }
+    return converted;
+  }
+
+  private static void run(String... arguments) throws IOException {
+    var _ = ServerProcess.outputOf(NodeProcess.command(List.of(arguments)));
+  }
+
+  private Part query(Path thanos, Part... sources) {
+    Stream<String> endpoints = Stream.of(sources).map(each -> "--endpoint=" + each.grpc);
+    Part query =
+        start(
+            thanos,
+            "query",
+            Stream.concat(Stream.of("--query.replica-label=replica"), endpoints)
+                .toArray(String[]::new));
+    Awaitility.await("the sources of Thanos Query")
+        .atMost(LIMIT)
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(() ->
+            assertThat(get(query, "/api/v1/stores").body())
+                .contains(Stream.of(sources).map(Part::grpc).toList()));
+    return query;
+  }
+
+  private Part start(Path thanos, String component, String... options) {
+    String http = "127.0.0.1:" + workshop.ports().next();
+    Part part = new Part(URI.create("http://" + http), "127.0.0.1:" + workshop.ports().next());
+    List<String> command = new ArrayList<>(List.of("" + thanos, component));
+    command.addAll(List.of("--http-address=" + http, "--grpc-address=" + part.grpc));
+    command.addAll(List.of(options));
+    workshop.process(component + "-" + part.http.getPort(), command).start();
+    Awaitility.await("Thanos's " + component)
+        .atMost(LIMIT)
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> get(part, "/-/ready").statusCode() == 200);
+    return part;
+  }
+
+  private HttpResponse<String> get(Part part, String path)
+      throws IOException, InterruptedException {
+    return client.send(
+        HttpRequest.newBuilder(part.http.resolve(path)).build(), BodyHandlers.ofString());
+  }
+
+  private void assertAnswersLike(NodeProcess node, Part query) throws Exception {
+    for (String text : QUERIES) {
+      Map<String, String> question =
+          Map.of(
+              "query",
+              text,
+              "start",
+              "" + BEGIN_S,
+              "end",
+              "" + (BEGIN_S + 60 * MINUTES),
+              "step",
+              "170");
+      ApiAnswer expected = ApiAnswer.of(client, node.http(), "/api/v1/query_range", question);
+      ApiAnswer actual = ApiAnswer.of(client, query.http, "/api/v1/query_range", question);
+      assertThat(expected.hasResult()).isTrue();
+      assertThat(actual.hasRemarks()).as("%s", actual).isFalse();
+      assertThat(resultOf(actual)).as(text).isEqualTo(resultOf(expected));
+    }
+  }
+
+  private static String resultOf(ApiAnswer answer) {
+    return answer.body().get("data") instanceof Map<?, ?> data
+        ? "" + data.get("result")
+        : answer.error();
+  }
+}
