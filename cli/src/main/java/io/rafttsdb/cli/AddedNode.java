@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.parser.ConfigDocument;
 import com.typesafe.config.parser.ConfigDocumentFactory;
 import io.rafttsdb.cli.ClusterFolder.NodeFolder;
+import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.security.NodeAuthority;
@@ -141,7 +142,7 @@ record AddedNode(
                 text.contains(url)
                     ? text
                     : text.replaceFirst(
-                        "(?m)^export RAFT_TSDB_URL=\\S+", "$0," + InitTemplates.shellWord(url)))
+                        "(?m)^export RAFT_TSDB_URL=\\S+", "$0," + Terminal.shellWord(url)))
         .ifPresent(changed::add);
     return changed;
   }

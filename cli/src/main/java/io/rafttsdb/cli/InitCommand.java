@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.cli.command.Randomness;
 import io.rafttsdb.cli.terminal.ProgramName;
+import io.rafttsdb.cli.terminal.Terminal;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.ShardCounts;
@@ -200,7 +201,7 @@ final class InitCommand implements Callable<Integer> {
             + " add-node "
             + node.name()
             + " --http "
-            + InitTemplates.shellWord(node.http().toString()));
+            + Terminal.shellWord(node.http().toString()));
   }
 
   private void writeAll(InitPlan plan, Optional<Address> shared, Path top)
@@ -322,6 +323,6 @@ final class InitCommand implements Callable<Integer> {
   }
 
   private String shown(String file) {
-    return InitTemplates.shellWord(directory.resolve(file).toString());
+    return Terminal.shellWord(directory.resolve(file).toString());
   }
 }

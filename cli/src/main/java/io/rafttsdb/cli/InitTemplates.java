@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import static com.typesafe.config.ConfigUtil.quoteString;
+import static io.rafttsdb.cli.terminal.Terminal.shellWord;
 
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
@@ -270,9 +271,5 @@ final class InitTemplates {
 
   static String nginxServer(MemberAddress node) {
     return "    server " + node.http() + ";\n";
-  }
-
-  static String shellWord(String text) {
-    return text.matches("[\\w./:-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

@@ -94,7 +94,9 @@ final class ForeignImportTest {
     block(
         bucket, "'labels': {'site': 'eu', 'replica': 'b'}", "paired", 1, 31, 61, 91, 121, 151, 181);
     block(bucket, "'labels': {'site': 'us', 'replica': 'b'}", "paired", 2);
-    assertThat(cluster.ran("import", "" + bucket, "--dry-run")).contains("look like replicas");
+    assertThat(cluster.failed("import", "" + bucket))
+        .contains("look like replicas", "add: --label replica=\n", "--allow-duplicates");
+    cluster.ran("import", "" + bucket, "--allow-duplicates", "--dry-run");
     assertThat(cluster.failed("import", "" + bucket, "--label=replica=x"))
         .contains("would be merged");
     assertThat(cluster.ran("import", "" + bucket, "--label=replica=", "--dry-run"))
@@ -138,9 +140,47 @@ final class ForeignImportTest {
     cluster.write("live", 1);
     int now = (int) ((System.currentTimeMillis() - START_MS) / 1000);
     block(bucket, "'labels': {'replica': 'b', 'i': '0'}", "live", now - 121, now - 1);
-    assertThat(cluster.ran("import", "" + bucket, "--label=replica="))
-        .contains("ha_replica_label=replica");
+    cluster.ran("import", "" + bucket, "--label=replica=");
     assertThat(cluster.values("live")).containsExactly("" + (now - 121), "0");
+  }
+
+  @Test
+  void aSnapshotWithoutTheLabelsOfItsLiveSeriesIsStopped() throws Exception {
+    cluster.ran("import", "" + block(bucket.resolve("live"), "", "snap:shop", 30, 60, 90));
+    Path snapshot = block(bucket.resolve("snapshot"), "", "snap", 0, 30, 60);
+    assertThat(cluster.failed("import", "" + snapshot))
+        .contains("count series twice", "add: --external-label cluster=shop\n");
+    assertThat(cluster.values("snap")).hasSize(3);
+    cluster.ran("import", "" + snapshot, "--external-label=cluster=shop");
+    cluster.ran("import", "" + snapshot, "--external-label=cluster=other");
+    assertThat(cluster.values("snap{cluster='shop'}")).containsExactly("0", "30", "60", "90");
+  }
+
+  @Test
+  void aServerThatSharesAFewTargetsWithAnotherIsNotStopped() throws Exception {
+    cluster.ran("import", "" + block(bucket.resolve("live"), "", "itself:us", 0, 30));
+    cluster.ran("import", "" + block(bucket.resolve("old"), "", "itself web db", 0, 30));
+  }
+
+  @Test
+  void theSnapshotOfThePairsOtherServerIsStopped() throws Exception {
+    cluster.ran("import", "" + block(bucket.resolve("live"), "", "other", 30, 60, 90, 150, 180));
+    Path snapshot = block(bucket.resolve("snapshot"), "", "other", 7, 37, 67);
+    String option =
+        cluster.failed("import", "" + snapshot).replaceAll("(?s).*adding: --label (\\S+).*", "$1");
+    cluster.ran("import", "" + snapshot, "--label", option);
+    cluster.ran("import", "" + block(bucket.resolve("gap"), "", "other", 120));
+    assertThat(cluster.values("other")).containsExactly("7", "30", "60", "90", "120", "150", "180");
+  }
+
+  @Test
+  void onlyALabelThatIsKnownToNameReplicasJoinsSeries() throws Exception {
+    block(bucket, "", "joined:a", 0, 30, 90);
+    block(bucket, "", "joined:b", 1, 31, 61, 91);
+    assertThat(cluster.failed("import", "" + bucket, "--label=cluster=", "--dry-run"))
+        .contains("would merge");
+    cluster.ran("import", "" + bucket, "--replica-label=cluster");
+    assertThat(cluster.values("joined{cluster=''}")).containsExactly("0", "30", "61", "90");
   }
 
   @Test
@@ -199,9 +239,11 @@ final class ForeignImportTest {
     block(bucket.resolve("shards"), "", "split:1", 0, 30);
     block(bucket.resolve("shards"), "", "split:2", 1, 31);
     for (int run = 0; run < 2; run++) {
-      assertThat(cluster.failed("import", bucket + "/servers"))
+      assertThat(cluster.failed("import", bucket + "/servers", "--allow-duplicates"))
           .contains("would merge", "where Thanos shows");
-      assertThat(cluster.failed("import", bucket + "/shards", "--label=cluster="))
+      assertThat(
+              cluster.failed(
+                  "import", bucket + "/shards", "--label=cluster=", "--allow-duplicates"))
           .contains("would merge");
     }
     assertThat(cluster.values("{__name__=~'own|split'}")).containsExactly("0", "30", "0", "30");
@@ -224,7 +266,7 @@ final class ForeignImportTest {
     block(bucket, "'labels': {'cluster': 'global'}", "federated:eu", 0, 30);
     cluster.ran("import", "" + bucket);
     block(bucket, "", "federated:eu", 1, 31);
-    assertThat(cluster.failed("import", "" + bucket)).contains("would merge");
+    assertThat(cluster.failed("import", "" + bucket, "--allow-duplicates")).contains("would merge");
     block(bucket.resolve("pair"), "'labels': {'replica': 'a'}", "dry:1 dry:2", 0, 30);
     block(bucket.resolve("pair"), "'labels': {'replica': 'b'}", "dry:1 dry:2", 1, 31);
     assertThat(

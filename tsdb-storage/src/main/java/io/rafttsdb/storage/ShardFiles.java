@@ -19,8 +19,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Work on this node's files of a shard: staging imports, finding lost blocks, and keeping backups.
@@ -68,6 +71,25 @@ public final class ShardFiles {
   /** Reads only the index of a block. */
   public static void forEachSeries(Path block, Consumer<Labels> action) throws IOException {
     BlockPreparation.forEachSeries(block, action);
+  }
+
+  /** The same, with the time of each series' last sample. */
+  public static void forEachSeriesEnd(Path block, ObjLongConsumer<Labels> action)
+      throws IOException {
+    BlockPreparation.forEachSeriesEnd(block, action);
+  }
+
+  /**
+   * Writes a sound block again with other labels; empty if no sample is left. Series that become
+   * equal are joined as replicas.
+   *
+   * @param strings the names and values that the change adds or removes. With the block, they
+   *     decide the name of the result
+   */
+  public static Optional<Path> relabel(
+      Path block, UnaryOperator<Labels> change, SortedSet<String> strings, Path into)
+      throws IOException, InterruptedException {
+    return BlockPreparation.relabel(block, change, strings, into);
   }
 
   /**

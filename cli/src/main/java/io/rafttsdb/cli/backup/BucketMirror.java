@@ -1,5 +1,6 @@
 package io.rafttsdb.cli.backup;
 
+import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
@@ -43,7 +44,9 @@ final class BucketMirror implements BlockSupply {
               + ULID
               + "/(index|meta\\.json|tombstones|deletion-mark\\.json|chunks/[0-9]{6})|markers/(tenant|"
               + ULID
-              + ")-deletion-mark\\.json|bucket-index\\.json\\.gz|raft-tsdb\\.json)");
+              + ")-deletion-mark\\.json|bucket-index\\.json\\.gz|raft-tsdb\\.json)|"
+              + SourceBlock.TENANT_MARKS
+              + "/(?!\\.{1,2}/)[^/\\x00]+/tenant-deletion-mark\\.json");
 
   private static final Pattern LARGE = Pattern.compile("/(index|chunks/[0-9]{6})$");
 
@@ -101,7 +104,27 @@ final class BucketMirror implements BlockSupply {
       progress.step("reading " + item.key());
       mirror.add(item.key(), item);
     }
+    if (!name.isEmpty() && block.isEmpty()) {
+      mirror.addMarkOfTenant(address, progress);
+    }
     return mirror;
+  }
+
+  /** If the address is that of a tenant, its mark lies outside. */
+  private void addMarkOfTenant(BucketAddress address, Progress progress) throws IOException {
+    String key = SourceBlock.TENANT_MARKS + "/" + address.name() + "/tenant-deletion-mark.json";
+    try (Bucket above = new Bucket(address.parent())) {
+      if (above.list(key).isEmpty()) {
+        return;
+      }
+    } catch (IOException e) {
+      progress.say(
+          "warning: can't tell whether Cortex has deleted this tenant: " + CommandErrors.text(e));
+      return;
+    }
+    Path mark = directory.resolveSibling(key);
+    Files.createDirectories(mark.resolveSibling(""));
+    Files.createFile(mark);
   }
 
   private void add(String name, Item item) throws IOException {

@@ -40,7 +40,8 @@ record DirectoryImport(
 
   private static final String NOT_NEEDED = "not needed";
 
-  record Options(LabelOptions labels, Path scratch, boolean isDryRun) {}
+  record Options(
+      LabelRules.Options labels, Path scratch, boolean isDryRun, boolean allowsDuplicates) {}
 
   /**
    * The directory itself or, as in a bucket of Cortex or Mimir, those of its tenants. Empty if
@@ -115,18 +116,20 @@ record DirectoryImport(
   /** Imports what it can; returns false if anything was left out. */
   boolean run() throws IOException, InterruptedException {
     ImportedBackup backup = backupOf(supply.directory());
+    LabelRules ofCluster = LabelRules.of(options.labels, cluster.settings());
+    LabelRules rules = backup == null ? ofCluster : ofCluster.forBackup();
     BlockUploader.Totals totals = new BlockUploader.Totals();
     List<SourceBlock> all =
         read(
             backup == null ? foreignBlocks(totals) : blocksOf(backup.description(), totals),
+            rules,
             totals);
     List<SourceBlock> kept =
         all.stream()
             .filter(block -> block.isMarked() || block.end().isAfter(losses.keptFrom()))
             .toList();
-    ImportPlan plan = new ImportPlan(kept, options.labels);
-    String haReplicaLabel = cluster.settings().getOrDefault("ha_replica_label", "");
-    List<Step> steps = plan.steps(haReplicaLabel);
+    ImportPlan plan = new ImportPlan(kept, rules);
+    List<Step> steps = plan.steps();
     if (backup != null) {
       warnOfTenants(backup.description().state());
       List<Path> order = backup.description().blocks().stream().map(supply::pathOf).toList();
@@ -136,10 +139,8 @@ record DirectoryImport(
               .sorted(Comparator.comparingInt(block -> order.indexOf(block.path())))
               .map(Step::new)
               .toList();
-    } else if (!explain(plan)) {
+    } else if (!explain(plan, steps, rules)) {
       return false;
-    } else if (steps.stream().anyMatch(Step::fillsOnlyGaps)) {
-      explainReplicas(haReplicaLabel);
     }
     List<Span> spans = new ArrayList<>();
     for (Step step : steps) {
@@ -162,7 +163,8 @@ record DirectoryImport(
               new BlockUploader(cluster, progress),
               losses,
               options,
-              new MergeWatch(options.labels, steps));
+              rules,
+              new MergeWatch(rules, steps));
       long doneBytes = 0;
       for (int i = 0; i < steps.size(); i++) {
         totals.add(
@@ -236,9 +238,20 @@ record DirectoryImport(
   }
 
   /** Prints the plan, and returns whether to follow it. */
-  private boolean explain(ImportPlan plan) {
+  private boolean explain(ImportPlan plan, List<Step> steps, LabelRules rules)
+      throws IOException, InterruptedException {
     plan.summary().forEach(cluster::say);
-
+    if (steps.stream().anyMatch(Step::fillsOnlyGaps)) {
+      cluster.say(
+          "plan: where the cluster has samples of a series already, only their gaps are filled");
+    }
+    if (plan.lacksTenant()) {
+      cluster.say(
+          "not done: these blocks are of a tenant of Mimir, but don't say of which. Name it with --label "
+              + rules.tenantLabel()
+              + "=NAME, or leave NAME out to import them without a tenant");
+      return false;
+    }
     List<String> merges = plan.merges();
     merges.forEach(cluster::say);
     if (!merges.isEmpty() && !losses.acceptsLoss()) {
@@ -247,26 +260,7 @@ record DirectoryImport(
       return false;
     }
     plan.warnings().forEach(warning -> cluster.say("warning: " + warning));
-    return true;
-  }
-
-  private void explainReplicas(String haReplicaLabel) {
-    cluster.say(
-        "plan: where the cluster has samples of a series already, only their gaps are filled");
-    if (!options.labels.removes(haReplicaLabel)) {
-      String label =
-          options.labels.extra().keySet().stream()
-              .filter(options.labels::removes)
-              .findFirst()
-              .orElseThrow();
-      cluster.say(
-          "warning: if live samples have the label "
-              + label
-              + ", they keep it, and sums count them beside this history. To deduplicate by it: "
-              + ProgramName.calledAs()
-              + " settings ha_replica_label="
-              + label);
-    }
+    return options.allowsDuplicates || new DuplicateCheck(cluster, rules).admits(plan, supply);
   }
 
   /** Returns how many it has counted as refused. */
@@ -337,11 +331,11 @@ record DirectoryImport(
         + " is missing. Import these samples from another backup";
   }
 
-  private List<SourceBlock> read(List<Path> blocks, BlockUploader.Totals totals) {
+  private List<SourceBlock> read(List<Path> blocks, LabelRules rules, BlockUploader.Totals totals) {
     List<SourceBlock> all = new ArrayList<>();
     for (Path block : blocks) {
       try {
-        all.add(SourceBlock.read(block, supply.directory(), options.labels));
+        all.add(SourceBlock.read(block, supply.directory(), rules));
       } catch (IOException e) {
         String why =
             e instanceof FileSystemException

@@ -34,9 +34,11 @@ import java.time.InstantSource;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -105,8 +107,21 @@ public final class ImportCommand implements Callable<Integer> {
   @Option(
       names = "--tenant-label",
       paramLabel = "NAME",
-      description = "For blocks of Cortex or Mimir: set this label to the tenant's name.")
+      description =
+          "For blocks of Cortex, Mimir or Thanos Receive: set this label to the tenant's name, as the cluster's tenant_label is without asking.")
   private @Nullable String tenantLabel;
+
+  @Option(
+      names = "--replica-label",
+      paramLabel = "NAME",
+      description =
+          "Join the series that differ only in this label, as those of an HA pair. The cluster's ha_replica_label needs no option.")
+  private Set<String> replicaLabels = new LinkedHashSet<>();
+
+  @Option(
+      names = DuplicateCheck.OVERRIDE,
+      description = "Import even if it seems that queries would then count series twice.")
+  private boolean allowsDuplicates;
 
   @Option(
       names = "--influx-bucket",
@@ -252,10 +267,16 @@ public final class ImportCommand implements Callable<Integer> {
               + " has no blocks: expected a Prometheus data directory, a snapshot of one, or a block. If it holds backups, name one of them"
               + (supply instanceof BucketMirror ? "; download a text file first" : ""));
     }
-    LabelOptions changes = new LabelOptions(externalLabels, labels, tenantLabel);
     return new DirectoryImport(
-            cluster, losses(), supply, new DirectoryImport.Options(changes, scratch, isDryRun))
+            cluster,
+            losses(),
+            supply,
+            new DirectoryImport.Options(labelOptions(), scratch, isDryRun, allowsDuplicates))
         .run();
+  }
+
+  private LabelRules.Options labelOptions() {
+    return new LabelRules.Options(externalLabels, labels, replicaLabels, tenantLabel);
   }
 
   private boolean importAll(Path file) throws IOException, InterruptedException {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -19,11 +20,12 @@ import java.util.stream.Collectors;
 /** Decides which blocks of a directory are imported, and which together. Reads no file. */
 final class ImportPlan {
 
-  private final LabelOptions options;
+  private final LabelRules rules;
+  private final ReplicaLabels replicas;
   private final Map<Origin, List<SourceBlock>> byOrigin =
       new TreeMap<>(Comparator.comparing(Origin::tenant).thenComparing(Origin::labels));
 
-  /** A server, or servers that differ only in labels that the user removes: replicas. */
+  /** A server, or its replicas. */
   private record Origin(String tenant, Labels labels) {
     @Override
     public String toString() {
@@ -74,13 +76,14 @@ final class ImportPlan {
    */
   record LeftOut(SourceBlock block, List<String> uncovered) {}
 
-  ImportPlan(List<SourceBlock> blocks, LabelOptions options) {
-    this.options = options;
+  ImportPlan(List<SourceBlock> blocks, LabelRules rules) {
+    this.rules = rules;
+    this.replicas = rules.replicas();
     for (SourceBlock block :
         blocks.stream().sorted(Comparator.comparing(SourceBlock::start)).toList()) {
       byOrigin
           .computeIfAbsent(
-              new Origin(block.tenant(), without(block.server(), options::removes)),
+              new Origin(block.tenant(), without(block.server(), replicas::marksServer)),
               _ -> new ArrayList<>())
           .add(block);
     }
@@ -101,11 +104,11 @@ final class ImportPlan {
   }
 
   /** Oldest first. */
-  List<Step> steps(String haReplicaLabel) {
+  List<Step> steps() {
     List<Step> steps = new ArrayList<>();
     for (Origin origin : byOrigin.keySet()) {
       List<SourceBlock> blocks = taken(origin);
-      if (byServer(blocks).size() > 1 || options.removesReplicaLabel(haReplicaLabel)) {
+      if (mayBeOfPair(blocks)) {
         // Sent one by one, even the blocks of one replica would only fill each other's gaps.
         overlappingRuns(blocks).stream()
             .flatMap(run -> disjointParts(run).stream())
@@ -116,6 +119,26 @@ final class ImportPlan {
     }
     steps.sort(Comparator.comparing(Step::start));
     return steps;
+  }
+
+  private boolean mayBeOfPair(List<SourceBlock> blocks) {
+    return replicas.areRemoved()
+        || byServer(blocks).size() > 1
+        || blocks.stream()
+            .anyMatch(block ->
+                block.isOfCortex() || replicas.known().stream().anyMatch(block.server()::has));
+  }
+
+  /** Of each origin, the block that is most likely to meet live samples. */
+  List<DuplicateCheck.Source> newest() {
+    return byOrigin.keySet().stream()
+        .map(this::taken)
+        .filter(blocks -> !blocks.isEmpty())
+        .map(blocks ->
+            new DuplicateCheck.Source(
+                Collections.max(blocks, Comparator.comparing(SourceBlock::end)),
+                mayBeOfPair(blocks)))
+        .toList();
   }
 
   /** Mimir's compactor divides series into shards such as 3_of_16. */
@@ -178,6 +201,15 @@ final class ImportPlan {
     return ranges;
   }
 
+  /** Whether the series of a tenant whose name is unknown could name other tenants. */
+  boolean lacksTenant() {
+    return !rules.tenantLabel().isEmpty()
+        && byOrigin.keySet().stream()
+            .flatMap(origin -> taken(origin).stream())
+            .anyMatch(block ->
+                block.isOfCortex() && !block.labels().extra().containsKey(rules.tenantLabel()));
+  }
+
   /** Says which origins would get the same labels, although they are no replicas. */
   List<String> merges() {
     List<String> merges = new ArrayList<>();
@@ -194,17 +226,31 @@ final class ImportPlan {
     return merges;
   }
 
-  List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
+  /** Origins that overlap, and differ only in these labels, which are named like a replica's. */
+  record LookAlikes(String origins, Set<String> labels) {}
+
+  List<LookAlikes> lookAlikes() {
+    List<LookAlikes> found = new ArrayList<>();
     for (List<Origin> same :
         alike(origin ->
-            new Origin(origin.tenant, without(origin.labels, name -> name.contains("replica"))))) {
+            new Origin(origin.tenant, without(origin.labels, ReplicaLabels::looksLikeOne)))) {
+      Set<String> differing = new TreeSet<>();
+      for (Origin origin : same) {
+        origin.labels.forEach((name, value) -> {
+          if (same.stream().anyMatch(other -> !other.labels.get(name).equals(value))) {
+            differing.add(name);
+          }
+        });
+      }
       if (overlap(same)) {
-        warnings.add(
-            names(same)
-                + " look like replicas, and sums will count each. To store one copy, remove the label that differs with --label NAME=");
+        found.add(new LookAlikes(names(same), differing));
       }
     }
+    return found;
+  }
+
+  List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
     for (Origin origin : byOrigin.keySet()) {
       List<SourceBlock> bare =
           taken(origin).stream()
@@ -220,6 +266,7 @@ final class ImportPlan {
                 taken(origin).stream()
                     .filter(block ->
                         block.server().equals(Labels.EMPTY)
+                            && !block.isOfCortex()
                             && !block.isOutOfOrder()
                             && block.thanos().internal().isEmpty())
                     .toList())
@@ -257,7 +304,10 @@ final class ImportPlan {
             .toList();
     return overlappingRuns(all).stream()
         .anyMatch(run ->
-            run.stream().map(block -> without(block.server(), options::removes)).distinct().count()
+            run.stream()
+                    .map(block -> without(block.server(), replicas::marksServer))
+                    .distinct()
+                    .count()
                 > 1);
   }
 

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -24,11 +25,16 @@ import java.util.stream.LongStream;
  */
 final class MergeWatch {
 
-  private final LabelOptions options;
-  private final List<Step> steps;
+  private final LabelRules rules;
+  private final ReplicaLabels replicas;
+
+  /** By the labels that overwrite, such as the tenant's: where those differ, nothing can merge. */
+  private final Map<Map<String, String>, Group> groups = new HashMap<>();
+
   private final boolean hasLabels;
-  private final Map<Step, Hashes> seen = new HashMap<>();
   private final MessageDigest digest = Sha256.newDigest();
+
+  private record Group(List<Step> steps, Map<Step, Hashes> seen) {}
 
   /**
    * Sorted: of each series' new labels, and of its old ones with its server and in {@link #role}.
@@ -42,9 +48,10 @@ final class MergeWatch {
    */
   record Found(SeriesTally merged, SeriesTally contradicting) {}
 
-  MergeWatch(LabelOptions options, List<Step> steps) {
-    this.options = options;
-    this.steps = steps;
+  MergeWatch(LabelRules rules, List<Step> steps) {
+    this.rules = rules;
+    this.replicas = rules.replicas();
+    steps.forEach(step -> groupOf(step).steps.add(step));
     this.hasLabels = steps.stream().anyMatch(step -> !step.first().labels().isEmpty());
   }
 
@@ -53,7 +60,13 @@ final class MergeWatch {
     return hasLabels && later(step).stream().anyMatch(other -> overlap(step, other));
   }
 
+  private Group groupOf(Step step) {
+    return groups.computeIfAbsent(
+        step.first().labels().extra(), _ -> new Group(new ArrayList<>(), new HashMap<>()));
+  }
+
   private List<Step> later(Step step) {
+    List<Step> steps = groupOf(step).steps;
     return steps.subList(steps.indexOf(step) + 1, steps.size());
   }
 
@@ -67,7 +80,7 @@ final class MergeWatch {
     if (!hasLabels) {
       return found;
     }
-    String origin = source.tenant() + ImportPlan.without(source.server(), options::removes);
+    String origin = source.tenant() + ImportPlan.without(source.server(), replicas::marksServer);
     LongStream.Builder results = LongStream.builder();
     LongStream.Builder sources = LongStream.builder();
     ShardFiles.forEachSeries(
@@ -78,6 +91,7 @@ final class MergeWatch {
           sources.add(role(source, series, contradicts(source, series)));
         });
     Hashes own = new Hashes(results.build().sorted().toArray(), sources.build().sorted().toArray());
+    Map<Step, Hashes> seen = groupOf(step).seen;
     List<Hashes> others =
         seen.entrySet().stream()
             .filter(each -> overlap(each.getKey(), step))
@@ -89,7 +103,7 @@ final class MergeWatch {
           Labels labels = source.labels().on(series);
           long result = hash("", labels);
           // Within a block, its own external labels merge only what they merged in its own system.
-          if ((!options.isEmpty() && hasTwice(own.results, result))
+          if ((rules.changesLabels(source.labels()) && hasTwice(own.results, result))
               || others.stream()
                   .anyMatch(other ->
                       has(other.results, result)
@@ -111,7 +125,7 @@ final class MergeWatch {
   private boolean contradicts(SourceBlock source, Labels series) {
     return source.thanos().labels().entrySet().stream()
         .anyMatch(label ->
-            !options.extra().containsKey(label.getKey())
+            source.labels().external().containsKey(label.getKey())
                 && series.has(label.getKey())
                 && !series.get(label.getKey()).equals(label.getValue()));
   }
@@ -124,7 +138,7 @@ final class MergeWatch {
     Labels named = BlockLabels.of(source.thanos().labels(), Map.of()).on(series);
     return hash(
         source.tenant() + (isCopy ? " copy" : " original"),
-        ImportPlan.without(named, name -> options.removes(name) && source.server().has(name)));
+        ImportPlan.without(named, name -> replicas.marksServer(name) && source.server().has(name)));
   }
 
   private long hash(String origin, Labels labels) {

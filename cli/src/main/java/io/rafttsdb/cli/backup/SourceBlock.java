@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param isOutOfOrder whether it is expected to overlap others
  * @param isMarked whether its system has marked it for deletion
  * @param tenant empty if its system has none
+ * @param isOfCortex or of Mimir. Both store one server of an HA pair, and don't say which
  */
 record SourceBlock(
     Path path,
@@ -25,47 +26,63 @@ record SourceBlock(
     boolean isOutOfOrder,
     boolean isMarked,
     String tenant,
+    boolean isOfCortex,
     ThanosMeta thanos,
-    BlockLabels labels) {
+    BlockLabels labels,
+    SeriesChange change) {
 
   static final String META = "meta.json";
 
   /** The compaction hint with which Prometheus marks a block of out-of-order samples. */
   private static final String OUT_OF_ORDER = "from-out-of-order";
 
+  /** Where Cortex marks deleted tenants, beside their directories. */
+  static final String TENANT_MARKS = "__markers__";
+
   private static final String MARK = "deletion-mark.json";
   private static final String REPLICA = "__replica__";
 
   /** {@code root} is what the user has named: the block, its directory, or the one above. */
-  static SourceBlock read(Path path, Path root, LabelOptions options) throws IOException {
+  static SourceBlock read(Path path, Path root, LabelRules rules) throws IOException {
     JsonObject meta = JsonObject.parse(Files.readAllBytes(path.resolve(META)));
     ThanosMeta thanos = ThanosMeta.read(path);
     BlockImport.Range range = ImportLosses.rangeOf(path);
     Path parent = path.toAbsolutePath().normalize().resolveSibling("");
-    boolean isOfTenant =
+    boolean isAsked = rules.options().tenantLabel() != null;
+    boolean isInTenantsDirectory =
         root.relativize(path).getNameCount() > 1
-            || options.tenantLabel() != null
             || Files.exists(parent.resolve("bucket-index.json.gz"));
+    String named = rules.tenantIn(thanos);
     String tenant =
-        thanos
-            .internal()
-            .getOrDefault("__org_id__", isOfTenant ? String.valueOf(parent.getFileName()) : "");
-    boolean isMarked =
-        !path.equals(root)
-            && Stream.of(
-                    path.getFileName() + "/",
-                    "markers/" + path.getFileName() + "-",
-                    "markers/tenant-")
-                .anyMatch(prefix -> Files.exists(parent.resolve(prefix + MARK)));
+        named.isEmpty() && (isInTenantsDirectory || isAsked) ? "" + parent.getFileName() : named;
+    // Thanos requires external labels, and its directories may stand for anything.
+    boolean isOfCortex =
+        thanos.internal().containsKey(LabelRules.CORTEX_TENANT)
+            || (meta.has("thanos")
+                && thanos.labels().isEmpty()
+                && (!tenant.isEmpty() || meta.object("thanos").has("source")));
+    boolean hasTenant = !tenant.isEmpty() && (isAsked || isOfCortex || !named.isEmpty());
+    BlockLabels labels = rules.of(thanos.labels(), hasTenant ? tenant : "");
     return new SourceBlock(
         path,
         Instant.ofEpochMilli(range.minMs()),
         Instant.ofEpochMilli(range.endMs()),
         isOutOfOrder(meta),
-        isMarked,
+        !path.equals(root) && isMarked(path, parent),
         tenant,
+        isOfCortex,
         thanos,
-        options.of(thanos, tenant));
+        labels,
+        rules.before(labels, hasTenant || isOfCortex));
+  }
+
+  private static boolean isMarked(Path block, Path parent) {
+    return Stream.of(
+            block.getFileName() + "/",
+            "markers/" + block.getFileName() + "-",
+            "markers/tenant-",
+            "../" + TENANT_MARKS + "/" + parent.getFileName() + "/tenant-")
+        .anyMatch(prefix -> Files.exists(parent.resolve(prefix + MARK).normalize()));
   }
 
   private static boolean isOutOfOrder(JsonObject meta) throws IOException {
@@ -79,6 +96,11 @@ record SourceBlock(
     Labels.Builder server = Labels.EMPTY.toBuilder();
     thanos.labels().forEach(server::set);
     return server.set(REPLICA, thanos.internal().getOrDefault(REPLICA, "")).build();
+  }
+
+  /** The labels with which one of its series is stored. */
+  Labels stored(Labels series) {
+    return labels.on(change.on(series));
   }
 
   String name() {

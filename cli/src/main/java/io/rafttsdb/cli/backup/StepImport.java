@@ -12,6 +12,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardFiles;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.InspectedBlock;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ record StepImport(
     BlockUploader sender,
     ImportLosses losses,
     DirectoryImport.Options options,
+    LabelRules rules,
     MergeWatch merges) {
 
   static final Outcome NOT_SENT = new Outcome("not sent", 0);
@@ -35,10 +37,12 @@ record StepImport(
   Outcome ofForeign(Step step, Span span) throws IOException, InterruptedException {
     List<Path> paths = step.blocks().stream().map(SourceBlock::path).toList();
     BlockLabels labels = step.first().labels();
+    refuseInvalidTenant(step.first());
     try (TemporaryDirectory work = new TemporaryDirectory(options.scratch())) {
       if (paths.size() == 1
           && !options.isDryRun()
-          && sender.isKnown(withExternalLabels(step, paths.getFirst(), work), labels)) {
+          && sender.isKnown(
+              withExternalLabels(paths.getFirst(), labels, step.fillsOnlyGaps(), work), labels)) {
         if (merges.matters(step)) {
           supply.holdIndex(paths.getFirst(), sender.progress());
           var _ = checkLabels(step, paths.getFirst());
@@ -52,10 +56,7 @@ record StepImport(
       if (paths.size() > 1 || !replicas.getFirst().getFirst().isSound()) {
         if (options.isDryRun()) {
           for (InspectedBlock each :
-              replicas.stream()
-                  .flatMap(List::stream)
-                  .filter(one -> one.unreadable().isEmpty())
-                  .toList()) {
+              replicas.stream().flatMap(List::stream).filter(InspectedBlock::isSound).toList()) {
             var _ = send(step, each.directory(), span);
           }
           return NOT_SENT;
@@ -124,13 +125,6 @@ record StepImport(
               + " has series whose chunks overlap. Their samples are put in order, and the first of equal times is kept: "
               + found.overlapping());
     }
-    if (!found.ofReplicas().isEmpty()) {
-      progress.say(
-          "warning: series of block "
-              + block.name()
-              + " have a replica label of their own. They are not deduplicated, so sums count each replica: "
-              + found.ofReplicas());
-    }
     if (!found.unreadable().isEmpty()) {
       losses.lose(
           "block "
@@ -145,7 +139,38 @@ record StepImport(
   }
 
   Outcome send(Step step, Path block, Span span) throws IOException, InterruptedException {
-    BlockLabels labels = step.first().labels();
+    try (TemporaryDirectory work = new TemporaryDirectory(options.scratch())) {
+      SeriesChange.Changed changed =
+          step.first().change().on(block, work.directory("changed"), sender.progress());
+      if (changed.block().isEmpty()) {
+        return new Outcome("empty", 0);
+      }
+      refuseMerging(step, changed.block().get());
+      if (options.isDryRun()) {
+        return NOT_SENT;
+      }
+      BlockLabels labels = step.first().labels();
+      boolean fillsOnlyGaps = step.fillsOnlyGaps() || changed.hadReplicas();
+      Path sent = withExternalLabels(changed.block().get(), labels, fillsOnlyGaps, work);
+      return losses.sendCounting(sender, sent, span, labels);
+    }
+  }
+
+  /** No request could name such a tenant, so nobody but the operator would see its series. */
+  private void refuseInvalidTenant(SourceBlock block) throws ClusterOptions.Refused {
+    String label = rules.tenantLabel();
+    if (block.tenant().equals(block.change().tenants().get(label))
+        && !TenantSettings.isName(block.tenant())) {
+      throw new ClusterOptions.Refused(
+          "a tenant's name has "
+              + TenantSettings.NAME_FORM
+              + ". Import this tenant by itself, and rename it with --label "
+              + label
+              + "=NAME");
+    }
+  }
+
+  private void refuseMerging(Step step, Path block) throws ClusterOptions.Refused {
     MergeWatch.Found found = checkLabels(step, block);
     if (!found.contradicting().isEmpty()) {
       sender
@@ -154,13 +179,8 @@ record StepImport(
               "warning: series keep a label of their own, as in remote write, where Thanos shows the block's: "
                   + found.contradicting());
     }
-    try (TemporaryDirectory work = new TemporaryDirectory(options.scratch())) {
-      if (!losses.allowsMerging(found.merged(), sender.progress())) {
-        throw new ClusterOptions.Refused("the labels would merge its series");
-      }
-      return options.isDryRun()
-          ? NOT_SENT
-          : losses.sendCounting(sender, withExternalLabels(step, block, work), span, labels);
+    if (!losses.allowsMerging(found.merged(), sender.progress())) {
+      throw new ClusterOptions.Refused("the labels would merge its series");
     }
   }
 
@@ -173,11 +193,11 @@ record StepImport(
   }
 
   /** Nodes take external labels from meta.json, so the block is sent with one that has them. */
-  private static Path withExternalLabels(Step step, Path block, TemporaryDirectory work)
+  static Path withExternalLabels(
+      Path block, BlockLabels labels, boolean fillsOnlyGaps, TemporaryDirectory work)
       throws IOException {
-    BlockLabels labels = step.first().labels();
     Map<String, String> external = new TreeMap<>(labels.external());
-    if (step.fillsOnlyGaps()) {
+    if (fillsOnlyGaps) {
       external.put(ThanosMeta.ONLY_GAPS, "true");
     } else if (BlockLabels.of(ThanosMeta.read(block).labels(), labels.extra()).equals(labels)) {
       return block;

@@ -86,4 +86,9 @@ public final class Terminal extends FilterWriter {
   public void write(String text, int from, int length) throws IOException {
     out.write(escaped(text.substring(from, from + length)));
   }
+
+  /** As one argument of a command that the user may paste into a shell. */
+  public static String shellWord(String text) {
+    return text.matches("[\\w./:-][\\w./:=-]*") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
 }

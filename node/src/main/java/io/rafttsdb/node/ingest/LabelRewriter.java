@@ -244,23 +244,6 @@ final class LabelRewriter {
     out.endField(entry);
   }
 
-  /**
-   * Another value that was sent is kept as Prometheus keeps it in a scrape, or series that differ
-   * only in it would merge.
-   */
-  private static Labels withTenant(Labels sent, UserLabel tenant) {
-    String value = sent.get(tenant.name());
-    Labels.Builder labels = sent.toBuilder().set(tenant.name(), tenant.value());
-    if (!value.isEmpty() && !value.equals(tenant.value())) {
-      String name = tenant.name();
-      do {
-        name = "exported_" + name;
-      } while (sent.has(name));
-      labels.set(name, value);
-    }
-    return labels.build();
-  }
-
   private void checkSize(Labels labels) throws BadItem {
     if (labels.canonical().length > labelBytesMax) {
       throw new BadItem(
@@ -286,7 +269,10 @@ final class LabelRewriter {
     Labels sent = RawLabels.parse(message, start, end, meter);
     Labels labels =
         rules.applyToSeries(
-            user != null && user.isTenant() ? withTenant(sent, user) : sent, budget);
+            user != null && user.isTenant()
+                ? TenantSettings.withTenant(sent, user.name(), user.value())
+                : sent,
+            budget);
     if (labels != null && Temporality.isDelta(sent)) {
       // After a labelkeep, say, rate would take the deltas for a counter that keeps being reset.
       labels = labels.with(Temporality.LABEL, Temporality.DELTA);

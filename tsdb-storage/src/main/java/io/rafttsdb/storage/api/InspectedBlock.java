@@ -7,15 +7,9 @@ import java.nio.file.Path;
  *
  * @param unreadable the series with a chunk or an index entry that can't be read
  * @param overlapping the series whose chunks overlap in time
- * @param ofReplicas the series that name a server of an HA pair, as behind Thanos Receive
  */
 public record InspectedBlock(
-    Path directory,
-    long minMs,
-    long endMs,
-    SeriesTally unreadable,
-    SeriesTally overlapping,
-    SeriesTally ofReplicas) {
+    Path directory, long minMs, long endMs, SeriesTally unreadable, SeriesTally overlapping) {
 
   /** Otherwise a node would refuse it. */
   public boolean isSound() {

@@ -106,6 +106,23 @@ public record TenantSettings(
     return NAME.matcher(tenant).matches();
   }
 
+  /**
+   * Gives a series to a tenant. Another value that it has for the label is kept as Prometheus keeps
+   * it in a scrape, or series that differ only in it would merge.
+   */
+  public static Labels withTenant(Labels sent, String label, String tenant) {
+    String value = sent.get(label);
+    Labels.Builder labels = sent.toBuilder().set(label, tenant);
+    if (!value.isEmpty() && !value.equals(tenant)) {
+      String name = label;
+      do {
+        name = "exported_" + name;
+      } while (sent.has(name));
+      labels.set(name, value);
+    }
+    return labels.build();
+  }
+
   public boolean isOn() {
     return !label.isEmpty();
   }

@@ -13,13 +13,17 @@ import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.part.RelabeledBlock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import java.util.function.UnaryOperator;
 
 /** What the importing machine does to another system's blocks before it sends them. */
 public final class BlockPreparation {
@@ -43,6 +47,35 @@ public final class BlockPreparation {
     }
   }
 
+  public static void forEachSeriesEnd(Path directory, ObjLongConsumer<Labels> action)
+      throws IOException {
+    try (Block block = Block.openForeign(directory, Scratch.ofSystem())) {
+      Block.BlockTable table = block.tableAsWritten();
+      BlockReader.stream(table.ids())
+          .map(table::series)
+          .filter(series -> !series.chunks().isEmpty())
+          .forEach(series -> action.accept(series.labels(), series.chunks().getLast().maxMs()));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  public static Optional<Path> relabel(
+      Path directory, UnaryOperator<Labels> change, SortedSet<String> strings, Path into)
+      throws IOException, InterruptedException {
+    try (ForeignBlock source = ForeignBlock.open(directory, BlockLabels.NONE, 1);
+        Scratch scratch = Scratch.in(new LocalDisk(), into);
+        Block block = Block.openForeign(directory, Scratch.ofSystem())) {
+      long minMs = source.meta().minMs();
+      long endMs = source.endMs();
+      BlockReader changed =
+          RelabeledBlock.of(
+              block, change, same -> ReplicaMerge.joined(same, minMs, endMs), strings, scratch);
+      Ulid name = source.ulid().derived((source.idIn(0) + "" + strings).getBytes(UTF_8));
+      return write(name, changed, minMs, endMs, into);
+    }
+  }
+
   public static Optional<Path> rewrite(List<List<InspectedBlock>> replicas, Path into)
       throws IOException, InterruptedException {
     List<InspectedBlock> all = replicas.stream().flatMap(List::stream).toList();
@@ -63,11 +96,17 @@ public final class BlockPreparation {
       }
       // The same input gets the same name, by which a cluster recognizes a repeated import.
       Ulid name = open.getFirst().meta().ulid().derived(sources.toString().getBytes(UTF_8));
-      return new Compactor(new LocalDisk(), into, _ -> {})
-          .build(name, new ReplicaMerge(readers, minMs, endMs), minMs, endMs, List.of())
-          .map(_ -> into.resolve(name.toString()));
+      return write(name, new ReplicaMerge(readers, minMs, endMs), minMs, endMs, into);
     } finally {
       open.forEach(Block::close);
     }
+  }
+
+  private static Optional<Path> write(
+      Ulid name, BlockReader series, long minMs, long endMs, Path into)
+      throws IOException, InterruptedException {
+    return new Compactor(new LocalDisk(), into, _ -> {})
+        .build(name, series, minMs, endMs, List.of())
+        .map(_ -> into.resolve(name.toString()));
   }
 }

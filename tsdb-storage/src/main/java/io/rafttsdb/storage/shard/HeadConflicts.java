@@ -6,7 +6,6 @@ import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
-import io.rafttsdb.storage.block.merge.ScrapeTimes;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 
@@ -56,20 +56,22 @@ public final class HeadConflicts {
   }
 
   Overlap of(ChunkSeries imported) {
-    return read(imported.labels(), Overlap.NONE, inHead -> overlap(imported, inHead));
+    return read(
+        imported.labels(),
+        found -> found.map(inHead -> overlap(imported, inHead)).orElse(Overlap.NONE));
   }
 
-  ScrapeTimes timesOf(Labels series) {
-    return read(series, ScrapeTimes.NONE, inHead -> ScrapeTimes.of(inHead.samples()));
+  /** The cursor is valid only during the call. */
+  <T> T withSamplesOf(Labels series, Function<Optional<SampleCursor>, T> reader) {
+    return read(series, found -> reader.apply(found.map(HeadSeriesView::samples)));
   }
 
-  private <T> T read(Labels series, T ifAbsent, Function<HeadSeriesView, T> reader) {
+  private <T> T read(Labels series, Function<Optional<HeadSeriesView>, T> reader) {
     if (!mayOverlap) {
-      return ifAbsent;
+      return reader.apply(Optional.empty());
     }
     try (SelectedHeadSeries selected = head.selectOne(series, minMs, maxMs)) {
-      List<HeadSeriesView> found = selected.series().getFirst();
-      return found.isEmpty() ? ifAbsent : reader.apply(found.getFirst());
+      return reader.apply(selected.series().getFirst().stream().findFirst());
     } catch (UnreadableChunks | QueryOvertaken | EngineClosed e) {
       throw new UncheckedIOException(
           new IOException("failed to compare the block with the Head: " + e.getMessage(), e));

@@ -43,12 +43,8 @@ final class SalvagedBlock implements BlockReader {
   }
 
   InspectedBlock inspect() throws IOException {
-    SeriesTally ofReplicas = new SeriesTally();
-    BlockReader.stream(series())
-        .map(ChunkSeries::labels)
-        .filter(labels -> labels.has("prometheus_replica") || labels.has("__replica__"))
-        .forEach(ofReplicas::add);
-    return new InspectedBlock(block.directory(), minMs, endMs, unreadable, overlapping, ofReplicas);
+    series().forEachRemaining(_ -> {}); // reading them fills the tallies
+    return new InspectedBlock(block.directory(), minMs, endMs, unreadable, overlapping);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.BackgroundWork;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -10,12 +11,14 @@ import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.file.Scratch;
 import io.rafttsdb.storage.file.Spool;
+import io.rafttsdb.storage.model.SampleCursor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A block of one server of an HA pair, without the samples whose time the shard covers already,
@@ -28,6 +31,12 @@ public final class SamplesForGaps implements BlockReader {
 
   /** Stored samples further from the block were surely scraped before or after all of its own. */
   private static final long EDGE_MS = 2_000;
+
+  /** An interval with its copies, while a series is read. */
+  private static final int RUN_BYTES = 128;
+
+  /** All that grows with a series' length. It gets a quarter of the import's working memory. */
+  static final int RUNS_MAX = (int) (BackgroundWork.JOB_BYTES / 4 / RUN_BYTES);
 
   private final BlockReader source;
 
@@ -57,13 +66,17 @@ public final class SamplesForGaps implements BlockReader {
           throw new InterruptedException("interrupted while looking for gaps");
         }
         ChunkSeries series = all.next();
-        ScrapeTimes own =
-            ScrapeTimes.of(SeriesMerge.cursor(stored.advanceTo(series.labels()), fromMs, endMs - 1))
-                .with(head.timesOf(series.labels()));
+        SampleCursor inBlocks =
+            SeriesMerge.cursor(stored.advanceTo(series.labels()), fromMs, endMs - 1);
         remember(
-            own.hasValueIn(meta.minMs() - EDGE_MS, meta.endMs() + EDGE_MS)
-                ? covered(ScrapeTimes.of(series), own, meta)
-                : List.of());
+            head.withSamplesOf(
+                series.labels(),
+                inHead ->
+                    covered(
+                        series,
+                        new ScrapeTimes(
+                            Stream.concat(Stream.of(inBlocks), inHead.stream()).toList()),
+                        meta)));
       }
     } catch (UncheckedIOException e) {
       throw e.getCause();
@@ -73,11 +86,14 @@ public final class SamplesForGaps implements BlockReader {
     covered.endSequence();
   }
 
-  private static List<Interval> covered(ScrapeTimes imported, ScrapeTimes own, BlockMeta meta) {
+  private static List<Interval> covered(ChunkSeries imported, ScrapeTimes own, BlockMeta meta) {
     // Two lone samples on both sides of the block's edge are most likely one replica's.
     boolean canTell =
-        own.hasValueIn(meta.minMs(), meta.endMs()) || own.hasInterval() || imported.hasInterval();
-    return canTell ? own.coverAsStored(imported) : List.of();
+        own.hasValueIn(meta.minMs() - EDGE_MS, meta.endMs() + EDGE_MS)
+            && (own.hasValueIn(meta.minMs(), meta.endMs())
+                || own.hasInterval()
+                || ScrapeTimes.of(imported).hasInterval());
+    return canTell ? own.coverAsStored(imported, RUNS_MAX).ranges() : List.of();
   }
 
   private void remember(List<Interval> intervals) throws IOException {

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.block.merge;
 
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
-import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,16 +32,18 @@ public record ReplicaMerge(List<BlockReader> replicas, long minMs, long endMs)
     return BlockReader.stream(
             new SeriesMerge.SortedMerge<ChunkSeries, Labels>(
                 series, ChunkSeries::labels, Labels::compareTo))
-        .map(same -> same.stream().reduce(this::filled).orElseThrow())
+        .map(same -> joined(same, minMs, endMs))
         .iterator();
   }
 
-  private ChunkSeries filled(ChunkSeries first, ChunkSeries second) {
-    ScrapeTimes own = ScrapeTimes.of(first);
-    ScrapeTimes other = ScrapeTimes.of(second);
-    return SeriesMerge.whole(
-        List.of(
-            first.without(Intervals.of(own.markersRefutedBy(other))),
-            second.without(Intervals.of(own.cover(other, minMs, endMs)))));
+  /** Joins the replicas of one series, of which the first is preferred. */
+  public static ChunkSeries joined(List<ChunkSeries> replicas, long minMs, long endMs) {
+    return replicas.stream()
+        .reduce((first, second) ->
+            SeriesMerge.whole(
+                List.of(
+                    first.without(ScrapeTimes.markersRefuted(first, second)),
+                    second.without(ScrapeTimes.of(first).cover(second, minMs, endMs)))))
+        .orElseThrow();
   }
 }

@@ -19,12 +19,13 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 
 /**
  * A view of a block with changed labels, sorted by the new labels. Series that end up with equal
- * labels are merged; on equal timestamps the first series wins.
+ * labels are merged.
  *
  * <p>The order is kept in temporary files, which take at most ten bytes a series: they hold only
  * ids, and the labels are read from the block again. For one thread, which must hold a lease on the
@@ -43,13 +44,19 @@ public final class RelabeledBlock implements BlockReader {
 
   private final Block block;
   private final UnaryOperator<Labels> change;
+  private final Function<List<ChunkSeries>, ChunkSeries> merge;
   private final List<String> added;
 
   /** Each id times two, plus one if the next series gets the same labels. */
   private final Spool<Long> order;
 
   private RelabeledBlock(
-      Block block, UnaryOperator<Labels> change, List<String> added, Spool<Long> order) {
+      Block block,
+      UnaryOperator<Labels> change,
+      Function<List<ChunkSeries>, ChunkSeries> merge,
+      List<String> added,
+      Spool<Long> order) {
+    this.merge = merge;
     this.block = block;
     this.change = change;
     this.added = added;
@@ -58,10 +65,22 @@ public final class RelabeledBlock implements BlockReader {
 
   /**
    * Reads all labels and sorts the series. Also throws {@link IOException} if too many would merge
-   * into one. {@code strings} are the names and values that the change introduces.
+   * into one. On equal timestamps the first series wins. {@code strings} are the names and values
+   * that the change introduces.
    */
   public static BlockReader of(
       Block block, UnaryOperator<Labels> change, Collection<String> strings, Scratch scratch)
+      throws IOException {
+    return of(block, change, SeriesMerge::whole, strings, scratch);
+  }
+
+  /** The same with another way to merge series, which it gets in the order of their old labels. */
+  public static BlockReader of(
+      Block block,
+      UnaryOperator<Labels> change,
+      Function<List<ChunkSeries>, ChunkSeries> merge,
+      Collection<String> strings,
+      Scratch scratch)
       throws IOException {
     BlockTable table = block.table();
     LongFunction<Renamed> rename = id -> new Renamed(change.apply(table.labels(id)), id);
@@ -73,7 +92,7 @@ public final class RelabeledBlock implements BlockReader {
         sort.add(series, Renamed.HEAP_BYTES + BudgetScope.bytesOf(series.labels));
       }
       List<String> added = strings.stream().distinct().sorted(Bytewise.ORDER).toList();
-      return new RelabeledBlock(block, change, added, orderOf(sort.sorted(), scratch));
+      return new RelabeledBlock(block, change, merge, added, orderOf(sort.sorted(), scratch));
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
@@ -127,7 +146,7 @@ public final class RelabeledBlock implements BlockReader {
           entry = entries.next();
           same.add(table.series(entry / 2));
         } while (entry % 2 != 0);
-        ChunkSeries one = same.size() == 1 ? same.getFirst() : SeriesMerge.whole(same);
+        ChunkSeries one = same.size() == 1 ? same.getFirst() : merge.apply(same);
         return new ChunkSeries(change.apply(one.labels()), one.chunks(), one.deleted());
       }
     };

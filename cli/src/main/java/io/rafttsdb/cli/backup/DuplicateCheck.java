@@ -1,0 +1,378 @@
+package io.rafttsdb.cli.backup;
+
+import static io.rafttsdb.cli.terminal.Terminal.shellWord;
+
+import io.rafttsdb.cli.command.ClusterOptions;
+import io.rafttsdb.cli.command.CommandErrors;
+import io.rafttsdb.cli.terminal.ProgramName;
+import io.rafttsdb.cli.terminal.Progress;
+import io.rafttsdb.client.Consistency;
+import io.rafttsdb.client.Lookup;
+import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.client.ReadOptions;
+import io.rafttsdb.client.ReadQuery;
+import io.rafttsdb.client.Sample;
+import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.Sha256;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Finds out, before anything is imported, whether queries would count series twice. It looks up a
+ * few of the series with which a source's history ends, since that is where live samples begin.
+ */
+final class DuplicateCheck {
+
+  static final String OVERRIDE = "--allow-duplicates";
+
+  private static final int PROBES_MAX = 32;
+
+  /** Of those, the ones whose samples are read. */
+  private static final int READ_MAX = 5;
+
+  private static final int FOUND_MAX = 10_000;
+  private static final int SHOWN_MAX = 3;
+  private static final long NEAR_MS = Duration.ofMinutes(10).toMillis();
+  private static final ReadOptions READING =
+      new ReadOptions(Consistency.LINEARIZABLE, Duration.ofSeconds(15));
+
+  /** The newest block of a server, or of its replicas. */
+  record Source(SourceBlock block, boolean fillsOnlyGaps) {}
+
+  /** A series as the block has it, as it would be stored, and the time of its last sample. */
+  private record Probe(Labels own, Labels stored, long lastMs) {}
+
+  /** A stored series that would be a probe's own with these options. */
+  private record Twin(Probe probe, Labels labels, List<String> options) {
+    /** Another server may scrape a few targets of the same names, so this needs more evidence. */
+    boolean hasMoreLabels() {
+      return !labels.drop(namesOf(probe.stored)).isEmpty();
+    }
+  }
+
+  private final ClusterOptions cluster;
+  private final LabelRules rules;
+
+  /** What was found, by its remedy. */
+  private final Map<String, String> findings = new LinkedHashMap<>();
+
+  /** The names like a replica's that live series have too. */
+  private final Set<String> keptLive = new TreeSet<>();
+
+  private final Set<String> warnings = new TreeSet<>();
+
+  DuplicateCheck(ClusterOptions cluster, LabelRules rules) {
+    this.cluster = cluster;
+    this.rules = rules;
+  }
+
+  /** Prints what it finds, and returns whether to go on. */
+  boolean admits(ImportPlan plan, BlockSupply supply) throws InterruptedException, IOException {
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0);
+        RaftTsdbClient client = cluster.connect()) {
+      for (Source source : plan.newest()) {
+        progress.step("comparing the series of " + source.block.name() + " with the cluster's");
+        List<Probe> probes = probesOf(source.block, supply, progress);
+        try {
+          compare(source, probes, client);
+        } catch (IOException e) { // the import may be the cure, as for a lost block
+          warnings.add("can't tell whether series would count twice: " + CommandErrors.text(e));
+          break;
+        }
+      }
+    }
+    plan.lookAlikes().forEach(this::judge);
+    warnings.stream().limit(SHOWN_MAX).forEach(warning -> cluster.say("warning: " + warning));
+    findings.entrySet().stream()
+        .limit(SHOWN_MAX)
+        .forEach(finding -> {
+          cluster.say(finding.getValue());
+          cluster.say("  " + finding.getKey());
+        });
+    if (!findings.isEmpty()) {
+      cluster.say("not done: nothing was imported. To import all the same, pass " + OVERRIDE);
+    }
+    return findings.isEmpty();
+  }
+
+  private void judge(ImportPlan.LookAlikes servers) {
+    String problem = servers.origins() + " look like replicas, and sums would count each.";
+    if (keptLive.containsAll(servers.labels())) {
+      warnings.add(problem + " The cluster's series have that label too");
+    } else if (findings.isEmpty()) {
+      findings.put(
+          servers.labels().stream()
+              .map(name -> "--label " + shellWord(name + "="))
+              .collect(Collectors.joining(" ", "To store one copy, add: ", "")),
+          problem);
+    }
+  }
+
+  /** The same few for every run. None of a damaged block, which is reported when its turn comes. */
+  private static List<Probe> probesOf(SourceBlock block, BlockSupply supply, Progress progress)
+      throws IOException {
+    supply.holdIndex(block.path(), progress);
+    AtomicLong newestMs = new AtomicLong(Long.MIN_VALUE);
+    TreeMap<Long, Probe> byHash = new TreeMap<>();
+    MessageDigest digest = Sha256.newDigest();
+    try {
+      ShardFiles.forEachSeriesEnd(
+          block.path(), (_, lastMs) -> newestMs.accumulateAndGet(lastMs, Math::max));
+      ShardFiles.forEachSeriesEnd(
+          block.path(),
+          (series, lastMs) -> {
+            long hash = ByteBuffer.wrap(digest.digest(series.canonical())).getLong();
+            if (newestMs.get() - lastMs <= NEAR_MS
+                && (byHash.size() < PROBES_MAX || hash < byHash.lastKey())) {
+              byHash.put(hash, new Probe(series, block.stored(series), lastMs));
+              if (byHash.size() > PROBES_MAX) {
+                byHash.pollLastEntry();
+              }
+            }
+          });
+    } catch (IOException e) {
+      return List.of();
+    }
+    return List.copyOf(byHash.values());
+  }
+
+  private void compare(Source source, List<Probe> probes, RaftTsdbClient client)
+      throws IOException, InterruptedException {
+    List<Labels> found = probes.isEmpty() ? List.of() : lookUp(source.block, probes, client);
+    if (found.size() == FOUND_MAX) {
+      return; // series of a few labels, which many others have too
+    }
+    List<Probe> continued = new ArrayList<>();
+    Map<List<String>, List<Twin>> twins = new LinkedHashMap<>();
+    for (Probe probe : probes) {
+      if (found.contains(probe.stored)) {
+        continued.add(probe);
+        namesOf(probe.stored).stream().filter(ReplicaLabels::looksLikeOne).forEach(keptLive::add);
+        continue;
+      }
+      List<Matcher> matchers = matchers(source.block, probe);
+      found.stream()
+          .filter(other -> matchers.stream().allMatch(m -> m.matches(other.get(m.name()))))
+          .map(other -> new Twin(probe, other, optionsFor(source.block, probe, other)))
+          .forEach(twin -> twins.computeIfAbsent(twin.options, _ -> new ArrayList<>()).add(twin));
+    }
+    int most = twins.values().stream().mapToInt(List::size).max().orElse(0);
+    List<Twin> likeliest =
+        twins.values().stream()
+            .filter(same -> same.size() == most && most > continued.size())
+            .map(List::getFirst)
+            .filter(
+                twin -> twin.hasMoreLabels() ? 2 * most > probes.size() : 8 * most >= probes.size())
+            .sorted(Comparator.comparing(twin -> twin.options.size()))
+            .toList();
+    if (!likeliest.isEmpty()) {
+      report(likeliest);
+    } else if (!source.fillsOnlyGaps) {
+      compareTimes(continued, client);
+    }
+    warnOfReplicasInSeries(probes);
+  }
+
+  private List<Labels> lookUp(SourceBlock block, List<Probe> probes, RaftTsdbClient client)
+      throws IOException, InterruptedException {
+    long newestMs = probes.stream().mapToLong(Probe::lastMs).max().orElseThrow();
+    List<String> selectors =
+        probes.stream()
+            .map(probe -> matchers(block, probe))
+            .filter(matchers -> !matchers.stream().allMatch(Matcher::matchesEmpty))
+            .map(matchers ->
+                matchers.stream().map(Matcher::toString).collect(Collectors.joining(",", "{", "}")))
+            .toList();
+    Lookup lookup =
+        new Lookup(
+            selectors,
+            Optional.of(Instant.ofEpochMilli(newestMs - NEAR_MS)),
+            Optional.of(Instant.ofEpochMilli(newestMs + NEAR_MS / 2)),
+            FOUND_MAX);
+    List<Labels> found = new ArrayList<>();
+    for (var series :
+        selectors.isEmpty() ? List.<Map<String, String>>of() : client.series(lookup, READING)) {
+      Labels.Builder labels = Labels.EMPTY.toBuilder();
+      series.forEach(labels::set);
+      found.add(labels.build());
+    }
+    return found;
+  }
+
+  /** A twin may lack the labels that no target has exposed, unless the user has set them. */
+  private List<Matcher> matchers(SourceBlock block, Probe probe) {
+    List<Matcher> matchers = new ArrayList<>();
+    probe.stored.forEach((name, value) -> {
+      boolean mayLack =
+          !rules.options().extra().containsKey(name)
+              && (block.labels().extra().containsKey(name)
+                  || (block.labels().external().containsKey(name) && !probe.own.has(name))
+                  || ReplicaLabels.looksLikeOne(name));
+      matchers.add(
+          mayLack
+              ? new Matcher(
+                  Matcher.Type.REGEX, name, value.replaceAll("\\p{Punct}", "\\\\$0") + "|")
+              : new Matcher(Matcher.Type.EQUAL, name, value));
+    });
+    return matchers;
+  }
+
+  private List<String> optionsFor(SourceBlock block, Probe probe, Labels twin) {
+    List<String> options = new ArrayList<>();
+    probe
+        .stored
+        .drop(namesOf(twin))
+        .forEach((name, value) -> {
+          if (probe.own.has(name) && ReplicaLabels.looksLikeOne(name)) {
+            options.add("--replica-label " + shellWord(name));
+          } else if (rules.options().external().containsKey(name)
+              && !block.thanos().labels().containsKey(name)) {
+            options.add("(without --external-label " + shellWord(name + "=" + value) + ")");
+          } else {
+            options.add("--label " + shellWord(name + "="));
+          }
+        });
+    twin.drop(namesOf(probe.stored))
+        .forEach((name, value) -> {
+          if (rules.removes(name)) {
+            options.add("(without --label " + shellWord(name + "=") + ")");
+          } else {
+            boolean overwrites = name.equals(rules.tenantLabel()) || name.startsWith("__");
+            options.add(
+                (overwrites ? "--label " : "--external-label ") + shellWord(name + "=" + value));
+          }
+        });
+    return options;
+  }
+
+  private void report(List<Twin> likeliest) {
+    Twin twin = likeliest.getFirst();
+    String problem =
+        "sums would count series twice: the import would add "
+            + twin.probe.stored
+            + ", and the cluster has "
+            + twin.labels
+            + " at the same time.";
+    if (rules.tenantLabels().stream()
+        .anyMatch(label -> twin.probe.stored.has(label) && !twin.labels.has(label))) {
+      problem +=
+          " Its sender writes without a tenant. If it should have one, see docs/tenants.md, and delete what it has written so far.";
+    }
+    for (String name : namesOf(twin.labels.drop(namesOf(twin.probe.stored)))) {
+      if (ReplicaLabels.looksLikeOne(name)) {
+        problem +=
+            " To deduplicate live samples from now on: "
+                + ProgramName.calledAs()
+                + " settings ha_replica_label="
+                + shellWord(name);
+      }
+    }
+    findings.putIfAbsent(
+        likeliest.stream()
+            .limit(SHOWN_MAX)
+            .map(each -> String.join(" ", each.options))
+            .collect(Collectors.joining(", or: ", "If these are the same series, add: ", "")),
+        problem);
+  }
+
+  /** Finds a history of the other server of a pair, whose samples lie between the cluster's. */
+  private void compareTimes(List<Probe> continued, RaftTsdbClient client)
+      throws IOException, InterruptedException {
+    List<Probe> read = continued.subList(0, Math.min(READ_MAX, continued.size()));
+    List<Probe> between = new ArrayList<>();
+    for (Probe probe : read) {
+      // With the label in its series, a block fills only gaps anyway.
+      if (rules.replicas().withoutKnown(probe.own).equals(probe.own)
+          && liesBetween(probe.lastMs, timesOf(probe, client))) {
+        between.add(probe);
+      }
+    }
+    if (2 * between.size() > read.size()) {
+      findings.putIfAbsent(
+          "If they are of the other server of an HA pair, fill only gaps by adding: --label "
+              + (rules.replicaLabel().isEmpty() ? "replica" : rules.replicaLabel())
+              + "=",
+          "scrapes would count twice: the samples of "
+              + between.getFirst().stored
+              + " lie between those that the cluster has.");
+    }
+  }
+
+  private static long[] timesOf(Probe probe, RaftTsdbClient client)
+      throws IOException, InterruptedException {
+    Map<String, String> labels = new TreeMap<>();
+    probe.stored.forEach(labels::put);
+    var matchers =
+        labels.entrySet().stream()
+            .map(label -> io.rafttsdb.client.Matcher.equal(label.getKey(), label.getValue()))
+            .toList();
+    ReadQuery query = new ReadQuery(probe.lastMs - NEAR_MS, probe.lastMs + NEAR_MS, matchers);
+    return client.remoteRead(query, READING).series().stream()
+        .filter(series -> series.labels().equals(labels))
+        .flatMap(series -> series.samples().stream())
+        .mapToLong(Sample::timestampMs)
+        .toArray();
+  }
+
+  /** A sample in a gap is a whole interval away from the nearest; a replica's at most half. */
+  private static boolean liesBetween(long timeMs, long[] stored) {
+    long[] pauses =
+        IntStream.range(1, stored.length)
+            .mapToLong(i -> stored[i] - stored[i - 1])
+            .sorted()
+            .toArray();
+    long nearestMs =
+        IntStream.range(0, stored.length)
+            .mapToLong(i -> Math.abs(stored[i] - timeMs))
+            .min()
+            .orElse(0);
+    return pauses.length > 0 && nearestMs > 0 && nearestMs < 0.6 * pauses[(pauses.length - 1) / 2];
+  }
+
+  /** Such a label may also be a target's own, so this is no reason to stop. */
+  private void warnOfReplicasInSeries(List<Probe> probes) {
+    Map<String, Set<String>> values = new TreeMap<>();
+    for (Probe probe : probes) {
+      probe
+          .own
+          .keep(namesOf(probe.stored))
+          .forEach((name, value) -> {
+            if (ReplicaLabels.looksLikeOne(name)) {
+              values.computeIfAbsent(name, _ -> new TreeSet<>()).add(value);
+            }
+          });
+    }
+    values.forEach((name, seen) -> {
+      if (seen.size() > 1 && findings.isEmpty()) {
+        warnings.add(
+            "series keep their label "
+                + name
+                + ". If it names the servers of an HA pair, sums count each; to join them, pass --replica-label "
+                + shellWord(name));
+      }
+    });
+  }
+
+  private static Set<String> namesOf(Labels labels) {
+    Set<String> names = new TreeSet<>();
+    labels.forEach((name, _) -> names.add(name));
+    return names;
+  }
+}

@@ -1,0 +1,118 @@
+package io.rafttsdb.cli.backup;
+
+import io.rafttsdb.node.backup.ThanosMeta;
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.TenantSettings;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives imported series the labels that a write would give them, and those that the user asks for.
+ * No relabeling rule applies.
+ *
+ * @param replicaLabel the cluster's ha_replica_label; empty if it does not apply
+ * @param tenantLabel the same for its tenant_label
+ */
+record LabelRules(Options options, String replicaLabel, String tenantLabel) {
+
+  /** Where Thanos Receive names a block's tenant. */
+  static final String RECEIVE_TENANT = "tenant_id";
+
+  /** What it calls senders that name none. */
+  private static final String RECEIVE_NO_TENANT = "default-tenant";
+
+  static final String CORTEX_TENANT = "__org_id__";
+
+  /** The command's options; see {@link BlockLabels}. */
+  record Options(
+      Map<String, String> external,
+      Map<String, String> extra,
+      Set<String> replicaLabels,
+      @Nullable String tenantLabel) {}
+
+  static LabelRules of(Options options, Map<String, String> settings) {
+    return new LabelRules(
+        options,
+        settings.getOrDefault(IngestSettings.REPLICA_LABEL, ""),
+        settings.getOrDefault(TenantSettings.LABEL, ""));
+  }
+
+  /** Its series have been through a cluster's rules already. */
+  LabelRules forBackup() {
+    return new LabelRules(options, "", "");
+  }
+
+  /** Whether a block's labels change other than they did in its own system. */
+  boolean changesLabels(BlockLabels ofBlock) {
+    return !options.external.isEmpty() || !ofBlock.extra().isEmpty();
+  }
+
+  boolean removes(String label) {
+    return "".equals(options.extra.get(label));
+  }
+
+  ReplicaLabels replicas() {
+    Set<String> known = new HashSet<>(options.replicaLabels);
+    if (!replicaLabel.isEmpty() && options.extra.getOrDefault(replicaLabel, "").isEmpty()) {
+      known.add(replicaLabel);
+    }
+    Set<String> removed =
+        options.extra.keySet().stream().filter(this::removes).collect(Collectors.toSet());
+    removed.addAll(options.replicaLabels);
+    options.external.keySet().stream().filter(known::contains).forEach(removed::add);
+    return new ReplicaLabels(known, removed);
+  }
+
+  /** The labels that get a block's tenant. */
+  Set<String> tenantLabels() {
+    Set<String> labels = new TreeSet<>();
+    labels.add(tenantLabel);
+    labels.add(options.tenantLabel == null ? "" : options.tenantLabel);
+    labels.remove("");
+    return labels;
+  }
+
+  /** The tenant that a block's own labels name, or empty. */
+  String tenantIn(ThanosMeta block) {
+    String named =
+        block
+            .internal()
+            .getOrDefault(
+                CORTEX_TENANT,
+                block
+                    .labels()
+                    .getOrDefault(tenantLabel, block.labels().getOrDefault(RECEIVE_TENANT, "")));
+    return named.equals(RECEIVE_NO_TENANT) && options.tenantLabel == null ? "" : named;
+  }
+
+  /**
+   * What the nodes add to a block's series. Its own external labels win over the user's.
+   *
+   * @param tenant empty if it has none
+   */
+  BlockLabels of(Map<String, String> ofBlock, String tenant) {
+    Map<String, String> added = new TreeMap<>(options.external);
+    added.putAll(ofBlock);
+    added.keySet().removeAll(replicas().known());
+    Map<String, String> set = new TreeMap<>(options.extra);
+    if (!tenant.isEmpty() && !tenantLabels().isEmpty()) {
+      added.remove(RECEIVE_TENANT, tenant);
+      tenantLabels().forEach(label -> set.putIfAbsent(label, tenant));
+    }
+    return BlockLabels.of(added, set);
+  }
+
+  /** What must change in a block's series before the nodes add {@code labels}. */
+  SeriesChange before(BlockLabels labels, boolean hasTenant) {
+    Map<String, String> tenants = new TreeMap<>(labels.extra());
+    tenants.keySet().retainAll(hasTenant ? tenantLabels() : Set.of());
+    tenants.values().removeIf(String::isEmpty);
+    return new SeriesChange(replicas(), tenants);
+  }
+}
