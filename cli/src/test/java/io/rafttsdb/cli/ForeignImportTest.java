@@ -184,6 +184,20 @@ final class ForeignImportTest {
   }
 
   @Test
+  void aTextFollowsTheSameRules() throws Exception {
+    String text =
+        cluster.file(
+            IntStream.of(0, 1, 30, 31, 61, 90, 91)
+                .mapToObj(s -> "typed{twin=\"%d\"} %d %d".formatted(s % 2, s, START_MS + 1000L * s))
+                .toList());
+    cluster.ran("import", "" + block(bucket, "", "typed:shop", 91, 121));
+    assertThat(cluster.failed("import", text, "--replica-label=twin"))
+        .contains("add: --external-label cluster=shop\n");
+    cluster.ran("import", text, "--replica-label=twin", "--external-label=cluster=shop");
+    assertThat(cluster.values("typed")).containsExactly("0", "30", "61", "91", "121");
+  }
+
+  @Test
   void nothingIsLostWhereOneReplicasBlocksMeet() throws Exception {
     for (int[] seconds : new int[][] {{0}, {15}, {30, 45}, {50}}) {
       block(bucket, "'labels': {'replica': 'a'}", "meeting", seconds);

@@ -61,8 +61,8 @@ final class RealBucketsTest {
 
     cluster.ran("import", bucket, "--label=receive_replica=", "--label=receive_cluster=");
     assertSameAnswers("shop");
-    // Thanos itself skips a sample of blog where it changes over from the receiver that was down.
-    assertThat(value("blog", "sum(count_over_time(up[6h]))")).isEqualTo(720);
+    // Thanos's own rate of blog dips where a receiver went down. The bucket has 719 scrapes.
+    assertThat(value("blog", "sum(count_over_time(up[6h]))")).isEqualTo(719);
     assertThat(value("", "count(up{tenant_id!=''}) or vector(0)")).isZero();
   }
 

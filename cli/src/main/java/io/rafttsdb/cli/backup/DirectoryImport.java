@@ -40,8 +40,7 @@ record DirectoryImport(
 
   private static final String NOT_NEEDED = "not needed";
 
-  record Options(
-      LabelRules.Options labels, Path scratch, boolean isDryRun, boolean allowsDuplicates) {}
+  record Options(LabelRules.Options labels, Path scratch, boolean isDryRun) {}
 
   /**
    * The directory itself or, as in a bucket of Cortex or Mimir, those of its tenants. Empty if
@@ -260,7 +259,7 @@ record DirectoryImport(
       return false;
     }
     plan.warnings().forEach(warning -> cluster.say("warning: " + warning));
-    return options.allowsDuplicates || new DuplicateCheck(cluster, rules).admits(plan, supply);
+    return new DuplicateCheck(cluster, rules).admits(plan, supply);
   }
 
   /** Returns how many it has counted as refused. */

@@ -18,6 +18,7 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,7 +55,7 @@ final class DuplicateCheck {
       new ReadOptions(Consistency.LINEARIZABLE, Duration.ofSeconds(15));
 
   /** The newest block of a server, or of its replicas. */
-  record Source(SourceBlock block, boolean fillsOnlyGaps) {}
+  record Source(SourceBlock block, boolean mayInterleave) {}
 
   /** A series as the block has it, as it would be stored, and the time of its last sample. */
   private record Probe(Labels own, Labels stored, long lastMs) {}
@@ -85,9 +86,24 @@ final class DuplicateCheck {
 
   /** Prints what it finds, and returns whether to go on. */
   boolean admits(ImportPlan plan, BlockSupply supply) throws InterruptedException, IOException {
+    return admits(plan.newest(), plan.lookAlikes(), supply);
+  }
+
+  /** The same for the newest block of a text, whose times are as the user has chosen them. */
+  boolean admitsText(Path block) throws InterruptedException, IOException {
+    SourceBlock source = SourceBlock.read(block, block, rules);
+    return admits(List.of(new Source(source, false)), List.of(), new BlockSupply.Local(block));
+  }
+
+  private boolean admits(
+      List<Source> sources, List<ImportPlan.LookAlikes> lookAlikes, BlockSupply supply)
+      throws InterruptedException, IOException {
+    if (rules.options().allowsDuplicates()) {
+      return true;
+    }
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0);
         RaftTsdbClient client = cluster.connect()) {
-      for (Source source : plan.newest()) {
+      for (Source source : sources) {
         progress.step("comparing the series of " + source.block.name() + " with the cluster's");
         List<Probe> probes = probesOf(source.block, supply, progress);
         try {
@@ -98,7 +114,7 @@ final class DuplicateCheck {
         }
       }
     }
-    plan.lookAlikes().forEach(this::judge);
+    lookAlikes.forEach(this::judge);
     warnings.stream().limit(SHOWN_MAX).forEach(warning -> cluster.say("warning: " + warning));
     findings.entrySet().stream()
         .limit(SHOWN_MAX)
@@ -184,7 +200,7 @@ final class DuplicateCheck {
             .toList();
     if (!likeliest.isEmpty()) {
       report(likeliest);
-    } else if (!source.fillsOnlyGaps) {
+    } else if (source.mayInterleave) {
       compareTimes(continued, client);
     }
     warnOfReplicasInSeries(probes);

@@ -20,7 +20,6 @@ import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput.UnreadableText;
-import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -271,12 +270,13 @@ public final class ImportCommand implements Callable<Integer> {
             cluster,
             losses(),
             supply,
-            new DirectoryImport.Options(labelOptions(), scratch, isDryRun, allowsDuplicates))
+            new DirectoryImport.Options(labelOptions(), scratch, isDryRun))
         .run();
   }
 
   private LabelRules.Options labelOptions() {
-    return new LabelRules.Options(externalLabels, labels, replicaLabels, tenantLabel);
+    return new LabelRules.Options(
+        externalLabels, labels, replicaLabels, tenantLabel, allowsDuplicates);
   }
 
   private boolean importAll(Path file) throws IOException, InterruptedException {
@@ -299,18 +299,21 @@ public final class ImportCommand implements Callable<Integer> {
     if (tenantLabel != null) {
       throw cluster.usage("--tenant-label is for blocks; give a text its tenant with --label");
     }
-    LabelChanges changes = new LabelChanges(BlockLabels.of(externalLabels, labels));
     // A dry run needs no cluster.
-    String bucketLabel =
+    Map<String, String> settings =
         isDryRun
-            ? ProtocolSettings.DEFAULT.bucketLabel()
-            : cluster.settings().getOrDefault(ProtocolSettings.BUCKET_LABEL, "");
+            ? Map.of(ProtocolSettings.BUCKET_LABEL, ProtocolSettings.DEFAULT.bucketLabel())
+            : cluster.settings();
+    LabelRules rules = LabelRules.of(labelOptions(), settings);
+    LabelChanges changes = new LabelChanges(rules.ofText());
+    String bucketLabel = settings.getOrDefault(ProtocolSettings.BUCKET_LABEL, "");
     SampleReader text = (in, sink, report) -> read(in, sink, report, changes, bucketLabel);
     Instant newest = clock.instant().plus(AHEAD_MAX);
     return isDryRun
         ? new TextImport.Preview(cluster.command(), newest, scratch, acceptLoss)
             .run(file, sizeBytes, text, changes)
-        : new TextImport(cluster, losses(), newest, scratch).run(file, sizeBytes, text, changes);
+        : new TextImport(cluster, losses(), newest, scratch)
+            .run(file, sizeBytes, text, changes, rules);
   }
 
   private void read(

@@ -137,7 +137,7 @@ final class ImportPlan {
         .map(blocks ->
             new DuplicateCheck.Source(
                 Collections.max(blocks, Comparator.comparing(SourceBlock::end)),
-                mayBeOfPair(blocks)))
+                !mayBeOfPair(blocks)))
         .toList();
   }
 

@@ -34,7 +34,11 @@ record LabelRules(Options options, String replicaLabel, String tenantLabel) {
       Map<String, String> external,
       Map<String, String> extra,
       Set<String> replicaLabels,
-      @Nullable String tenantLabel) {}
+      @Nullable String tenantLabel,
+      boolean allowsDuplicates) {}
+
+  static final LabelRules NONE =
+      new LabelRules(new Options(Map.of(), Map.of(), Set.of(), null, true), "", "");
 
   static LabelRules of(Options options, Map<String, String> settings) {
     return new LabelRules(
@@ -106,6 +110,13 @@ record LabelRules(Options options, String replicaLabel, String tenantLabel) {
       tenantLabels().forEach(label -> set.putIfAbsent(label, tenant));
     }
     return BlockLabels.of(added, set);
+  }
+
+  /** What is added to a text's series. They keep the labels of replicas until they are joined. */
+  BlockLabels ofText() {
+    Map<String, String> set = new TreeMap<>(options.extra);
+    set.keySet().removeIf(name -> removes(name) && replicas().known().contains(name));
+    return BlockLabels.of(options.external, set);
   }
 
   /** What must change in a block's series before the nodes add {@code labels}. */

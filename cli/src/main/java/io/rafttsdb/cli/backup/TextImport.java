@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import picocli.CommandLine.Model.CommandSpec;
@@ -40,7 +41,8 @@ public record TextImport(
   private static final int FAMILIES_TAKEN = 204;
 
   /** Returns whether the whole text was imported. A size of 0 means unknown. */
-  boolean run(InputStream in, long sizeBytes, SampleReader text, LabelChanges changes)
+  boolean run(
+      InputStream in, long sizeBytes, SampleReader text, LabelChanges changes, LabelRules rules)
       throws IOException, InterruptedException {
     try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
       SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
@@ -50,12 +52,16 @@ public record TextImport(
         cluster.say("not done: nothing was imported");
         return false;
       }
-      return run(blocks, report.families()) && report.wrongCount() + wrongTimes == 0;
+      return run(blocks, report.families(), rules) && report.wrongCount() + wrongTimes == 0;
     }
   }
 
-  /** The same for samples that have been collected. */
-  public boolean run(SampleBlocks blocks, List<Family> families)
+  /** The same for samples that have been collected, and have their final labels. */
+  public boolean run(SampleBlocks blocks) throws IOException, InterruptedException {
+    return run(blocks, List.of(), LabelRules.NONE);
+  }
+
+  private boolean run(SampleBlocks blocks, List<Family> families, LabelRules rules)
       throws IOException, InterruptedException {
     try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
       long old = blocks.dropBefore(losses.keptFrom().toEpochMilli());
@@ -63,6 +69,10 @@ public record TextImport(
       List<Span> spans = new ArrayList<>();
       for (BuiltBlock block : built) {
         spans.add(ImportLosses.spanOf(block.path()));
+      }
+      if (!built.isEmpty()
+          && !new DuplicateCheck(cluster, rules).admitsText(built.getLast().path())) {
+        return false;
       }
       long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
       try (Progress sending = Progress.of(cluster.command(), Progress.Unit.SAMPLES, samples)) {
@@ -72,7 +82,7 @@ public record TextImport(
             sending)) {
           return false;
         }
-        send(built, sending);
+        send(built, new SeriesChange(rules.replicas(), Map.of()), sending);
         if (old > 0) {
           losses.leftOut(Humanize.samples(old), sending);
         }
@@ -204,13 +214,22 @@ public record TextImport(
     return built;
   }
 
-  private void send(List<BuiltBlock> built, Progress progress)
+  private void send(List<BuiltBlock> built, SeriesChange change, Progress progress)
       throws IOException, InterruptedException {
     BlockUploader.Totals totals = new BlockUploader.Totals();
     BlockUploader sender = new BlockUploader(cluster, Progress.hidden(cluster.command()));
     for (BuiltBlock block : built) {
       progress.step("sending " + block.path().getFileName());
-      totals.add(losses.send(sender, block.path(), BlockLabels.NONE));
+      try (TemporaryDirectory work = new TemporaryDirectory(scratchParent)) {
+        SeriesChange.Changed changed = change.on(block.path(), work.directory("changed"), progress);
+        Path sent =
+            StepImport.withExternalLabels(
+                changed.block().orElse(block.path()),
+                BlockLabels.NONE,
+                changed.hadReplicas(),
+                work);
+        totals.add(losses.send(sender, sent, BlockLabels.NONE));
+      }
       progress.add(block.samples());
     }
     long samples = built.stream().mapToLong(BuiltBlock::samples).sum();

@@ -129,7 +129,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
         isAllEvaluated = rule.collect(samples, progress);
       }
       ImportLosses losses = ImportLosses.ofBackfill(cluster, clock.instant());
-      return new TextImport(cluster, losses, clock.instant(), scratch).run(samples, List.of())
+      return new TextImport(cluster, losses, clock.instant(), scratch).run(samples)
           && isAllEvaluated;
     }
   }
