@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -58,7 +59,7 @@ record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants) {
   }
 
   /** Adds the names that a series gains or loses. */
-  private void collect(Labels series, SortedSet<String> names) {
+  private void collect(Labels series, Set<String> names) {
     Labels changed = on(series);
     if (!changed.equals(series)) {
       replicas.known().stream().filter(series::has).forEach(names::add);
