@@ -2,6 +2,10 @@ package io.rafttsdb.jepsen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigValueFactory;
 import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.ServerProcess;
@@ -81,8 +85,7 @@ class ThanosTest {
                 "upload-blocks",
                 bucket,
                 "--path=" + convertedBackup(node),
-                "--label=replica=\"raft-tsdb\"",
-                "--shipper.upload-compacted"));
+                "--label=replica=\"raft-tsdb\""));
     Part gateway =
         start(thanos, "store", bucket, "--data-dir=" + workshop.directory().resolve("gateway"));
     assertAnswersLike(node, query(thanos, gateway));
@@ -118,7 +121,22 @@ class ThanosTest {
               .orElseThrow();
       run("convert", "" + backup, "--to=" + converted);
     }
+    try (Stream<Path> blocks = Files.list(converted)) {
+      for (Path block : blocks.filter(Files::isDirectory).toList()) {
+        markAsOriginal(block.resolve("meta.json"));
+      }
+    }
     return converted;
+  }
+
+  private static void markAsOriginal(Path file) throws IOException {
+    Config meta = ConfigFactory.parseFile(file.toFile());
+    Map<String, Object> compaction = Map.of("level", 1, "sources", List.of(meta.getString("ulid")));
+    Files.writeString(
+        file,
+        meta.withValue("compaction", ConfigValueFactory.fromMap(compaction))
+            .root()
+            .render(ConfigRenderOptions.concise()));
   }
 
   private static void run(String... arguments) throws IOException {
