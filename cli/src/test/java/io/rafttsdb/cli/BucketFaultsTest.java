@@ -12,6 +12,7 @@ import io.rafttsdb.node.backup.BucketStore;
 import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.node.config.BackupEncoding;
+import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupTurn;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
@@ -23,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,11 +35,15 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Writers of a bucket that die, or are overtaken by another, before each of their requests. */
 @Slow
@@ -99,18 +105,20 @@ final class BucketFaultsTest {
     url = "s3://tests/" + UUID.randomUUID();
     faulty.fault = _ -> FaultyS3.PASS;
     faulty.passed.clear();
+    faulty.code = "";
+    faulty.encryptions.clear();
   }
 
   private BucketStore store(URI endpoint) {
     return new BucketStore(S3Server.bucket(endpoint, url), root, new SecureRandom());
   }
 
-  private BackupCopies copies(BackupStore store) {
+  private BackupCopies copies(BackupStore store, int day) {
     return new BackupCopies(
         store,
         _ -> {},
         Duration.ofMinutes(59),
-        InstantSource.system(),
+        InstantSource.fixed(Instant.parse("2020-01-0" + day + "T00:00:00Z")),
         () -> TimeUnit.HOURS.toNanos(hours.incrementAndGet()));
   }
 
@@ -120,17 +128,23 @@ final class BucketFaultsTest {
 
   /** Takes the turn from any other writer, as if that had been silent for an hour. */
   private void backUp(URI endpoint, Path snapshot, int day, int keep) throws IOException {
+    backUp(endpoint, snapshot, day, keep, null);
+  }
+
+  /** The day is what the writer's clock says. */
+  private void backUp(URI endpoint, Path snapshot, int day, int keep, @Nullable Duration keepFor)
+      throws IOException {
     BackupDescription made = BackupDescription.read(snapshot);
     byte[] description =
         new BackupDescription(name(day), clusterId, made.node(), made.shards(), made.state())
             .toBytes();
     try (BucketStore store = store(endpoint)) {
-      BackupCopies copies = copies(store);
+      BackupCopies copies = copies(store, day);
       Optional<BackupCopies.Turn> claimed = copies.claim(clusterId);
       try (BackupCopies.Turn turn =
           (claimed.isPresent() ? claimed : copies.claim(clusterId)).orElseThrow()) {
         var _ = turn.copy(description, new BackupTurn.LocalSource(snapshot), BackupEncoding.STORED);
-        copies.prune(clusterId, keep, null);
+        copies.prune(clusterId, keep, keepFor);
       }
     }
   }
@@ -144,7 +158,12 @@ final class BucketFaultsTest {
           assertThat(block.damageIn(source)).as("%s after %s", name, faulty.passed).isEmpty();
         }
       }
-      return store.names();
+      return Program.run(s3.reach("backups", "list", url))
+          .out()
+          .lines()
+          .skip(1)
+          .map(line -> line.split(" ", 2)[0])
+          .toList();
     }
   }
 
@@ -172,23 +191,27 @@ final class BucketFaultsTest {
     int changes = 0;
     for (; hasDied; changes++) {
       newPlace();
-      backUp(s3.endpoint, first, 1, 1);
+      // The clock jumps ahead and back, or back and ahead.
+      int day = changes % 2 == 0 ? 9 : 1;
+      backUp(s3.endpoint, first, 4, 1);
       AtomicInteger left = new AtomicInteger(changes);
       faulty.fault =
           request -> left.addAndGet(request.startsWith("GET") ? 0 : -1) < 0 ? 403 : FaultyS3.PASS;
       hasDied =
-          catchThrowableOfType(BucketFailure.class, () -> backUp(faulty.endpoint(), second, 2, 1))
+          catchThrowableOfType(BucketFailure.class, () -> backUp(faulty.endpoint(), second, day, 1))
               != null;
       faulty.fault = _ -> FaultyS3.PASS;
       for (String name : intactBackups()) {
         if (changes % 5 == 0) {
-          assertThat(restored(name.equals(name(1)) ? 1 : 2)).hasSize(name.equals(name(1)) ? 40 : 3);
+          assertThat(restored(name.equals(name(4)) ? 4 : day))
+              .hasSize(name.equals(name(4)) ? 40 : 3);
         }
       }
-      assertThat(intactBackups()).isNotEmpty();
+      assertThat(intactBackups())
+          .isIn(List.of(name(4)), List.of(name(day), name(4)), List.of(name(day)));
 
-      backUp(faulty.endpoint(), second, 3, 1);
-      assertThat(intactBackups()).containsExactly(name(3));
+      backUp(faulty.endpoint(), second, 5, 1);
+      assertThat(intactBackups()).containsExactly(name(5));
       assertThat(keys()).as("a description, and one block with its tombstones").hasSize(5);
       assertThat(faulty.passed)
           .filteredOn(each -> each.matches("PUT .*/(index|000001)"))
@@ -206,18 +229,29 @@ final class BucketFaultsTest {
     AtomicInteger left = new AtomicInteger(-1);
     for (int requests = 0; left.get() < 0; requests++) {
       newPlace();
-      backUp(s3.endpoint, first, 1, 1);
+      backUp(s3.endpoint, first, 4, 1);
       left.set(requests);
+      int other = requests % 2 == 0 ? 1 : 9; // its clock is behind or ahead
       faulty.fault =
           _ -> {
             if (left.getAndDecrement() == 0) {
-              backUp(s3.endpoint, first, 3, 1);
+              backUp(s3.endpoint, first, other, 1);
             }
             return FaultyS3.PASS;
           };
       var _ =
-          catchThrowableOfType(IOException.class, () -> backUp(faulty.endpoint(), second, 2, 1));
-      assertThat(intactBackups()).contains(name(left.get() < 0 ? 3 : 2));
+          catchThrowableOfType(IOException.class, () -> backUp(faulty.endpoint(), second, 5, 1));
+      // Overtaken before it had the turn, this writer makes the later backup.
+      int otherEnded = requests;
+      boolean isLater =
+          left.get() >= 0
+              || faulty.passed.stream()
+                  .limit(otherEnded)
+                  .noneMatch(each -> each.matches("PUT .*/turns/.*"));
+      assertThat(intactBackups())
+          .first()
+          .as("after %s", faulty.passed)
+          .isEqualTo(name(isLater ? 5 : other));
     }
   }
 
@@ -235,7 +269,7 @@ final class BucketFaultsTest {
       }
       faulty.fault =
           _ -> {
-            copies(other).prune(clusterId, 1, null);
+            copies(other, 1).prune(clusterId, 1, null);
             return FaultyS3.PASS;
           };
       backUp(faulty.endpoint(), first, 2, 1);
@@ -305,28 +339,186 @@ final class BucketFaultsTest {
   }
 
   @Test
-  void aLargeFileGoesInPartsAndPruningAbortsABrokenUpload() throws Exception {
+  void aLargeFileGoesInPartsEvenIfTheLastAnswerIsLost() throws Exception {
     byte[] content = new byte[17 << 20];
     new SplittableRandom(1).nextBytes(content);
-    String key =
-        "clusters/" + clusterId + "/blocks/" + "a".repeat(64) + "-" + "b".repeat(16) + "/index";
-    try (Bucket bucket = S3Server.bucket(s3.endpoint, url)) {
+    try (Bucket bucket = S3Server.bucket(faulty.endpoint(), url)) {
       assertThatThrownBy(
-              () -> bucket.put(key, new ByteArrayInputStream(content), content.length + 1L))
+              () -> bucket.put("cut", new ByteArrayInputStream(content), content.length + 1L))
           .hasMessageContaining("truncated");
-      assertThat(bucket.openUploads("")).isEmpty();
-      faulty.fault = request -> request.contains("uploadId") ? 403 : FaultyS3.PASS;
-      try (Bucket dying = S3Server.bucket(faulty.endpoint(), url)) {
-        assertThatThrownBy(() -> dying.put(key, new ByteArrayInputStream(content), content.length))
-            .isInstanceOf(BucketFailure.class);
-      }
+      assertThat(faulty.passed.getLast()).matches("DELETE .*uploadId.*");
+
+      faulty.fault =
+          request -> request.matches("POST .*uploadId.*") ? FaultyS3.FORGET_UPLOAD : FaultyS3.PASS;
       bucket.put("whole", new ByteArrayInputStream(content), content.length);
       assertThat(
               Arrays.equals(bucket.open(bucket.list("whole").getFirst()).readAllBytes(), content))
           .isTrue();
-      assertThat(bucket.openUploads("")).hasSize(1);
-      backUp(s3.endpoint, first, 1, 1);
-      assertThat(bucket.openUploads("")).isEmpty();
+
+      faulty.code = "NoSuchUpload";
+      faulty.fault = request -> request.matches("POST .*uploadId.*") ? 404 : FaultyS3.PASS;
+      assertThatThrownBy(
+              () -> bucket.put("lost", new ByteArrayInputStream(content), content.length))
+          .hasMessageContaining("dropped the unfinished upload");
     }
+  }
+
+  private Program.Run throughFaults(String... command) {
+    return Program.run(
+        Stream.concat(
+                Stream.of(command),
+                Stream.of("--s3-endpoint=" + faulty.endpoint(), "--s3-path-style"))
+            .toArray(String[]::new));
+  }
+
+  @Test
+  void aClockThatJumpsBothWaysExpiresNothingEarly() throws Exception {
+    List<String> newestFirst = new ArrayList<>();
+    for (int day : List.of(3, 4, 9, 5, 1, 6)) {
+      backUp(s3.endpoint, day % 2 == 0 ? first : second, day, 9, Duration.ofDays(3));
+      newestFirst.addFirst(name(day));
+      assertThat(intactBackups()).isEqualTo(newestFirst);
+    }
+    assertThat(Program.run(s3.reach("backups", "verify", url, "--latest")).out()).contains(name(6));
+    backUp(s3.endpoint, first, 8, 9, Duration.ofDays(2));
+    assertThat(intactBackups()).hasSize(6).doesNotContain(name(3));
+  }
+
+  @Test
+  void archivedObjectsAreMissingAndNeverReused() throws Exception {
+    backUp(s3.endpoint, first, 1, 9);
+    String place = url.substring("s3:/".length()) + "/";
+    keys().stream()
+        .filter(key -> key.contains("/chunks/"))
+        .forEach(key -> faulty.archived.add(place + key));
+    assertThat(throughFaults("backups", "verify", url, "--latest").out())
+        .contains("archived", "1 damaged block");
+
+    backUp(faulty.endpoint(), first, 2, 9);
+    assertThat(throughFaults("backups", "verify", url + "/" + name(1)).out()).contains("is intact");
+
+    keys().forEach(key -> faulty.archived.add(place + key));
+    backUp(faulty.endpoint(), first, 3, 9);
+    assertThat(restored(3)).hasSize(40);
+    assertThat(throughFaults("backups", "verify", url + "/" + name(1)).out())
+        .contains("the object is archived");
+  }
+
+  @Test
+  void aBucketThatForbidsDeletesGetsNoBackup() throws Exception {
+    faulty.fault =
+        request ->
+            !request.startsWith("GET") && keys().stream().anyMatch(request::endsWith)
+                ? 403
+                : FaultyS3.PASS;
+    for (int day : List.of(1, 2)) {
+      assertThatThrownBy(() -> backUp(faulty.endpoint(), first, day, 9))
+          .hasMessageContaining("retention policy");
+    }
+    assertThat(keys()).containsExactly("clusters/" + clusterId + "/probe");
+    faulty.fault = _ -> FaultyS3.PASS;
+    backUp(faulty.endpoint(), first, 3, 9);
+    assertThat(faulty.passed).noneMatch(request -> request.contains("uploads"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "400, ExpiredToken, renew the credentials",
+    "301, PermanentRedirect, in the region eu-north-1",
+    "400, AuthorizationHeaderMalformed, in the region eu-north-1",
+    "400, KMS.DisabledException, kms:Decrypt",
+    "403, AccessDenied, --s3-encryption"
+  })
+  void adviceGoesByTheCode(int status, String code, String advice) {
+    faulty.code = code;
+    faulty.fault = _ -> status;
+    assertThat(throughFaults("backups", "list", url).out()).contains(advice);
+  }
+
+  @Test
+  void uploadsAskForTheConfiguredEncryption() throws Exception {
+    String key = "arn:aws:kms:eu-north-1:111122223333:key/tests";
+    for (String encryption : List.of("AES256", key)) {
+      BucketAddress.Server server =
+          new BucketAddress.Server(
+              faulty.endpoint(), null, true, null, BucketAddress.parseEncryption(encryption));
+      try (Bucket bucket = new Bucket(BucketAddress.parse(url, server))) {
+        bucket.put("small", new byte[1]);
+      }
+    }
+    assertThat(faulty.encryptions).containsExactlyInAnyOrder("AES256 null", "aws:kms " + key);
+  }
+
+  @Test
+  void aDeleteAsksAndSparesWhatOthersNeed() throws Exception {
+    backUp(s3.endpoint, first, 1, 9);
+    backUp(s3.endpoint, both, 2, 9);
+    backUp(s3.endpoint, second, 3, 9);
+    String one = url + "/" + name(1);
+    assertThat(throughFaults("backups", "delete", one).out()).contains("add --yes");
+    assertThat(throughFaults("backups", "delete", "--yes", one, url).out())
+        .contains("Nothing was deleted");
+    assertThat(intactBackups()).hasSize(3);
+
+    assertThat(throughFaults("backups", "delete", "--yes", one).exitCode()).isZero();
+    assertThat(intactBackups()).containsExactly(name(3), name(2));
+    try (Bucket bucket = S3Server.bucket(s3.endpoint, url)) {
+      bucket.put("backups/" + name(2) + ".json", new byte[1]);
+    }
+    assertThat(
+            throughFaults("backups", "delete", "--yes", url + "/" + name(2), url + "/" + name(3))
+                .exitCode())
+        .isZero();
+    assertThat(keys()).isEmpty();
+  }
+
+  @Test
+  void aBucketThatIsCopiedToADiskStillHasBackups() throws Exception {
+    backUp(s3.endpoint, first, 9, 9);
+    backUp(s3.endpoint, both, 2, 9);
+    Path copy = Files.createTempDirectory(root, "copy");
+    try (Bucket bucket = S3Server.bucket(s3.endpoint, url)) {
+      for (Bucket.Item item : bucket.list("")) {
+        Files.createDirectories(copy.resolve(item.key()).getParent());
+        Files.copy(bucket.open(item), copy.resolve(item.key()));
+      }
+    }
+    assertIsRestored(copy.toString());
+  }
+
+  @Test
+  void aDirectoryThatIsCopiedToABucketStillHasBackups() throws Exception {
+    backUp(s3.endpoint, first, 9, 9);
+    backUp(s3.endpoint, both, 2, 9);
+    Path directory = Files.createTempDirectory(root, "directory");
+    for (int day : List.of(2, 9)) { // a download does not make a backup the newest
+      assertThat(
+              throughFaults("backups", "download", url + "/" + name(day), "--to=" + directory)
+                  .exitCode())
+          .isZero();
+    }
+    newPlace();
+    try (Bucket bucket = S3Server.bucket(s3.endpoint, url);
+        Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        bucket.put(directory.relativize(file).toString(), Files.readAllBytes(file));
+      }
+    }
+    assertIsRestored(url);
+  }
+
+  private void assertIsRestored(String place) throws Exception {
+    assertThat(throughFaults("backups", "verify", place, "--latest").out())
+        .contains(name(2) + " is intact");
+    try (ImportCluster cluster = new ImportCluster(Files.createTempDirectory(root, "new"), 1, "")) {
+      cluster.ran(s3.reach("restore", "--from", place, "--latest"));
+      assertThat(cluster.values("{__name__=~'one|two'}")).hasSize(42);
+      cluster.ran(s3.reach("import", place + "/" + name(9), "--label=copy=yes"));
+      assertThat(cluster.values("{copy='yes'}")).hasSize(40);
+    }
+    assertThat(throughFaults("backups", "delete", "--yes", place + "/" + name(2)).exitCode())
+        .isZero();
+    assertThat(throughFaults("backups", "verify", place, "--latest").out())
+        .contains(name(9) + " is intact");
   }
 }

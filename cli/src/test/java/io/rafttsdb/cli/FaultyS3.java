@@ -1,5 +1,7 @@
 package io.rafttsdb.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -12,7 +14,11 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Stands before an S3 server, cuts its listings into short pages, and lets a test act before each
@@ -22,6 +28,11 @@ final class FaultyS3 implements AutoCloseable {
 
   static final int PASS = 0;
 
+  /** Carries the request out, but answers as if it were a repetition. */
+  static final int FORGET_UPLOAD = 1;
+
+  private static final Pattern ITEM = Pattern.compile("<Key>(.*?)</Key>.*?</Contents>");
+
   @FunctionalInterface
   interface Fault {
     /** Returns the status to answer with, or {@link #PASS}. */
@@ -29,6 +40,16 @@ final class FaultyS3 implements AutoCloseable {
   }
 
   volatile Fault fault = _ -> PASS;
+
+  /** The code in the answers of the fault. */
+  volatile String code = "";
+
+  /** The keys that are listed as archived, and can't be read. */
+  final Set<String> archived = ConcurrentHashMap.newKeySet();
+
+  /** The uploads' headers for encryption. */
+  final Set<String> encryptions = ConcurrentHashMap.newKeySet();
+
   final List<String> passed = new CopyOnWriteArrayList<>();
   private final HttpServer server;
   private final HttpClient http =
@@ -61,9 +82,21 @@ final class FaultyS3 implements AutoCloseable {
         .getResponseHeaders()
         .set("Connection", "close"); // spares each answer the delay of Nagle's algorithm
     int status = fault.before(line);
-    if (status != PASS) {
-      exchange.sendResponseHeaders(status, -1);
+    String key = exchange.getRequestURI().getPath();
+    if (status != PASS && status != FORGET_UPLOAD) {
+      refuse(exchange, status, code);
       return;
+    } else if (line.startsWith("GET") && archived.contains(key)) {
+      refuse(exchange, 403, "InvalidObjectState");
+      return;
+    } else if (line.startsWith("PUT")) {
+      archived.remove(key);
+      encryptions.add(
+          exchange.getRequestHeaders().getFirst("x-amz-server-side-encryption")
+              + " "
+              + exchange
+                  .getRequestHeaders()
+                  .getFirst("x-amz-server-side-encryption-aws-kms-key-id"));
     }
     HttpRequest.Builder request =
         HttpRequest.newBuilder(real.resolve(target))
@@ -78,10 +111,38 @@ final class FaultyS3 implements AutoCloseable {
         .headers()
         .firstValue("ETag")
         .ifPresent(tag -> exchange.getResponseHeaders().set("ETag", tag));
-    exchange.sendResponseHeaders(
-        answer.statusCode(), answer.body().length == 0 ? -1 : answer.body().length);
-    if (answer.body().length > 0) {
-      exchange.getResponseBody().write(answer.body());
+    if (status == FORGET_UPLOAD) {
+      refuse(exchange, 404, "NoSuchUpload");
+    } else {
+      send(
+          exchange,
+          answer.statusCode(),
+          target.contains("list-type") ? withArchives(answer.body()) : answer.body());
+    }
+  }
+
+  private byte[] withArchives(byte[] listing) {
+    return ITEM.matcher(new String(listing, UTF_8))
+        .replaceAll(item ->
+            Matcher.quoteReplacement(
+                archived.contains("/tests/" + item.group(1))
+                    ? item.group().replace("STANDARD", "GLACIER")
+                    : item.group()))
+        .getBytes(UTF_8);
+  }
+
+  private static void refuse(HttpExchange exchange, int status, String code) throws IOException {
+    exchange.getResponseHeaders().set("x-amz-bucket-region", "eu-north-1");
+    send(
+        exchange,
+        status,
+        (code.isEmpty() ? "" : "<Error><Code>" + code + "</Code></Error>").getBytes(UTF_8));
+  }
+
+  private static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
+    exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
+    if (body.length > 0) {
+      exchange.getResponseBody().write(body);
     }
   }
 

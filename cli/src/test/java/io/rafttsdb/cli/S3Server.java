@@ -101,7 +101,7 @@ final class S3Server implements AutoCloseable {
 
   static Bucket bucket(URI endpoint, String url) {
     return new Bucket(
-        BucketAddress.parse(url, new BucketAddress.Server(endpoint, null, true, null)));
+        BucketAddress.parse(url, new BucketAddress.Server(endpoint, null, true, null, null)));
   }
 
   /** A command with the options that lead to this server. */

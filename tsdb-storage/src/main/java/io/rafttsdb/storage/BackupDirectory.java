@@ -145,7 +145,7 @@ public final class BackupDirectory {
 
   // ---- a directory that nodes share
 
-  /** The published backups of all clusters, newest first. */
+  /** The published backups of all clusters, the latest date first. */
   public List<Path> copies() throws IOException {
     return list(path -> BACKUP.matcher(nameOf(path)).matches()).stream()
         .sorted(BY_TIME.reversed())

@@ -14,8 +14,11 @@ import io.rafttsdb.node.backup.BackupCatalog.One;
 import io.rafttsdb.node.backup.MeteredSource;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -42,7 +45,12 @@ record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean 
   /** Empty if there is no single backup to restore; the reason has then been printed. */
   Optional<Chosen> choose(BackupPlace place) throws IOException, InterruptedException {
     return switch (look(place)) {
-      case One backup -> Optional.of(new Chosen(place, backup));
+      case One backup -> {
+        if (!backup.missing().isEmpty() && place.directory().isEmpty()) {
+          say("note: archived objects count as missing, until you restore them in the bucket");
+        }
+        yield Optional.of(new Chosen(place, backup));
+      }
       case Many(List<Entry> backups) when backups.isEmpty() ->
           notDone(
               place
@@ -61,6 +69,28 @@ record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean 
                 + ", or add --latest");
       }
     };
+  }
+
+  /**
+   * With {@code --latest}, each cluster's newest backup, and the unreadable ones that may be newer.
+   * Otherwise, or if there are none, just this place.
+   */
+  List<BackupPlace> newestOfEachCluster(BackupPlace place) throws IOException {
+    if (!takesLatest || !(place.catalog() instanceof Many(List<Entry> all)) || all.isEmpty()) {
+      return List.of(place);
+    }
+    Set<String> left = new HashSet<>(all.stream().map(Entry::clusterId).toList());
+    left.remove("");
+    List<BackupPlace> newest = new ArrayList<>();
+    for (Entry each : all) {
+      if (left.remove(each.clusterId()) || each.clusterId().isEmpty()) {
+        newest.add(place.resolve(each.name()));
+      }
+      if (left.isEmpty()) {
+        break;
+      }
+    }
+    return newest;
   }
 
   private BackupCatalog look(BackupPlace place) throws IOException, InterruptedException {
@@ -93,7 +123,7 @@ record BackupChoice(CommandSpec spec, @Nullable ClusterOptions cluster, boolean 
     List<Entry> others = all.stream().filter(each -> !each.clusterId().equals(target)).toList();
     long clusters =
         others.stream().map(Entry::clusterId).filter(id -> !id.isEmpty()).distinct().count();
-    // A verification must not pass over the backup that is damaged.
+    // A download must not pass over the backup that is damaged.
     Optional<Entry> newest =
         others.stream().filter(each -> cluster == null || each.problem().isEmpty()).findFirst();
     if (clusters > 1 || newest.isEmpty()) {

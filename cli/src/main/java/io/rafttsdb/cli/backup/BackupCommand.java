@@ -71,7 +71,8 @@ public final class BackupCommand implements Callable<Integer> {
   @Option(
       names = "--keep-for",
       paramLabel = "DURATION",
-      description = "Delete backups older than this, except the newest (default: keep all).")
+      description =
+          "Delete backups older than this, a few in each run, except the two newest (default: keep all).")
   private @Nullable Duration keepFor;
 
   @Option(

@@ -7,9 +7,9 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "backups",
-    header = "Lists, verifies and downloads existing backups.",
+    header = "Lists, verifies, downloads and deletes existing backups.",
     description =
-        "Lists, verifies and downloads the backups of a directory or bucket, without a cluster.",
+        "Lists, verifies, downloads and deletes the backups of a directory or bucket, without a cluster.",
     footer = {
       "  raft-tsdb backups list s3://bucket/tsdb",
       "  raft-tsdb backups verify /backup --latest",
@@ -18,7 +18,8 @@ import picocli.CommandLine.Spec;
     subcommands = {
       BackupsListCommand.class,
       BackupsVerifyCommand.class,
-      BackupsDownloadCommand.class
+      BackupsDownloadCommand.class,
+      BackupsDeleteCommand.class
     })
 public final class BackupsCommand implements Runnable {
 

@@ -65,8 +65,7 @@ final class BackupsDownloadCommand implements Callable<Integer>, CommandErrors.O
             new CommandTurn(
                 new DirectoryStore(to), description.clusterId(), _ -> {}, clock, progress)) {
       progress.say(
-          turn.get()
-              .copy(description.toBytes(), chosen.source(progress), BackupEncoding.PROMETHEUS));
+          turn.get().copyExisting(description, chosen.source(progress), BackupEncoding.PROMETHEUS));
       return true;
     }
   }

@@ -32,10 +32,7 @@ final class BackupsListCommand implements Callable<Integer>, CommandErrors.Offli
     try (BackupPlace place = buckets.open(from)) {
       List<BackupCatalog.Entry> backups;
       try (Progress _ = Progress.of(spec, Progress.Unit.TIME, 0)) {
-        backups =
-            place.name() == null
-                ? BackupCatalog.many(place.store()).backups()
-                : List.of(BackupCatalog.entry(place.store(), place.name()));
+        backups = place.entries();
       }
       if (backups.isEmpty()) {
         throw new IOException(place + " contains no backups");

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
     name = "verify",
     header = "Compares a backup with its checksums.",
     description =
-        "Reads every byte of a backup, and compares it with its checksums. Needs no disk space.",
+        "Reads every byte of a backup, and compares it with its checksums. Needs no disk space. With --latest, verifies the newest backup of each cluster.",
     footer = "  raft-tsdb backups verify s3://bucket/tsdb --latest",
     exitCodeList = {"0:the backup is intact", "5:it is not, or it can't be read"})
 final class BackupsVerifyCommand implements Callable<Integer>, CommandErrors.Offline {
@@ -36,7 +36,7 @@ final class BackupsVerifyCommand implements Callable<Integer>, CommandErrors.Off
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return backup.run(spec, this::verify);
+    return backup.runForEachCluster(spec, this::verify);
   }
 
   private boolean verify(BackupChoice.Chosen chosen) throws IOException {

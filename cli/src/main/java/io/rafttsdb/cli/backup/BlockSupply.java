@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.BackupDescription;
-import io.rafttsdb.node.backup.BucketStore;
+import io.rafttsdb.node.backup.ObjectBackups;
 import io.rafttsdb.storage.BackupBlock;
 import java.io.Closeable;
 import java.io.IOException;
@@ -30,7 +30,7 @@ interface BlockSupply extends Closeable {
 
   static BlockSupply ofBackup(BackupPlace place, BackupDescription backup, Path scratch)
       throws IOException {
-    return place.store() instanceof BucketStore store
+    return place.store() instanceof ObjectBackups store
         ? BucketMirror.ofBackup(store, requireNonNull(place.name()), backup, scratch)
         : new Local(place.directory().orElseThrow());
   }

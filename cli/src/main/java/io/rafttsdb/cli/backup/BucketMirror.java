@@ -5,9 +5,10 @@ import io.rafttsdb.cli.command.TemporaryDirectory;
 import io.rafttsdb.cli.terminal.Humanize;
 import io.rafttsdb.cli.terminal.Progress;
 import io.rafttsdb.node.backup.BackupDescription;
-import io.rafttsdb.node.backup.BucketStore;
+import io.rafttsdb.node.backup.ObjectBackups;
 import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.Bucket.Item;
+import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.node.text.CountedInput;
 import io.rafttsdb.storage.BackupDirectory;
@@ -50,7 +51,7 @@ final class BucketMirror implements BlockSupply {
 
   private static final Pattern LARGE = Pattern.compile("/(index|chunks/[0-9]{6})$");
 
-  private final Bucket bucket;
+  private final ObjectStore bucket;
   private final TemporaryDirectory scratch;
   private final Path directory;
 
@@ -62,14 +63,14 @@ final class BucketMirror implements BlockSupply {
   /** Saves a restore, which verifies all blocks before it sends one, the second download. */
   private boolean keepsAll;
 
-  private BucketMirror(Bucket bucket, Path scratchParent, String name) throws IOException {
+  private BucketMirror(ObjectStore bucket, Path scratchParent, String name) throws IOException {
     this.bucket = bucket;
     this.scratch = new TemporaryDirectory(scratchParent);
     this.directory = scratch.directory(name);
   }
 
   static BucketMirror ofBackup(
-      BucketStore store, String name, BackupDescription backup, Path scratch) throws IOException {
+      ObjectBackups store, String name, BackupDescription backup, Path scratch) throws IOException {
     BucketMirror mirror = new BucketMirror(store.bucket(), scratch, name);
     Files.write(mirror.directory.resolve(BackupDirectory.DESCRIPTION), backup.toBytes());
     for (Map.Entry<Ulid, Map<String, Item>> block : store.objects(name, backup).entrySet()) {

@@ -6,11 +6,13 @@ import io.rafttsdb.node.backup.BackupStore;
 import io.rafttsdb.node.backup.BucketStore;
 import io.rafttsdb.node.backup.DirectoryStore;
 import io.rafttsdb.node.bucket.Bucket;
+import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.node.config.BucketAddress;
-import io.rafttsdb.storage.BackupDirectory;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -43,6 +45,13 @@ public final class BucketOptions {
       description = "PEM file with the CAs of the S3 server's certificate.")
   private @Nullable Path authorities;
 
+  @Option(
+      names = "--s3-encryption",
+      paramLabel = "NAME",
+      description =
+          "AES256, aws:kms or a KMS key's ARN, if the bucket's policy demands it of uploads.")
+  private @Nullable String encryption;
+
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command;
 
@@ -55,31 +64,34 @@ public final class BucketOptions {
       URI server = endpoint == null ? null : BucketAddress.parseEndpoint(endpoint);
       return Optional.of(
           BucketAddress.parse(
-              place, new BucketAddress.Server(server, region, usesPathStyle, authorities)));
+              place,
+              new BucketAddress.Server(
+                  server,
+                  region,
+                  usesPathStyle,
+                  authorities,
+                  encryption == null ? null : BucketAddress.parseEncryption(encryption))));
     } catch (IllegalArgumentException e) {
       throw new ParameterException(command.commandLine(), e.getMessage(), e);
     }
   }
 
+  /** Where a new backup goes. */
   BackupStore store(String place, Path scratch) {
     return address(place)
-        .map(address -> store(address, scratch))
+        .<BackupStore>map(
+            address -> new BucketStore(new Bucket(address), scratch, Randomness.secure()))
         .orElseGet(() -> new DirectoryStore(Path.of(place)));
   }
 
-  private static BackupStore store(BucketAddress address, Path scratch) {
-    return new BucketStore(new Bucket(address), scratch, Randomness.secure());
-  }
-
-  /** Opens a backup, or a place with backups, for reading. */
-  public BackupPlace open(String place) {
+  /** Opens a backup, or a place with backups, in the layout that it has. */
+  public BackupPlace open(String place) throws IOException {
+    Function<ObjectStore, BucketStore> asBucket =
+        objects ->
+            new BucketStore(objects, TemporaryDirectory.defaultParent(), Randomness.secure());
     BucketAddress address = address(place).orElse(null);
-    if (address == null) {
-      return BackupPlace.of(Path.of(place).toAbsolutePath().normalize());
-    }
-    boolean isOne = BackupDirectory.BACKUP.matcher(address.name()).matches();
-    return new BackupPlace(
-        store(isOne ? address.parent() : address, TemporaryDirectory.defaultParent()),
-        isOne ? address.name() : null);
+    return address == null
+        ? BackupPlace.of(Path.of(place).toAbsolutePath().normalize(), asBucket)
+        : BackupPlace.of(address, asBucket);
   }
 }

@@ -280,6 +280,15 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private boolean importAll(Path file) throws IOException, InterruptedException {
+    if (!path.equals(STDIN) && Files.notExists(file)) { // it may be in a bucket's copy
+      try (BackupPlace place = buckets.open(path)) {
+        if (place.name() != null && place.catalog() instanceof BackupCatalog.One backup) {
+          try (BlockSupply supply = BlockSupply.ofBackup(place, backup.description(), scratch)) {
+            return importBlocks(supply);
+          }
+        }
+      }
+    }
     if (path.equals(STDIN)) {
       return importText(System.in, 0);
     }

@@ -440,6 +440,19 @@ final class RestoreCommandTest {
 
     assertThat(refused(start(""), "restore", "--from", many.toString(), "--latest"))
         .contains("backups of 2 clusters");
+
+    Program.Run verified = Program.run("backups", "verify", many.toString(), "--latest");
+    assertThat(verified.out()).contains(own + " is intact", incomplete + " has 1 damaged block");
+    assertThat(verified.exitCode()).isEqualTo(5);
+    Files.delete(incomplete.resolve("raft-tsdb.json"));
+    assertThat(Program.run("backups", "verify", many.toString(), "--latest").exitCode())
+        .isEqualTo(5);
+    assertThat(Program.run("backups", "delete", "--yes", many.toString()).exitCode()).isEqualTo(5);
+    assertThat(Program.run("backups", "delete", "--yes", incomplete.toString()).exitCode())
+        .isZero();
+    verified = Program.run("backups", "verify", many.toString(), "--latest");
+    assertThat(verified.out()).contains(own + " is intact", wanted + " is intact");
+    assertThat(verified.exitCode()).isZero();
   }
 
   @Test

@@ -2,7 +2,6 @@ package io.rafttsdb.node.backup;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.model.Ulid;
@@ -10,7 +9,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a directory or a bucket offers for a restore: it is a backup, or it contains any number of
@@ -46,15 +50,30 @@ public sealed interface BackupCatalog {
     if (Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))) {
       return one(new DirectoryStore(directory), "");
     }
-    return Files.isDirectory(directory) ? many(new DirectoryStore(directory)) : new Many(List.of());
+    return Files.isDirectory(directory)
+        ? many(List.of(new DirectoryStore(directory)))
+        : new Many(List.of());
   }
 
-  static Many many(BackupStore store) throws IOException {
-    List<Entry> backups = new ArrayList<>();
-    for (String name : store.names()) {
-      backups.add(entry(store, name));
+  /** The stores are the layouts of one place. Of two backups with one name, the first counts. */
+  static Many many(List<BackupStore> stores) throws IOException {
+    Map<String, BackupStore> found = new LinkedHashMap<>();
+    for (BackupStore store : stores) {
+      store.names().forEach(name -> found.putIfAbsent(name, store));
     }
-    return new Many(backups);
+    List<Map.Entry<String, BackupStore>> byDate = new ArrayList<>(found.entrySet());
+    byDate.sort(
+        Comparator.comparing(
+            each -> each.getKey().substring(0, each.getKey().indexOf('-')),
+            Comparator.reverseOrder()));
+    BackupOrder order = new BackupOrder();
+    Map<String, Entry> entries = new HashMap<>();
+    for (Map.Entry<String, BackupStore> each : byDate) {
+      BackupDescription description = each.getValue().readable(each.getKey()).orElse(null);
+      order.add(each.getKey(), description);
+      entries.put(each.getKey(), entry(each.getValue(), each.getKey(), description));
+    }
+    return new Many(order.newestFirst().stream().map(entries::get).toList());
   }
 
   static One one(BackupStore store, String name) throws IOException {
@@ -62,20 +81,22 @@ public sealed interface BackupCatalog {
     return new One(description, store.missing(name, description));
   }
 
-  static Entry entry(BackupStore store, String name) throws BucketFailure {
-    try {
-      One one = one(store, name);
-      List<BackupBlock> blocks = one.description.blocks();
-      return new Entry(
-          name,
-          one.description.clusterId(),
-          blocks.size(),
-          blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum(),
-          one.missing.isEmpty() ? "" : one.missing.size() + " of its blocks missing");
-    } catch (BucketFailure e) {
-      throw e;
-    } catch (IOException e) {
+  static Entry entry(BackupStore store, String name) throws IOException {
+    return entry(store, name, store.readable(name).orElse(null));
+  }
+
+  private static Entry entry(BackupStore store, String name, @Nullable BackupDescription backup)
+      throws IOException {
+    if (backup == null) {
       return new Entry(name, "", 0, 0, "unreadable " + BackupDirectory.DESCRIPTION);
     }
+    List<BackupBlock> blocks = backup.blocks();
+    int missing = store.missing(name, backup).size();
+    return new Entry(
+        name,
+        backup.clusterId(),
+        blocks.size(),
+        blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum(),
+        missing == 0 ? "" : missing + " of its blocks missing");
   }
 }

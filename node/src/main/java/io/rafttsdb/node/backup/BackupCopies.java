@@ -52,10 +52,13 @@ public final class BackupCopies {
   private final LongSupplier nanoTime;
   private final Map<String, Beat> beats = new HashMap<>();
 
+  /** When each backup counts as made, for {@link #lastMade}. */
+  private final Map<String, Instant> madeAt = new HashMap<>();
+
   /** Another writer's last heartbeat, and when this node first saw it. */
   private record Beat(String mark, long seenNanos) {}
 
-  private record Copy(String name, Instant time, BackupDescription description) {}
+  private record Copy(String name, BackupDescription description) {}
 
   /** All writers must use the same {@code silenceMax}, or heartbeats may come too late. */
   public BackupCopies(
@@ -76,15 +79,48 @@ public final class BackupCopies {
     return new BackupTurn.LocalSource(backup);
   }
 
-  public Optional<Instant> newest(String cluster) throws IOException {
-    return newestCopy(cluster).map(Copy::time);
+  /**
+   * The date from which the next backup is due. That need not be the newest one's: two writers
+   * whose clocks disagree would each find the other's overdue, and crowd out the history.
+   */
+  public Optional<Instant> lastMade(String cluster) throws IOException {
+    List<String> names = store.names();
+    madeAt.keySet().retainAll(Set.copyOf(names));
+    Instant now = clock.instant();
+    for (String name : names) {
+      Instant date = madeAt.computeIfAbsent(name, BackupCopies::dateOf);
+      if (date.isAfter(now)) { // remembered, or it would delay a backup when its date comes
+        date = date.isAfter(now.plus(AHEAD_MAX)) ? Instant.MIN : now;
+        madeAt.put(name, date);
+      }
+      Copy copy = date.equals(Instant.MIN) ? null : read(name, cluster);
+      if (copy != null && isComplete(copy)) {
+        return Optional.of(date);
+      }
+    }
+    return Optional.empty();
   }
 
-  private Optional<Copy> newestCopy(String cluster) throws IOException {
-    Instant latest = clock.instant().plus(AHEAD_MAX);
+  private static Instant dateOf(String name) {
+    try {
+      return Backups.timeOf(name);
+    } catch (DateTimeException e) {
+      return Instant.MIN;
+    }
+  }
+
+  private BackupOrder order() throws IOException {
+    BackupOrder order = new BackupOrder();
     for (String name : store.names()) {
+      order.add(name, store.readable(name).orElse(null));
+    }
+    return order;
+  }
+
+  private Optional<Copy> newestComplete(BackupOrder order, String cluster) throws IOException {
+    for (String name : order.newestFirst(cluster)) {
       Copy copy = read(name, cluster);
-      if (copy != null && !copy.time.isAfter(latest) && isComplete(copy)) {
+      if (copy != null && isComplete(copy)) {
         return Optional.of(copy);
       }
     }
@@ -97,17 +133,11 @@ public final class BackupCopies {
 
   /** Null if the backup belongs to another cluster or its description is unreadable. */
   private @Nullable Copy read(String name, String cluster) throws BucketFailure {
-    try {
-      BackupDescription description = store.description(name).withoutState();
-      return description.clusterId().equals(cluster)
-          ? new Copy(name, Backups.timeOf(name), description)
-          : null;
-    } catch (BucketFailure e) {
-      throw e;
-    } catch (IOException | DateTimeException e) {
-      log.debug("skipping {}: {}", store.placeOf(name), FailureText.of(e));
-      return null;
-    }
+    return store
+        .readable(name)
+        .filter(description -> description.clusterId().equals(cluster))
+        .map(description -> new Copy(name, description.withoutState()))
+        .orElse(null);
   }
 
   /**
@@ -141,22 +171,25 @@ public final class BackupCopies {
    * keepFor} means no age limit.
    */
   public void prune(String cluster, int keep, @Nullable Duration keepFor) throws IOException {
-    Optional<String> newest = newestCopy(cluster).map(Copy::name);
-    if (newest.isEmpty()) {
-      return;
-    }
-    Instant oldest = keepFor == null ? Instant.MIN : clock.instant().minus(keepFor);
-    List<String> old = new ArrayList<>();
+    List<String> names = order().newestFirst(cluster);
     int complete = 0;
-    for (String name : store.names()) {
-      Copy copy = read(name, cluster);
-      if (copy != null && (complete >= keep || copy.time.isBefore(oldest))) {
-        old.add(name);
-      } else if (copy != null && isComplete(copy)) {
-        complete++;
+    int keptMin = 0;
+    int kept = 0;
+    while (kept < names.size() && complete < keep) {
+      Copy copy = read(names.get(kept++), cluster);
+      if (copy != null && isComplete(copy) && ++complete == 1) {
+        keptMin = kept;
       }
     }
-    old.remove(newest.get());
+    if (complete == 0) {
+      return;
+    }
+    if (keepFor != null) {
+      List<Instant> dates = names.subList(0, kept).stream().map(BackupCopies::dateOf).toList();
+      kept = Math.max(keptMin, kept - BackupExpiry.expired(dates, clock.instant(), keepFor));
+    }
+    // The oldest first, so that an interruption leaves no backup without those that name it.
+    List<String> old = names.subList(kept, names.size()).reversed();
     store.delete(cluster, old);
     old.forEach(name -> log.info("deleted the old backup {}", store.placeOf(name)));
   }
@@ -189,7 +222,10 @@ public final class BackupCopies {
       return silenceMax.dividedBy(BEATS);
     }
 
-    /** Copies a backup, reusing the blocks that the store already has, and returns its place. */
+    /**
+     * Copies a backup that was made during this turn, and so is the store's newest. Reuses the
+     * blocks that the store already has, and returns its place.
+     */
     public String copy(byte[] description, BackupSource source, BackupEncoding encoding)
         throws IOException {
       return copy(description, source, encoding, () -> () -> {});
@@ -201,13 +237,30 @@ public final class BackupCopies {
         BackupEncoding encoding,
         BackupStore.Conversions conversions)
         throws IOException {
+      BackupOrder order = order();
       BackupDescription backup = BackupDescription.parse(description);
+      return write(backup.following(order.toFollow(cluster)), order, source, encoding, conversions);
+    }
+
+    /** The same for a backup of another store, which keeps its place in the order. */
+    public String copyExisting(
+        BackupDescription backup, BackupSource source, BackupEncoding encoding) throws IOException {
+      return write(backup, order(), source, encoding, () -> () -> {});
+    }
+
+    private String write(
+        BackupDescription backup,
+        BackupOrder order,
+        BackupSource source,
+        BackupEncoding encoding,
+        BackupStore.Conversions conversions)
+        throws IOException {
       if (!backup.clusterId().equals(cluster)) {
         throw new IOException(
             "expected a backup of cluster " + cluster + ", got one of " + backup.clusterId());
       }
       Map<Ulid, BackupStore.Earlier> earlier = new HashMap<>();
-      newestCopy(cluster)
+      newestComplete(order, cluster)
           .ifPresent(copy -> {
             for (BackupBlock block : copy.description.blocks()) {
               earlier.put(block.ulid(), new BackupStore.Earlier(copy.name, block));
@@ -229,7 +282,7 @@ public final class BackupCopies {
         }
       }
       BackupDescription made = converts ? backup.withBlocks(blocks) : backup;
-      turn.publish(made, converts ? made.toBytes() : description);
+      turn.publish(made, made.toBytes());
       isDone = true;
       return store.placeOf(backup.name());
     }

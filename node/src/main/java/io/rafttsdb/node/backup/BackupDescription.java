@@ -32,13 +32,16 @@ import org.jspecify.annotations.Nullable;
  * A backup's {@code raft-tsdb.json} (docs/format/backup.md).
  *
  * @param state null in backups of release 0.1.0 and before
+ * @param follows backups that its directory or bucket had before it, for {@link BackupOrder}; null
+ *     in a snapshot, and in backups of release 0.3.0 and before
  */
 public record BackupDescription(
     String name,
     String clusterId,
     String node,
     List<ShardBackup> shards,
-    @Nullable BackupState state) {
+    @Nullable BackupState state,
+    @Nullable List<String> follows) {
 
   /**
    * Above what a cluster's limits on rules and metadata allow, even with every character escaped.
@@ -60,6 +63,7 @@ public record BackupDescription(
   private static final String SOURCE_CHECKSUM = "sourceChecksum";
   private static final String SOURCE_TOMBSTONES = "sourceTombstones";
   private static final String PRECEDENCE = "precedence";
+  private static final String FOLLOWS = "follows";
 
   /** The checksum covers all bytes before this line. */
   private static final String CRC_LINE = ",\n  \"crc32c\" : \"";
@@ -69,6 +73,19 @@ public record BackupDescription(
 
   public BackupDescription {
     shards = List.copyOf(shards);
+  }
+
+  public BackupDescription(
+      String name,
+      String clusterId,
+      String node,
+      List<ShardBackup> shards,
+      @Nullable BackupState state) {
+    this(name, clusterId, node, shards, state, null);
+  }
+
+  BackupDescription following(List<String> earlier) {
+    return new BackupDescription(name, clusterId, node, shards, state, earlier);
   }
 
   /** All that a node needs to take the blocks in. */
@@ -81,7 +98,7 @@ public record BackupDescription(
     Map<Ulid, BackupBlock> byName = new HashMap<>();
     blocks.forEach(block -> byName.put(block.ulid(), block));
     List<ShardBackup> replaced = shards.stream().map(shard -> shard.withBlocks(byName)).toList();
-    return new BackupDescription(name, clusterId, node, replaced, state);
+    return new BackupDescription(name, clusterId, node, replaced, state, follows);
   }
 
   /** If so, Prometheus can't open the backup. */
@@ -199,6 +216,9 @@ public record BackupDescription(
             .with("clusterId", clusterId)
             .with("node", node)
             .with("shards", shards, BackupDescription::json);
+    if (follows != null) {
+      json.with(FOLLOWS, follows);
+    }
     if (state != null) {
       state.addTo(json);
     }
@@ -326,7 +346,8 @@ public record BackupDescription(
         top.text("clusterId"),
         top.text("node"),
         top.list("shards", BackupDescription::shard),
-        top.has(BackupState.SETTINGS) ? BackupState.from(top) : null);
+        top.has(BackupState.SETTINGS) ? BackupState.from(top) : null,
+        top.has(FOLLOWS) ? top.texts(FOLLOWS) : null);
   }
 
   private static ShardBackup shard(JsonObject shard) throws IOException {

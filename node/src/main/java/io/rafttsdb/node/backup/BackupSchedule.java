@@ -84,7 +84,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
    */
   private @Nullable Instant missingSince;
 
-  private @Nullable Instant retryAt;
+  private @Nullable Instant triedAt;
   private String lastFailure = "";
 
   public BackupSchedule(
@@ -191,10 +191,13 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   }
 
   private boolean isDue(BackupCopies present, String cluster) throws IOException {
-    Optional<Instant> newest = present.newest(cluster);
+    Optional<Instant> newest = present.lastMade(cluster);
     newestMs.set(newest.map(Instant::toEpochMilli).orElse(0L));
     Instant now = clock.instant();
-    if (retryAt != null && now.isBefore(retryAt)) {
+    // Neither of the two times counts once the clock has gone back before it.
+    if (triedAt != null
+        && !now.isBefore(triedAt)
+        && now.isBefore(triedAt.plus(policy.interval().dividedBy(DELAY_DIVISOR)))) {
       return false;
     }
     Instant dueAt;
@@ -202,7 +205,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       missingSince = null;
       dueAt = newest.get().plus(policy.interval());
     } else {
-      missingSince = missingSince == null ? now : missingSince;
+      missingSince = missingSince == null || now.isBefore(missingSince) ? now : missingSince;
       dueAt = missingSince;
     }
     return !now.isBefore(dueAt.plus(leaderWait()));
@@ -230,11 +233,11 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     if (claimed.isEmpty()) {
       return;
     }
-    retryAt = clock.instant().plus(policy.interval().dividedBy(DELAY_DIVISOR));
+    triedAt = clock.instant();
     try (Turn turn = claimed.get()) {
-      Optional<Instant> newest = present.newest(cluster);
+      Optional<Instant> newest = present.lastMade(cluster);
       if (newest.isPresent() && newest.get().toEpochMilli() != newestMs.get()) {
-        retryAt = null;
+        triedAt = null;
         return; // another node made one between the check and the claim
       }
       Path staged = backups.stage();
@@ -252,9 +255,9 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       }
     }
     made.incrementAndGet();
-    retryAt = null;
+    triedAt = null;
     lastFailure = "";
-    newestMs.set(present.newest(cluster).map(Instant::toEpochMilli).orElse(0L));
+    newestMs.set(present.lastMade(cluster).map(Instant::toEpochMilli).orElse(0L));
     present.prune(cluster, policy.keep(), policy.keepFor());
   }
 

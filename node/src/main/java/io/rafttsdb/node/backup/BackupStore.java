@@ -1,5 +1,6 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.node.bucket.BucketFailure;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
@@ -18,10 +19,23 @@ import java.util.function.LongConsumer;
  */
 public interface BackupStore extends AutoCloseable {
 
-  /** The backups of all clusters, newest first. */
+  /**
+   * The backups of all clusters, the latest date first. {@link BackupOrder} says which is newest.
+   */
   List<String> names() throws IOException;
 
   BackupDescription description(String name) throws IOException;
+
+  /** Empty if it is damaged, gone or of a later release; throws if the store does not answer. */
+  default Optional<BackupDescription> readable(String name) throws BucketFailure {
+    try {
+      return Optional.of(description(name));
+    } catch (BucketFailure e) {
+      throw e;
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
 
   /** The blocks that lack a file, or have one of the wrong size. Reads none of them. */
   List<Ulid> missing(String name, BackupDescription backup) throws IOException;
@@ -41,6 +55,9 @@ public interface BackupStore extends AutoCloseable {
 
   /** Deletes these backups of a cluster, and whatever none of its others needs. */
   void delete(String cluster, List<String> names) throws IOException;
+
+  /** The same for one backup of any cluster, even if its description can't be read. */
+  void delete(String name) throws IOException;
 
   @Override
   void close();

@@ -1,19 +1,19 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.ClusterObjects.Folder;
-import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.Bucket.Item;
+import io.rafttsdb.node.bucket.BucketFailure;
+import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +24,7 @@ import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Backups in a bucket, which share blocks of equal checksums (docs/format/bucket.md).
@@ -31,15 +32,27 @@ import java.util.stream.Collectors;
  * @param scratch a directory, or a name in one, where a dense block is converted
  * @param random names the writers
  */
-public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
-    implements BackupStore {
+public record BucketStore(ObjectStore bucket, Path scratch, RandomGenerator random)
+    implements ObjectBackups {
 
   private static final String BACKUPS = "backups/";
   private static final String JSON = ".json";
   private static final Pattern DESCRIPTION =
       Pattern.compile(BACKUPS + BackupDirectory.BACKUP + Pattern.quote(JSON));
 
-  static String keyOf(String name) {
+  /** Whether a directory has this layout. */
+  public static boolean isCopiedTo(Path directory) throws IOException {
+    Path descriptions = directory.resolve(BACKUPS);
+    if (!Files.isDirectory(descriptions) || !Files.isReadable(descriptions)) {
+      return false;
+    }
+    try (Stream<Path> files = Files.list(descriptions)) {
+      return files.anyMatch(file -> DESCRIPTION.matcher(BACKUPS + file.getFileName()).matches());
+    }
+  }
+
+  @Override
+  public String keyOf(String name) {
     return BACKUPS + name + JSON;
   }
 
@@ -63,18 +76,6 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
   }
 
   @Override
-  public BackupDescription description(String name) throws IOException {
-    Item item =
-        bucket.list(keyOf(name)).stream()
-            .filter(each -> each.key().equals(keyOf(name)))
-            .findFirst()
-            .orElseThrow(() -> new NoSuchFileException(placeOf(name)));
-    try (InputStream in = bucket.open(item)) {
-      return BackupDescription.parse(in.readNBytes(BackupDescription.BYTES_MAX));
-    }
-  }
-
-  /** The objects of a backup's complete blocks, by their names in a block's directory. */
   public Map<Ulid, Map<String, Item>> objects(String name, BackupDescription backup)
       throws IOException {
     ClusterObjects objects = new ClusterObjects(bucket, backup.clusterId());
@@ -87,7 +88,7 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
       String checksum = ClusterObjects.checksumOf(block);
       Item pin = tombstones.get(checksum);
       Optional<Folder> folder = toRead(folders.getOrDefault(checksum, List.of()), block);
-      if (pin != null && folder.isPresent()) {
+      if (pin != null && folder.isPresent() && bucket.isReadable(pin)) {
         Map<String, Item> files = new TreeMap<>(folder.get().files());
         files.remove(ClusterObjects.ABANDONED);
         files.put(ClusterObjects.TOMBSTONES, pin);
@@ -112,43 +113,14 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
     }
   }
 
-  private static Optional<Folder> toRead(List<Folder> folders, BackupBlock block) {
-    return folders.stream()
-        .filter(each -> each.holds(block))
-        .min(Comparator.comparing(Folder::isAbandoned));
-  }
-
-  @Override
-  public List<Ulid> missing(String name, BackupDescription backup) throws IOException {
-    Set<Ulid> complete = objects(name, backup).keySet();
-    return backup.blocks().stream()
-        .map(BackupBlock::ulid)
-        .filter(block -> !complete.contains(block))
-        .toList();
-  }
-
-  @Override
-  public BackupSource source(String name, BackupDescription backup) throws IOException {
-    Map<Ulid, Map<String, Item>> blocks = objects(name, backup);
-    return new BackupSource() {
-      @Override
-      public Map<String, Long> files(Ulid block) {
-        Map<String, Long> sizes = new TreeMap<>();
-        blocks
-            .getOrDefault(block, Map.of())
-            .forEach((file, item) -> sizes.put(file, item.sizeBytes()));
-        return sizes;
+  private Optional<Folder> toRead(List<Folder> folders, BackupBlock block) throws IOException {
+    for (Folder folder :
+        folders.stream().sorted(Comparator.comparing(Folder::isAbandoned)).toList()) {
+      if (folder.holds(block) && canRead(folder.files().values())) {
+        return Optional.of(folder);
       }
-
-      @Override
-      public InputStream open(Ulid block, String file) throws IOException {
-        Item item = blocks.getOrDefault(block, Map.of()).get(file);
-        if (item == null) {
-          throw new NoSuchFileException(placeOf(name) + "/" + block + "/" + file);
-        }
-        return bucket.open(item);
-      }
-    };
+    }
+    return Optional.empty();
   }
 
   @Override
@@ -164,6 +136,7 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
     if (!silent.containsAll(objects.turns().keySet())) {
       return Optional.empty();
     }
+    requireDeletes(objects.probeKey());
     for (String turn : silent) {
       objects.endTurn(turn);
     }
@@ -177,6 +150,43 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
     return Optional.of(upload);
   }
 
+  /** Otherwise one backup would succeed, and its turn would keep all others out. */
+  private void requireDeletes(String key) throws IOException {
+    deleteProbe(key); // that of a refused attempt, which can't be replaced either
+    bucket.put(key, new byte[0]);
+    deleteProbe(key);
+  }
+
+  private void deleteProbe(String key) throws IOException {
+    try {
+      bucket.delete(key);
+    } catch (BucketFailure e) {
+      throw new BucketFailure(
+          bucket.toString(),
+          "a trial of "
+              + String.valueOf(e.getReason())
+                  .replaceFirst("\\. .*", "") // without its general advice
+              + ". Backups need the permission s3:DeleteObject, and a bucket without a retention policy or bucket lock");
+    }
+  }
+
+  /** Also sweeps for clusters without any backup, since that finishes an interrupted delete. */
+  @Override
+  public void delete(String name) throws IOException {
+    List<String> owners = new ArrayList<>();
+    for (String cluster : ClusterObjects.clustersIn(bucket)) {
+      Set<String> pinning = new HashSet<>();
+      new ClusterObjects(bucket, cluster).forEachPin("", pin -> pinning.add(pin.backup()));
+      if (pinning.isEmpty() || pinning.contains(name)) {
+        owners.add(cluster);
+      }
+    }
+    bucket.delete(keyOf(name));
+    for (String cluster : owners) {
+      delete(cluster, List.of(name));
+    }
+  }
+
   @Override
   public void delete(String cluster, List<String> names) throws IOException {
     BucketSweep sweep = new BucketSweep(this, new ClusterObjects(bucket, cluster));
@@ -185,11 +195,6 @@ public record BucketStore(Bucket bucket, Path scratch, RandomGenerator random)
       sweep.unpin(name);
     }
     sweep.run();
-  }
-
-  @Override
-  public void close() {
-    bucket.close();
   }
 
   @Override

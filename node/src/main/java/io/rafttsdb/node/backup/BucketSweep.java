@@ -1,7 +1,6 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.ClusterObjects.Folder;
-import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.Bucket.Item;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,12 +20,6 @@ record BucketSweep(BucketStore store, ClusterObjects objects) {
   void run() throws IOException {
     unpinInterrupted();
     deleteUnpinned();
-    List<Bucket.OpenUpload> uploads = objects.openUploads();
-    if (objects.turns().isEmpty()) {
-      for (Bucket.OpenUpload upload : uploads) {
-        store.bucket().abort(upload);
-      }
-    }
   }
 
   /**

@@ -3,9 +3,9 @@ package io.rafttsdb.node.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.backup.ClusterObjects.Folder;
-import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.Bucket.Item;
 import io.rafttsdb.node.bucket.BucketFailure;
+import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.node.text.CountedInput;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +39,7 @@ final class BucketUpload implements BackupStore.Copying {
   private static final int RECEIPT_BYTES_MAX = 64 << 10;
 
   private final BucketStore store;
-  private final Bucket bucket;
+  private final ObjectStore bucket;
   private final ClusterObjects objects;
   private final String writer;
   private final LongConsumer beforeRead;
@@ -84,10 +85,32 @@ final class BucketUpload implements BackupStore.Copying {
     }
   }
 
+  /** Abandons the archived ones, so that readers prefer the copy that replaces them. */
   private List<Folder> usableFolders(BackupBlock block) throws IOException {
-    return objects.folders(ClusterObjects.checksumOf(block)).stream()
-        .filter(folder -> !folder.isAbandoned())
-        .toList();
+    List<Folder> usable = new ArrayList<>();
+    for (Folder folder : objects.folders(ClusterObjects.checksumOf(block))) {
+      if (folder.isAbandoned()) {
+        continue;
+      }
+      if (isArchived(folder)) {
+        log.warn(
+            "{} is archived; uploading the block again. Remove the bucket's rule that archives objects",
+            bucket.urlOf(folder.prefix()));
+        bucket.put(folder.prefix() + ClusterObjects.ABANDONED, new byte[0]);
+      } else {
+        usable.add(folder);
+      }
+    }
+    return usable;
+  }
+
+  private boolean isArchived(Folder folder) throws IOException {
+    for (Item file : folder.files().values()) {
+      if (bucket.isArchived(file)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Completes a folder, or gives it up and returns false if the checksum is wrong. */
@@ -123,7 +146,8 @@ final class BucketUpload implements BackupStore.Copying {
   }
 
   /** What an interrupted run has uploaded is read back, since nobody has confirmed its checksum. */
-  private record Resumed(Bucket bucket, Folder folder, BackupSource rest) implements BackupSource {
+  private record Resumed(ObjectStore bucket, Folder folder, BackupSource rest)
+      implements BackupSource {
     @Override
     public Map<String, Long> files(Ulid block) throws IOException {
       return rest.files(block);
@@ -202,11 +226,11 @@ final class BucketUpload implements BackupStore.Copying {
     }
     if (!store.missing(backup.name(), backup).isEmpty()) {
       throw new IOException(
-          "objects of the unfinished backup have been deleted; check the bucket's lifecycle rules");
+          "objects of the unfinished backup have been deleted or archived; check the bucket's lifecycle rules");
     }
-    bucket.put(BucketStore.keyOf(backup.name()), description);
+    bucket.put(store.keyOf(backup.name()), description);
     if (!hasTurn()) { // a sweep may have missed the description, and be removing the pins
-      bucket.delete(BucketStore.keyOf(backup.name()));
+      bucket.delete(store.keyOf(backup.name()));
       throw takenOver();
     }
     breakOff();

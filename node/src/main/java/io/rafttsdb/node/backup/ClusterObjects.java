@@ -1,7 +1,7 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.bucket.Bucket;
 import io.rafttsdb.node.bucket.Bucket.Item;
+import io.rafttsdb.node.bucket.ObjectStore;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import java.io.IOException;
@@ -9,18 +9,19 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The keys of one cluster's objects in a bucket (docs/format/bucket.md). Keys of any other form are
  * never listed.
  */
-record ClusterObjects(Bucket bucket, String cluster) {
+record ClusterObjects(ObjectStore bucket, String cluster) {
 
   static final String META = "meta.json";
   static final String TOMBSTONES = "tombstones";
@@ -33,6 +34,7 @@ record ClusterObjects(Bucket bucket, String cluster) {
    */
   static final String BEAT = "-beat";
 
+  private static final String CLUSTERS = "clusters/";
   private static final String SHA = "[0-9a-f]{64}";
   private static final String WRITER = "[0-9a-f]{16}";
   private static final Pattern FILE =
@@ -56,13 +58,18 @@ record ClusterObjects(Bucket bucket, String cluster) {
     }
 
     boolean holds(BackupBlock block) {
-      return isFinished()
-          && block.facts().sizeBytes()
-              == files.entrySet().stream()
-                  .filter(file -> !file.getKey().equals(META))
-                  .mapToLong(file -> file.getValue().sizeBytes())
-                  .sum();
+      return ClusterObjects.holds(files, block);
     }
+  }
+
+  /** Whether these files, which exclude the tombstones, are all of a block's by their sizes. */
+  static boolean holds(Map<String, Item> files, BackupBlock block) {
+    return files.containsKey(META)
+        && block.facts().sizeBytes()
+            == files.entrySet().stream()
+                .filter(file -> !file.getKey().equals(META))
+                .mapToLong(file -> file.getValue().sizeBytes())
+                .sum();
   }
 
   /** A backup's tombstones for a block, which also keep the block from being deleted. */
@@ -72,8 +79,18 @@ record ClusterObjects(Bucket bucket, String cluster) {
     return block.facts().checksum().toString();
   }
 
+  static Set<String> clustersIn(ObjectStore bucket) throws IOException {
+    Set<String> clusters = new TreeSet<>();
+    bucket.forEach(CLUSTERS, item -> clusters.add(item.key().split("/", -1)[1]));
+    return clusters;
+  }
+
+  String probeKey() {
+    return root() + "probe";
+  }
+
   private String root() {
-    return "clusters/" + cluster + "/";
+    return CLUSTERS + cluster + "/";
   }
 
   private void forEach(String prefix, Pattern form, BiConsumer<Matcher, Item> action)
@@ -159,13 +176,5 @@ record ClusterObjects(Bucket bucket, String cluster) {
   void endTurn(String key) throws IOException {
     bucket.delete(key + BEAT);
     bucket.delete(key);
-  }
-
-  List<Bucket.OpenUpload> openUploads() throws IOException {
-    return bucket.openUploads(root()).stream()
-        .filter(upload ->
-            Stream.of(FILE, PIN)
-                .anyMatch(form -> form.matcher(upload.key().substring(root().length())).matches()))
-        .toList();
   }
 }

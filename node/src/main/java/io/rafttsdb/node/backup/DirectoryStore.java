@@ -79,8 +79,13 @@ public record DirectoryStore(Path directory) implements BackupStore {
   @Override
   public void delete(String cluster, List<String> names) throws IOException {
     for (String name : names) {
-      shared().deleteCopy(directory.resolve(name));
+      delete(name);
     }
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    shared().deleteCopy(directory.resolve(name));
   }
 
   @Override

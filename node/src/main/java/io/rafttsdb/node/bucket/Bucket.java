@@ -2,39 +2,42 @@ package io.rafttsdb.node.bucket;
 
 import io.rafttsdb.node.config.BucketAddress;
 import io.rafttsdb.node.peer.PiecewiseStream;
-import io.rafttsdb.storage.api.FailureText;
 import java.io.ByteArrayInputStream;
-import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
-import java.net.UnknownHostException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.NoSuchUploadException;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /** The objects below a prefix, by keys without it. Failed requests are retried. Thread-safe. */
-public final class Bucket implements Closeable {
+public final class Bucket implements ObjectStore {
 
   /** An upload or a download holds one part. S3's 10,000 parts exceed the largest index. */
   private static final int PART_BYTES = 8 << 20;
+
+  /** The storage classes that can't be read until someone asks for it, and waits for hours. */
+  private static final Set<String> ARCHIVES = Set.of("GLACIER", "DEEP_ARCHIVE");
+
+  /** This class has archives too, which no listing shows. */
+  private static final String TIERED = "INTELLIGENT_TIERING";
 
   private final BucketAddress address;
 
@@ -42,16 +45,28 @@ public final class Bucket implements Closeable {
   private @Nullable S3Client client;
 
   /** {@code tag} changes with the content. */
-  public record Item(String key, long sizeBytes, String tag, Instant modified) {}
+  public record Item(
+      String key, long sizeBytes, String tag, Instant modified, String storageClass) {}
 
-  /** An upload in parts that has not ended. Its parts cost money, but no listing shows them. */
-  public record OpenUpload(String key, String id) {}
+  private record OpenUpload(String key, String id) {}
+
+  private static final class Archived extends FileSystemException {
+    private static final long serialVersionUID = 1L;
+
+    Archived(String url) {
+      super(
+          url,
+          null,
+          "the object is archived. Restore it in the bucket first, and remove the rule that archives backups");
+    }
+  }
 
   public Bucket(BucketAddress address) {
     this.address = address;
   }
 
   /** Holds one page of the listing at a time. */
+  @Override
   public void forEach(String prefix, Consumer<Item> action) throws IOException {
     call(
         "listing",
@@ -62,17 +77,41 @@ public final class Bucket implements Closeable {
               .forEach(each ->
                   action.accept(
                       new Item(
-                          relative(each.key()), each.size(), each.eTag(), each.lastModified())));
+                          relative(each.key()),
+                          each.size(),
+                          each.eTag(),
+                          each.lastModified(),
+                          Objects.toString(each.storageClassAsString(), ""))));
           return true;
         });
   }
 
-  public List<Item> list(String prefix) throws IOException {
-    List<Item> items = new ArrayList<>();
-    forEach(prefix, items::add);
-    return items;
+  @Override
+  public boolean isArchived(Item item) throws IOException {
+    if (!item.storageClass.equals(TIERED)) {
+      return ARCHIVES.contains(item.storageClass);
+    }
+    return call(
+                "reading",
+                item.key,
+                s3 -> s3.headObject(head -> head.bucket(address.bucket()).key(full(item.key))))
+            .archiveStatus()
+        != null;
   }
 
+  @Override
+  public boolean isReadable(Item item) throws IOException {
+    if (ARCHIVES.contains(item.storageClass) && item.sizeBytes > 0) {
+      try {
+        var _ = read(item.key, 0, 1);
+      } catch (Archived | NoSuchFileException e) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
   public InputStream open(Item item) {
     return new PiecewiseStream(
         urlOf(item.key),
@@ -99,6 +138,7 @@ public final class Bucket implements Closeable {
                 }));
   }
 
+  @Override
   public void put(String key, byte[] content) throws IOException {
     call(
         "writing",
@@ -108,11 +148,14 @@ public final class Bucket implements Closeable {
                 put ->
                     put.bucket(address.bucket())
                         .key(full(key))
+                        .serverSideEncryption(address.server().encryptionMethod())
+                        .ssekmsKeyId(address.server().encryptionKey())
                         .contentMD5(Md5Utils.md5AsBase64(content)),
                 bodyOf(content)));
   }
 
-  /** The object appears whole or not at all. A crash may leave one of the {@link #openUploads}. */
+  /** A crash may leave parts, which only a lifecycle rule of the bucket removes. */
+  @Override
   public void put(String key, InputStream content, long sizeBytes) throws IOException {
     if (sizeBytes <= PART_BYTES) {
       put(key, nextPart(content, sizeBytes));
@@ -123,8 +166,12 @@ public final class Bucket implements Closeable {
                 "writing",
                 key,
                 s3 ->
-                    s3.createMultipartUpload(
-                        begin -> begin.bucket(address.bucket()).key(full(key))))
+                    s3.createMultipartUpload(begin ->
+                        begin
+                            .bucket(address.bucket())
+                            .key(full(key))
+                            .serverSideEncryption(address.server().encryptionMethod())
+                            .ssekmsKeyId(address.server().encryptionKey())))
             .uploadId();
     try {
       putParts(key, id, content, sizeBytes);
@@ -144,15 +191,24 @@ public final class Bucket implements Closeable {
     for (long left = sizeBytes; left > 0; left -= PART_BYTES) {
       parts.add(putPart(new OpenUpload(key, id), parts.size() + 1, nextPart(content, left)));
     }
-    call(
-        "writing",
-        key,
-        s3 ->
-            s3.completeMultipartUpload(end ->
-                end.bucket(address.bucket())
-                    .key(full(key))
-                    .uploadId(id)
-                    .multipartUpload(all -> all.parts(parts))));
+    try {
+      call(
+          "writing",
+          key,
+          s3 ->
+              s3.completeMultipartUpload(end ->
+                  end.bucket(address.bucket())
+                      .key(full(key))
+                      .uploadId(id)
+                      .multipartUpload(all -> all.parts(parts))));
+    } catch (NoSuchFileException e) {
+      // Some servers forget an upload once it is complete, and its first answer may have been lost.
+      if (find(key).filter(item -> item.sizeBytes == sizeBytes).isEmpty()) {
+        throw new BucketFailure(
+            urlOf(key),
+            "writing failed: the server has dropped the unfinished upload. Check the bucket's lifecycle rules");
+      }
+    }
   }
 
   private static byte[] nextPart(InputStream content, long leftBytes) throws IOException {
@@ -187,21 +243,7 @@ public final class Bucket implements Closeable {
         () -> new ByteArrayInputStream(bytes), bytes.length, "application/octet-stream");
   }
 
-  /** The first thousand. */
-  public List<OpenUpload> openUploads(String prefix) throws IOException {
-    return call(
-            "listing the unfinished uploads",
-            prefix,
-            s3 ->
-                s3.listMultipartUploads(list -> list.bucket(address.bucket()).prefix(full(prefix))))
-        .uploads()
-        .stream()
-        .filter(each -> each.key().startsWith(full(prefix)))
-        .map(each -> new OpenUpload(relative(each.key()), each.uploadId()))
-        .toList();
-  }
-
-  public void abort(OpenUpload upload) throws IOException {
+  private void abort(OpenUpload upload) throws IOException {
     remove(
         upload.key,
         s3 ->
@@ -209,6 +251,7 @@ public final class Bucket implements Closeable {
                 abort -> abort.bucket(address.bucket()).key(full(upload.key)).uploadId(upload.id)));
   }
 
+  @Override
   public void delete(String key) throws IOException {
     remove(key, s3 -> s3.deleteObject(delete -> delete.bucket(address.bucket()).key(full(key))));
   }
@@ -226,50 +269,15 @@ public final class Bucket implements Closeable {
       return request.apply(client());
     } catch (NoSuchKeyException | NoSuchUploadException e) {
       if (action.startsWith("listing")) {
-        throw new BucketFailure(urlOf(key), action + " failed: " + reason(e));
+        throw new BucketFailure(
+            urlOf(key), action + " failed: " + S3Advice.of(e, address.server()));
       }
       throw new NoSuchFileException(urlOf(key));
+    } catch (InvalidObjectStateException e) {
+      throw new Archived(urlOf(key));
     } catch (SdkException | UncheckedIOException e) {
-      throw new BucketFailure(urlOf(key), action + " failed: " + reason(e));
+      throw new BucketFailure(urlOf(key), action + " failed: " + S3Advice.of(e, address.server()));
     }
-  }
-
-  /** Without the server's own words, which may repeat a key or a token. */
-  private String reason(RuntimeException failure) {
-    if (failure instanceof AwsServiceException answer) {
-      String code = answer.awsErrorDetails() == null ? null : answer.awsErrorDetails().errorCode();
-      return "the server answered "
-          + answer.statusCode()
-          + (code == null ? "" : " " + code)
-          + switch (answer.statusCode()) {
-            case 301, 307, 400 -> ". Check the region and the endpoint";
-            case 401, 403 -> ". Check the credentials, their permissions and this machine's clock";
-            case 404 -> ". Create the bucket, or check its name, the endpoint and the path style";
-            default -> "";
-          };
-    }
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof UnknownHostException) {
-        return "the host "
-            + cause.getMessage()
-            + " is unknown. Check the endpoint; most self-hosted servers need the path style";
-      } else if (cause instanceof ConnectException) {
-        return Objects.toString(address.server().endpoint(), "the server")
-            + " can't be reached: "
-            + cause.getMessage();
-      } else if (cause instanceof SSLException) {
-        return "no TLS connection was made. Check the endpoint; a private CA needs backup.s3.authorities or --s3-authorities";
-      }
-    }
-    String message = FailureText.of(failure);
-    if (message.startsWith("Unable to load credentials")) {
-      return message.contains("Service: Sts")
-          ? "AWS refused to assume the role. Check AWS_ROLE_ARN and the role's trust policy"
-          : "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this machine or pod a role; with a web identity, check AWS_WEB_IDENTITY_TOKEN_FILE";
-    }
-    return message.startsWith("Unable to load region")
-        ? "the region is unknown. Set AWS_REGION, backup.s3.region or --s3-region"
-        : message;
   }
 
   private synchronized S3Client client() throws IOException {
@@ -287,6 +295,7 @@ public final class Bucket implements Closeable {
     return key.substring(address.prefix().length());
   }
 
+  @Override
   public String urlOf(String key) {
     return address + "/" + key;
   }

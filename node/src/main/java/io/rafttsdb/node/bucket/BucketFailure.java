@@ -6,7 +6,7 @@ import java.nio.file.FileSystemException;
 public final class BucketFailure extends FileSystemException {
   private static final long serialVersionUID = 1L;
 
-  BucketFailure(String url, String reason) {
+  public BucketFailure(String url, String reason) {
     super(url, null, reason);
   }
 }

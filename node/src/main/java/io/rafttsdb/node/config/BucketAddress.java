@@ -23,7 +23,18 @@ public record BucketAddress(String bucket, String prefix, Server server) {
       @Nullable URI endpoint,
       @Nullable String region,
       boolean usesPathStyle,
-      @Nullable Path authorities) {}
+      @Nullable Path authorities,
+      @Nullable String encryption) {
+
+    /** What to ask for in {@code x-amz-server-side-encryption}. */
+    public @Nullable String encryptionMethod() {
+      return encryptionKey() == null ? encryption : "aws:kms";
+    }
+
+    public @Nullable String encryptionKey() {
+      return encryption != null && encryption.startsWith("arn:") ? encryption : null;
+    }
+  }
 
   /** Also true of other schemes, which must not be taken for directories. */
   public static boolean isUrl(String place) {
@@ -46,6 +57,14 @@ public record BucketAddress(String bucket, String prefix, Server server) {
           "expected an endpoint such as https://s3.example.org:9000, without credentials");
     }
     return URI.create(text);
+  }
+
+  public static String parseEncryption(String text) {
+    if (!text.matches("AES256|aws:kms|arn:[\\w:/.-]+")) {
+      throw new IllegalArgumentException(
+          "expected an encryption of AES256, aws:kms, or the ARN of a KMS key");
+    }
+    return text;
   }
 
   /** The last segment of the prefix; empty if there is none. */

@@ -214,7 +214,8 @@ public final class ConfigReader {
             optional("backup.s3.endpoint", BucketAddress::parseEndpoint),
             optional("backup.s3.region", text -> text),
             bool("backup.s3.path-style"),
-            optional("backup.s3.authorities", ConfigReader::readable));
+            optional("backup.s3.authorities", ConfigReader::readable),
+            optional("backup.s3.encryption", BucketAddress::parseEncryption));
     boolean isBucket =
         config.hasPath("backup.directory") && value("backup.directory", BucketAddress::isUrl);
     return new BackupPolicy(

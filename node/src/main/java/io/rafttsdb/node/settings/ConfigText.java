@@ -94,6 +94,7 @@ public final class ConfigText {
     values.put("backup.s3.region", bucket == null ? null : bucket.server().region());
     values.put("backup.s3.path-style", bucket != null && bucket.server().usesPathStyle());
     values.put("backup.s3.authorities", bucket == null ? null : bucket.server().authorities());
+    values.put("backup.s3.encryption", bucket == null ? null : bucket.server().encryption());
     values.put("backup.interval", config.backups().interval());
     values.put("backup.keep", config.backups().keep());
     values.put("backup.keep-for", config.backups().keepFor());

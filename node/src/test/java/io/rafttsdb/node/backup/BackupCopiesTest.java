@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -43,6 +44,7 @@ final class BackupCopiesTest {
   private Path block;
 
   private Path archive;
+  private volatile Instant now = NOW;
   private final AtomicLong nanos = new AtomicLong();
   private BackupCopies copies;
 
@@ -67,12 +69,13 @@ final class BackupCopiesTest {
   @BeforeEach
   void begin(@TempDir Path empty) {
     archive = empty;
+    now = NOW;
     copies = another();
   }
 
   private BackupCopies another() {
     return new BackupCopies(
-        new DirectoryStore(archive), bytes -> {}, SILENCE_MAX, () -> NOW, nanos::get);
+        new DirectoryStore(archive), bytes -> {}, SILENCE_MAX, () -> now, nanos::get);
   }
 
   private static List<Path> list(Path directory) throws IOException {
@@ -121,9 +124,9 @@ final class BackupCopiesTest {
     assertThat(Files.getAttribute(index(2), "unix:ino"))
         .isEqualTo(Files.getAttribute(index(1), "unix:ino"));
     assertThat(all - more).isGreaterThanOrEqualTo(Files.size(index(1)));
-    assertThat(copies.newest(description.clusterId()))
+    assertThat(copies.lastMade(description.clusterId()))
         .contains(Instant.parse("2026-11-12T08:15:00Z"));
-    assertThat(copies.newest("another")).isEmpty();
+    assertThat(copies.lastMade("another")).isEmpty();
     assertThat(list(archive)).hasSize(2);
   }
 
@@ -171,7 +174,7 @@ final class BackupCopiesTest {
     assertThat(index(2)).hasBinaryContent(sound());
 
     Files.write(index(2), new byte[3]); // now the newest whole one is the one before
-    assertThat(copies.newest(description.clusterId()))
+    assertThat(copies.lastMade(description.clusterId()))
         .contains(Instant.parse("2026-11-11T08:15:00Z"));
   }
 
@@ -201,7 +204,7 @@ final class BackupCopiesTest {
               () -> turn.copy(described(1), without("tombstones"), BackupEncoding.PROMETHEUS))
           .hasMessage("lost tombstones");
     }
-    assertThat(copies.newest(description.clusterId())).isEmpty();
+    assertThat(copies.lastMade(description.clusterId())).isEmpty();
 
     Path from = backup.resolve(block);
     assertThat(copy(2))
@@ -232,17 +235,58 @@ final class BackupCopiesTest {
   @Test
   void backupsExpireByCountAndAgeExceptTheNewest() throws Exception {
     String cluster = description.clusterId();
-    for (int day = 1; day <= 5; day++) {
+    for (int day = 1; day <= 6; day++) {
       copy(day);
     }
     Path foreign = Files.createDirectory(archive.resolve(name(0)));
-    copies.prune(cluster, 4, null);
-    assertThat(list(archive)).hasSize(5).contains(foreign).doesNotContain(archive.resolve(name(1)));
-    copies.prune(cluster, 4, Duration.between(Instant.parse("2026-11-14T00:00:00Z"), NOW));
+    copies.prune(cluster, 5, null);
+    assertThat(list(archive)).hasSize(6).contains(foreign).doesNotContain(archive.resolve(name(1)));
+    copies.prune(cluster, 5, Duration.ofDays(2));
+    assertThat(list(archive)).hasSize(5).doesNotContain(archive.resolve(name(2)));
+    copies.prune(cluster, 5, Duration.ofSeconds(1));
     assertThat(list(archive))
-        .containsExactly(foreign, archive.resolve(name(4)), archive.resolve(name(5)));
+        .containsExactly(foreign, archive.resolve(name(5)), archive.resolve(name(6)));
     copies.prune(cluster, 1, Duration.ofSeconds(1));
-    assertThat(list(archive)).containsExactly(foreign, archive.resolve(name(5)));
+    assertThat(list(archive)).containsExactly(foreign, archive.resolve(name(6)));
+  }
+
+  @Test
+  void theClockJumpsBothWays() throws Exception {
+    List<String> newestFirst = new ArrayList<>();
+    for (int day : List.of(8, 9, 10, 20, 11, 0, 12, 13)) {
+      now = Backups.timeOf(name(day));
+      copy(day);
+      copies.prune(description.clusterId(), 5, Duration.ofDays(6));
+      newestFirst.addFirst(name(day));
+      assertThat(((BackupCatalog.Many) BackupCatalog.of(archive)).backups())
+          .extracting(BackupCatalog.Entry::name)
+          .isEqualTo(newestFirst.stream().limit(5).toList());
+    }
+  }
+
+  @Test
+  void aBackupFromTheFutureNeverDelaysTheNext() throws Exception {
+    String cluster = description.clusterId();
+    copy(1);
+    copy(3);
+    now = Backups.timeOf(name(2));
+    assertThat(copies.lastMade(cluster)).contains(Backups.timeOf(name(1)));
+    now = Backups.timeOf(name(3));
+    assertThat(copies.lastMade(cluster)).as("its date has come").contains(Backups.timeOf(name(1)));
+
+    copy(4);
+    Instant seen = Backups.timeOf(name(4)).minusSeconds(60);
+    now = seen;
+    assertThat(copies.lastMade(cluster)).as("a small skew").contains(seen);
+    now = NOW;
+    assertThat(copies.lastMade(cluster)).contains(seen);
+  }
+
+  @Test
+  void aWriterWhoseClockIsAheadDoesNotFindEachBackupOverdue() throws Exception {
+    copy(19);
+    copy(1);
+    assertThat(copies.lastMade(description.clusterId())).contains(Backups.timeOf(name(19)));
   }
 
   @Test
@@ -267,7 +311,8 @@ final class BackupCopiesTest {
   @Test
   void aMissingDirectoryIsNotCreated() {
     archive = archive.resolve("not-mounted");
-    assertThatThrownBy(() -> another().newest("any")).hasMessageContaining("its volume is mounted");
+    assertThatThrownBy(() -> another().lastMade("any"))
+        .hasMessageContaining("its volume is mounted");
     assertThat(archive).doesNotExist();
   }
 }
