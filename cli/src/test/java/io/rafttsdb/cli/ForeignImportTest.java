@@ -159,7 +159,15 @@ final class ForeignImportTest {
   @Test
   void aServerThatSharesAFewTargetsWithAnotherIsNotStopped() throws Exception {
     cluster.ran("import", "" + block(bucket.resolve("live"), "", "itself:us", 0, 30));
-    cluster.ran("import", "" + block(bucket.resolve("old"), "", "itself web db", 0, 30));
+    assertThat(cluster.ran("import", "" + block(bucket.resolve("old"), "", "itself web db", 4, 34)))
+        .contains("warning: sums may count series twice");
+  }
+
+  @Test
+  void aServerThatSendsOnlySomeOfItsSeriesIsKnownByItsScrapeTimes() throws Exception {
+    cluster.ran("import", "" + block(bucket.resolve("live"), "", "sent:us", 30, 60));
+    assertThat(cluster.failed("import", "" + block(bucket.resolve("old"), "", "sent k1 k2", 0, 30)))
+        .contains("add: --external-label cluster=us\n");
   }
 
   @Test
@@ -179,7 +187,8 @@ final class ForeignImportTest {
     block(bucket, "", "joined:b", 1, 31, 61, 91);
     assertThat(cluster.failed("import", "" + bucket, "--label=cluster=", "--dry-run"))
         .contains("would merge");
-    cluster.ran("import", "" + bucket, "--replica-label=cluster");
+    assertThat(cluster.ran("import", "" + bucket, "--replica-label=cluster"))
+        .contains("joining the series of the replicas {cluster=\"a\"}, {cluster=\"b\"}");
     assertThat(cluster.values("joined{cluster=''}")).containsExactly("0", "30", "61", "90");
   }
 
@@ -219,6 +228,12 @@ final class ForeignImportTest {
     block(bucket, "'labels': {'__compactor_shard_id__': '1_of_2'}", "sharded:1", 0, 30);
     block(bucket, "'labels': {'__compactor_shard_id__': '2_of_2'}", "sharded:2", 0, 30);
     assertThat(cluster.ran("import", "" + bucket, "--label=replica=")).contains("2 imported");
+    for (int id = 0; id < 2; id++) {
+      String part = "'extensions': {'partition_info': {'partition_id': %d, 'partition_count': 2}}";
+      block(bucket.resolve("cortex"), part.formatted(id), "parted:" + id, 0, 30);
+    }
+    assertThat(cluster.ran("import", bucket + "/cortex", "--label=replica="))
+        .contains("2 imported");
   }
 
   @Test

@@ -129,10 +129,24 @@ final class RealBucketsTest {
     cluster.ran("import", "" + odd, "--label=cluster=ab");
     Path copy = directory.resolve("copy");
     ForeignImportTest.block(copy, "'source': 'compactor'", "named:shop", 0);
+    Files.createFile(copy.resolve("bucket-index.json.gz"));
     assertThat(cluster.failed("import", "" + copy)).contains("don't say of which");
     cluster.ran("import", "" + copy, "--label=cluster=billing");
     assertThat(cluster.ran("export", "named"))
         .contains("{cluster=\"ab\"}", "{cluster=\"billing\",exported_cluster=\"shop\"}");
+  }
+
+  @Test
+  void noSeriesChoosesItsTenantHoweverTheTenantIsNamed() throws Exception {
+    set("tenant_label=cluster");
+    Path snapshot = ForeignImportTest.block(directory.resolve("a"), "", "own:blog own:acme", 0);
+    cluster.ran("import", "" + snapshot, "--external-label=cluster=shop");
+    cluster.ran("import", cluster.text("own{cluster=\"wiki\"}", 0, 1), "--label=cluster=shop");
+    Path receive = directory.resolve("b");
+    ForeignImportTest.block(receive, "'labels': {'org': 'shop'}", "own:ops", 0);
+    cluster.ran("import", "" + receive, "--tenant-label=org");
+    assertThat(cluster.values("own{cluster='shop', exported_cluster!=''}")).hasSize(4);
+    assertThat(cluster.values("own")).hasSize(4);
   }
 
   private static String[] with(String[] command, String option) {

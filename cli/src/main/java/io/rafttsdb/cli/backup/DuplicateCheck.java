@@ -13,6 +13,7 @@ import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.storage.ShardFiles;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Sha256;
@@ -34,6 +35,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Finds out, before anything is imported, whether queries would count series twice. It looks up a
@@ -43,6 +45,8 @@ final class DuplicateCheck {
 
   static final String OVERRIDE = "--allow-duplicates";
 
+  private static final String UNKNOWN = "can't tell whether series would count twice: ";
+
   private static final int PROBES_MAX = 32;
 
   /** Of those, the ones whose samples are read. */
@@ -50,19 +54,24 @@ final class DuplicateCheck {
 
   private static final int FOUND_MAX = 10_000;
   private static final int SHOWN_MAX = 3;
+  private static final Set<String> INFLUX_LABELS =
+      Set.of("db", ProtocolSettings.DEFAULT.bucketLabel());
   private static final long NEAR_MS = Duration.ofMinutes(10).toMillis();
   private static final ReadOptions READING =
       new ReadOptions(Consistency.LINEARIZABLE, Duration.ofSeconds(15));
 
-  /** The newest block of a server, or of its replicas. */
-  record Source(SourceBlock block, boolean mayInterleave) {}
+  /**
+   * The newest block of a server, or of its replicas.
+   *
+   * @param added labels that the import has put into its series already
+   */
+  record Source(SourceBlock block, boolean mayInterleave, Set<String> added) {}
 
   /** A series as the block has it, as it would be stored, and the time of its last sample. */
   private record Probe(Labels own, Labels stored, long lastMs) {}
 
   /** A stored series that would be a probe's own with these options. */
   private record Twin(Probe probe, Labels labels, List<String> options) {
-    /** Another server may scrape a few targets of the same names, so this needs more evidence. */
     boolean hasMoreLabels() {
       return !labels.drop(namesOf(probe.stored)).isEmpty();
     }
@@ -92,7 +101,10 @@ final class DuplicateCheck {
   /** The same for the newest block of a text, whose times are as the user has chosen them. */
   boolean admitsText(Path block) throws InterruptedException, IOException {
     SourceBlock source = SourceBlock.read(block, block, rules);
-    return admits(List.of(new Source(source, false)), List.of(), new BlockSupply.Local(block));
+    Set<String> added = new TreeSet<>(rules.options().external().keySet());
+    added.addAll(INFLUX_LABELS);
+    return admits(
+        List.of(new Source(source, false, added)), List.of(), new BlockSupply.Local(block));
   }
 
   private boolean admits(
@@ -109,7 +121,7 @@ final class DuplicateCheck {
         try {
           compare(source, probes, client);
         } catch (IOException e) { // the import may be the cure, as for a lost block
-          warnings.add("can't tell whether series would count twice: " + CommandErrors.text(e));
+          warnings.add(UNKNOWN + CommandErrors.text(e));
           break;
         }
       }
@@ -171,9 +183,10 @@ final class DuplicateCheck {
 
   private void compare(Source source, List<Probe> probes, RaftTsdbClient client)
       throws IOException, InterruptedException {
-    List<Labels> found = probes.isEmpty() ? List.of() : lookUp(source.block, probes, client);
+    List<Labels> found = probes.isEmpty() ? List.of() : lookUp(source, probes, client);
     if (found.size() == FOUND_MAX) {
-      return; // series of a few labels, which many others have too
+      warnings.add(UNKNOWN + "the cluster has too many series that are like those of the import");
+      return;
     }
     List<Probe> continued = new ArrayList<>();
     Map<List<String>, List<Twin>> twins = new LinkedHashMap<>();
@@ -183,7 +196,7 @@ final class DuplicateCheck {
         namesOf(probe.stored).stream().filter(ReplicaLabels::looksLikeOne).forEach(keptLive::add);
         continue;
       }
-      List<Matcher> matchers = matchers(source.block, probe);
+      List<Matcher> matchers = matchers(source, probe);
       found.stream()
           .filter(other -> matchers.stream().allMatch(m -> m.matches(other.get(m.name()))))
           .map(other -> new Twin(probe, other, optionsFor(source.block, probe, other)))
@@ -194,24 +207,28 @@ final class DuplicateCheck {
         twins.values().stream()
             .filter(same -> same.size() == most && most > continued.size())
             .map(List::getFirst)
-            .filter(
-                twin -> twin.hasMoreLabels() ? 2 * most > probes.size() : 8 * most >= probes.size())
             .sorted(Comparator.comparing(twin -> twin.options.size()))
             .toList();
     if (!likeliest.isEmpty()) {
-      report(likeliest);
+      // Another server may scrape a few targets of the same names, but not at the same moments.
+      Twin twin = likeliest.getFirst();
+      boolean isLikely =
+          (twin.hasMoreLabels() ? 2 * most > probes.size() : 8 * most >= probes.size())
+              || LongStream.of(timesOf(twin.labels, twin.probe.lastMs, client))
+                  .anyMatch(timeMs -> timeMs == twin.probe.lastMs);
+      report(likeliest, isLikely);
     } else if (source.mayInterleave) {
       compareTimes(continued, client);
     }
     warnOfReplicasInSeries(probes);
   }
 
-  private List<Labels> lookUp(SourceBlock block, List<Probe> probes, RaftTsdbClient client)
+  private List<Labels> lookUp(Source source, List<Probe> probes, RaftTsdbClient client)
       throws IOException, InterruptedException {
     long newestMs = probes.stream().mapToLong(Probe::lastMs).max().orElseThrow();
     List<String> selectors =
         probes.stream()
-            .map(probe -> matchers(block, probe))
+            .map(probe -> matchers(source, probe))
             .filter(matchers -> !matchers.stream().allMatch(Matcher::matchesEmpty))
             .map(matchers ->
                 matchers.stream().map(Matcher::toString).collect(Collectors.joining(",", "{", "}")))
@@ -233,13 +250,15 @@ final class DuplicateCheck {
   }
 
   /** A twin may lack the labels that no target has exposed, unless the user has set them. */
-  private List<Matcher> matchers(SourceBlock block, Probe probe) {
+  private List<Matcher> matchers(Source source, Probe probe) {
+    SourceBlock block = source.block;
     List<Matcher> matchers = new ArrayList<>();
     probe.stored.forEach((name, value) -> {
       boolean mayLack =
           !rules.options().extra().containsKey(name)
               && (block.labels().extra().containsKey(name)
                   || (block.labels().external().containsKey(name) && !probe.own.has(name))
+                  || source.added.contains(name)
                   || ReplicaLabels.looksLikeOne(name));
       matchers.add(
           mayLack
@@ -270,7 +289,10 @@ final class DuplicateCheck {
           if (rules.removes(name)) {
             options.add("(without --label " + shellWord(name + "=") + ")");
           } else {
-            boolean overwrites = name.equals(rules.tenantLabel()) || name.startsWith("__");
+            boolean overwrites =
+                name.equals(rules.tenantLabel())
+                    || name.startsWith("__")
+                    || rules.replicas().known().contains(name);
             options.add(
                 (overwrites ? "--label " : "--external-label ") + shellWord(name + "=" + value));
           }
@@ -278,10 +300,11 @@ final class DuplicateCheck {
     return options;
   }
 
-  private void report(List<Twin> likeliest) {
+  private void report(List<Twin> likeliest, boolean stops) {
     Twin twin = likeliest.getFirst();
     String problem =
-        "sums would count series twice: the import would add "
+        (stops ? "sums would" : "sums may")
+            + " count series twice: the import would add "
             + twin.probe.stored
             + ", and the cluster has "
             + twin.labels
@@ -292,7 +315,7 @@ final class DuplicateCheck {
           " Its sender writes without a tenant. If it should have one, see docs/tenants.md, and delete what it has written so far.";
     }
     for (String name : namesOf(twin.labels.drop(namesOf(twin.probe.stored)))) {
-      if (ReplicaLabels.looksLikeOne(name)) {
+      if (ReplicaLabels.looksLikeOne(name) && !name.equals(rules.replicaLabel())) {
         problem +=
             " To deduplicate live samples from now on: "
                 + ProgramName.calledAs()
@@ -300,12 +323,16 @@ final class DuplicateCheck {
                 + shellWord(name);
       }
     }
-    findings.putIfAbsent(
+    String remedy =
         likeliest.stream()
             .limit(SHOWN_MAX)
             .map(each -> String.join(" ", each.options))
-            .collect(Collectors.joining(", or: ", "If these are the same series, add: ", "")),
-        problem);
+            .collect(Collectors.joining(", or: ", "If these are the same series, add: ", ""));
+    if (stops) {
+      findings.putIfAbsent(remedy, problem);
+    } else {
+      warnings.add(problem + " " + remedy);
+    }
   }
 
   /** Finds a history of the other server of a pair, whose samples lie between the cluster's. */
@@ -316,7 +343,7 @@ final class DuplicateCheck {
     for (Probe probe : read) {
       // With the label in its series, a block fills only gaps anyway.
       if (rules.replicas().withoutKnown(probe.own).equals(probe.own)
-          && liesBetween(probe.lastMs, timesOf(probe, client))) {
+          && liesBetween(probe.lastMs, timesOf(probe.stored, probe.lastMs, client))) {
         between.add(probe);
       }
     }
@@ -331,15 +358,15 @@ final class DuplicateCheck {
     }
   }
 
-  private static long[] timesOf(Probe probe, RaftTsdbClient client)
+  private static long[] timesOf(Labels stored, long aroundMs, RaftTsdbClient client)
       throws IOException, InterruptedException {
     Map<String, String> labels = new TreeMap<>();
-    probe.stored.forEach(labels::put);
+    stored.forEach(labels::put);
     var matchers =
         labels.entrySet().stream()
             .map(label -> io.rafttsdb.client.Matcher.equal(label.getKey(), label.getValue()))
             .toList();
-    ReadQuery query = new ReadQuery(probe.lastMs - NEAR_MS, probe.lastMs + NEAR_MS, matchers);
+    ReadQuery query = new ReadQuery(aroundMs - NEAR_MS, aroundMs + NEAR_MS, matchers);
     return client.remoteRead(query, READING).series().stream()
         .filter(series -> series.labels().equals(labels))
         .flatMap(series -> series.samples().stream())

@@ -314,7 +314,7 @@ public final class ImportCommand implements Callable<Integer> {
             ? Map.of(ProtocolSettings.BUCKET_LABEL, ProtocolSettings.DEFAULT.bucketLabel())
             : cluster.settings();
     LabelRules rules = LabelRules.of(labelOptions(), settings);
-    LabelChanges changes = new LabelChanges(rules.ofText());
+    LabelChanges changes = rules.ofText();
     String bucketLabel = settings.getOrDefault(ProtocolSettings.BUCKET_LABEL, "");
     SampleReader text = (in, sink, report) -> read(in, sink, report, changes, bucketLabel);
     Instant newest = clock.instant().plus(AHEAD_MAX);

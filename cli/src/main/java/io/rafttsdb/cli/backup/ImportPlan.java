@@ -137,19 +137,16 @@ final class ImportPlan {
         .map(blocks ->
             new DuplicateCheck.Source(
                 Collections.max(blocks, Comparator.comparing(SourceBlock::end)),
-                !mayBeOfPair(blocks)))
+                !mayBeOfPair(blocks),
+                Set.of()))
         .toList();
   }
 
-  /** Mimir's compactor divides series into shards such as 3_of_16. */
+  /** The parts into which a compactor has divided the series need not be merged. */
   private static Collection<List<SourceBlock>> disjointParts(List<SourceBlock> run) {
     Map<String, List<SourceBlock>> byShard =
         run.stream()
-            .collect(
-                Collectors.groupingBy(
-                    block -> block.thanos().internal().getOrDefault("__compactor_shard_id__", ""),
-                    TreeMap::new,
-                    Collectors.toList()));
+            .collect(Collectors.groupingBy(SourceBlock::part, TreeMap::new, Collectors.toList()));
     long divisions =
         byShard.keySet().stream().map(id -> id.substring(id.indexOf('_') + 1)).distinct().count();
     return divisions == 1 ? byShard.values() : List.of(run);

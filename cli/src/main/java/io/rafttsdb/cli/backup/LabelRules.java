@@ -1,5 +1,6 @@
 package io.rafttsdb.cli.backup;
 
+import io.rafttsdb.cli.format.LabelChanges;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.api.IngestSettings;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,13 +87,13 @@ record LabelRules(Options options, String replicaLabel, String tenantLabel) {
   /** The tenant that a block's own labels name, or empty. */
   String tenantIn(ThanosMeta block) {
     String named =
-        block
-            .internal()
-            .getOrDefault(
-                CORTEX_TENANT,
-                block
-                    .labels()
-                    .getOrDefault(tenantLabel, block.labels().getOrDefault(RECEIVE_TENANT, "")));
+        Stream.concat(
+                Stream.of(block.internal().getOrDefault(CORTEX_TENANT, "")),
+                Stream.concat(tenantLabels().stream(), Stream.of(RECEIVE_TENANT))
+                    .map(name -> block.labels().getOrDefault(name, "")))
+            .filter(name -> !name.isEmpty())
+            .findFirst()
+            .orElse("");
     return named.equals(RECEIVE_NO_TENANT) && options.tenantLabel == null ? "" : named;
   }
 
@@ -101,28 +103,38 @@ record LabelRules(Options options, String replicaLabel, String tenantLabel) {
    * @param tenant empty if it has none
    */
   BlockLabels of(Map<String, String> ofBlock, String tenant) {
-    Map<String, String> added = new TreeMap<>(options.external);
-    added.putAll(ofBlock);
-    added.keySet().removeAll(replicas().known());
+    Map<String, String> own = new TreeMap<>(ofBlock);
     Map<String, String> set = new TreeMap<>(options.extra);
     if (!tenant.isEmpty() && !tenantLabels().isEmpty()) {
-      added.remove(RECEIVE_TENANT, tenant);
+      own.remove(RECEIVE_TENANT, tenant);
       tenantLabels().forEach(label -> set.putIfAbsent(label, tenant));
     }
-    return BlockLabels.of(added, set);
+    Map<String, String> added = new TreeMap<>(options.external);
+    added.putAll(own);
+    added.keySet().removeAll(replicas().known());
+    return BlockLabels.of(added, withChosenTenant(set));
+  }
+
+  /** As an external label, the tenant's would let each series choose who can read it. */
+  private Map<String, String> withChosenTenant(Map<String, String> set) {
+    if (options.external.containsKey(tenantLabel)) {
+      set.putIfAbsent(tenantLabel, options.external.get(tenantLabel));
+    }
+    return set;
   }
 
   /** What is added to a text's series. They keep the labels of replicas until they are joined. */
-  BlockLabels ofText() {
+  LabelChanges ofText() {
     Map<String, String> set = new TreeMap<>(options.extra);
     set.keySet().removeIf(name -> removes(name) && replicas().known().contains(name));
-    return BlockLabels.of(options.external, set);
+    BlockLabels labels = BlockLabels.of(options.external, withChosenTenant(set));
+    return new LabelChanges(before(labels, false)::withTenant, labels);
   }
 
   /** What must change in a block's series before the nodes add {@code labels}. */
   SeriesChange before(BlockLabels labels, boolean hasTenant) {
     Map<String, String> tenants = new TreeMap<>(labels.extra());
-    tenants.keySet().retainAll(hasTenant ? tenantLabels() : Set.of());
+    tenants.keySet().retainAll(hasTenant ? tenantLabels() : Set.of(tenantLabel));
     tenants.values().removeIf(String::isEmpty);
     return new SeriesChange(replicas(), tenants);
   }

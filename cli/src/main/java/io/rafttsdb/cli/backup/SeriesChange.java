@@ -8,12 +8,12 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The part of the {@link LabelRules} that depends on a series' own labels: replicas are joined, and
@@ -24,11 +24,17 @@ import java.util.TreeSet;
  */
 record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants) {
 
+  private static final int SERVERS_SHOWN_MAX = 5;
+
   /** {@code block} is empty if no sample is left. */
   record Changed(Optional<Path> block, boolean hadReplicas) {}
 
   Labels on(Labels series) {
-    Labels changed = replicas.withoutKnown(series);
+    return withTenant(replicas.withoutKnown(series));
+  }
+
+  Labels withTenant(Labels series) {
+    Labels changed = series;
     for (Map.Entry<String, String> tenant : tenants.entrySet()) {
       if (changed.has(tenant.getKey())) {
         changed = TenantSettings.withTenant(changed, tenant.getKey(), tenant.getValue());
@@ -41,28 +47,38 @@ record SeriesChange(ReplicaLabels replicas, Map<String, String> tenants) {
   Changed on(Path block, Path work, Progress progress)
       throws ClusterOptions.Refused, InterruptedException {
     SortedSet<String> strings = new TreeSet<>();
+    Set<Labels> servers = new TreeSet<>();
     try {
       if (!replicas.known().isEmpty() || !tenants.isEmpty()) {
-        ShardFiles.forEachSeries(block, series -> collect(series, strings));
+        ShardFiles.forEachSeries(block, series -> collect(series, strings, servers));
       }
       if (strings.isEmpty()) {
         return new Changed(Optional.of(block), false);
       }
       progress.step("changing the labels of " + block.getFileName());
-      boolean hadReplicas = !Collections.disjoint(strings, replicas.known());
+      if (servers.size() > 1) {
+        progress.say(
+            "joining the series of the replicas "
+                + servers.stream().map(Labels::toString).collect(Collectors.joining(", "))
+                + ": each gets the samples of the first, and its gaps are filled from the others");
+      }
       strings.addAll(tenants.values());
-      return new Changed(ShardFiles.relabel(block, this::on, strings, work), hadReplicas);
+      return new Changed(ShardFiles.relabel(block, this::on, strings, work), !servers.isEmpty());
     } catch (IOException e) {
       throw new ClusterOptions.Refused(
           "its labels can't be changed in " + work + " (--scratch): " + CommandErrors.text(e));
     }
   }
 
-  /** Adds the names that a series gains or loses. */
-  private void collect(Labels series, Set<String> names) {
+  /** Adds the names that a series gains or loses, and its replica. */
+  private void collect(Labels series, Set<String> names, Set<Labels> servers) {
     Labels changed = on(series);
     if (!changed.equals(series)) {
-      replicas.known().stream().filter(series::has).forEach(names::add);
+      Labels server = series.keep(replicas.known());
+      server.forEach((name, _) -> names.add(name));
+      if (!server.isEmpty() && servers.size() < SERVERS_SHOWN_MAX) {
+        servers.add(server);
+      }
       changed.forEach((name, _) -> {
         if (!series.has(name)) {
           names.add(name);

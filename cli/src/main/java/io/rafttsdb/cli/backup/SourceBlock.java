@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -18,6 +20,7 @@ import java.util.stream.Stream;
  * @param isMarked whether its system has marked it for deletion
  * @param tenant empty if its system has none
  * @param isOfCortex or of Mimir. Both store one server of an HA pair, and don't say which
+ * @param part such as 3_of_16, if its compactor has divided the series; else empty
  */
 record SourceBlock(
     Path path,
@@ -27,6 +30,7 @@ record SourceBlock(
     boolean isMarked,
     String tenant,
     boolean isOfCortex,
+    String part,
     ThanosMeta thanos,
     BlockLabels labels,
     SeriesChange change) {
@@ -49,9 +53,8 @@ record SourceBlock(
     BlockImport.Range range = ImportLosses.rangeOf(path);
     Path parent = path.toAbsolutePath().normalize().resolveSibling("");
     boolean isAsked = rules.options().tenantLabel() != null;
-    boolean isInTenantsDirectory =
-        root.relativize(path).getNameCount() > 1
-            || Files.exists(parent.resolve("bucket-index.json.gz"));
+    boolean isNested = root.relativize(path).getNameCount() > 1;
+    boolean isInTenantsDirectory = isNested || Files.exists(parent.resolve("bucket-index.json.gz"));
     String named = rules.tenantIn(thanos);
     String tenant =
         named.isEmpty() && (isInTenantsDirectory || isAsked) ? "" + parent.getFileName() : named;
@@ -61,7 +64,8 @@ record SourceBlock(
             || (meta.has("thanos")
                 && thanos.labels().isEmpty()
                 && (!tenant.isEmpty() || meta.object("thanos").has("source")));
-    boolean hasTenant = !tenant.isEmpty() && (isAsked || isOfCortex || !named.isEmpty());
+    // The directory that the user has named may be a copy under any name.
+    boolean hasTenant = isAsked || !named.isEmpty() || (isOfCortex && isNested);
     BlockLabels labels = rules.of(thanos.labels(), hasTenant ? tenant : "");
     return new SourceBlock(
         path,
@@ -71,9 +75,10 @@ record SourceBlock(
         !path.equals(root) && isMarked(path, parent),
         tenant,
         isOfCortex,
+        partOf(meta, thanos),
         thanos,
         labels,
-        rules.before(labels, hasTenant || isOfCortex));
+        rules.before(labels, hasTenant));
   }
 
   private static boolean isMarked(Path block, Path parent) {
@@ -83,6 +88,18 @@ record SourceBlock(
             "markers/tenant-",
             "../" + TENANT_MARKS + "/" + parent.getFileName() + "/tenant-")
         .anyMatch(prefix -> Files.exists(parent.resolve(prefix + MARK).normalize()));
+  }
+
+  private static String partOf(JsonObject meta, ThanosMeta thanos) throws IOException {
+    JsonObject partition = meta;
+    for (String field : List.of("thanos", "extensions", "partition_info")) {
+      if (!partition.has(field)) {
+        return thanos.internal().getOrDefault("__compactor_shard_id__", "");
+      }
+      partition = partition.object(field);
+    }
+    Map<String, String> numbers = partition.texts();
+    return numbers.get("partition_id") + "_of_" + numbers.get("partition_count");
   }
 
   private static boolean isOutOfOrder(JsonObject meta) throws IOException {

@@ -11,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -33,6 +34,7 @@ public final class InfluxSamples implements SampleReader {
   private final LabelChanges changes;
   private final Options options;
   private String database = "";
+  private String policy = "";
   private String precision;
   private PointReader points;
   private final Set<String> policyBuckets = new TreeSet<>();
@@ -44,6 +46,11 @@ public final class InfluxSamples implements SampleReader {
   private long lineNumber;
   private long stringFields;
 
+  /** The first of each series. A point of another origin is no correction of it. */
+  private final Map<Labels, Origin> origins = new HashMap<>();
+
+  private record Origin(String database, String policy, String measurement) {}
+
   /** As for {@link PointReader}. A bucket replaces the text's databases. */
   public record Options(String bucket, String precision, String bucketLabel) {}
 
@@ -51,10 +58,10 @@ public final class InfluxSamples implements SampleReader {
     this.changes = changes;
     this.options = options;
     this.precision = options.precision;
-    this.points = reader("");
+    this.points = reader();
   }
 
-  private PointReader reader(String policy) {
+  private PointReader reader() {
     return new PointReader(
         options.bucket.isEmpty() ? database : "",
         policy,
@@ -88,13 +95,15 @@ public final class InfluxSamples implements SampleReader {
   private void readComment(String text) {
     if (text.startsWith(EXPORT) && precision.isEmpty()) {
       precision = "ns"; // before 1973, the size of a number does not tell
-      points = reader("");
+      points = reader();
     } else if (text.startsWith(DATABASE)) {
       database = text.substring(DATABASE.length()).strip();
+      policy = "";
       isInWal = false;
-      points = reader("");
+      points = reader();
     } else if (text.startsWith(POLICY)) {
-      points = reader(text.substring(POLICY.length()).strip());
+      policy = text.substring(POLICY.length()).strip();
+      points = reader();
     } else if (text.startsWith(WAL)) {
       isInWal = true;
     }
@@ -172,12 +181,15 @@ public final class InfluxSamples implements SampleReader {
     if (!bucket.isEmpty()) {
       policyBuckets.add(bucket);
     }
+    Origin origin = new Origin(database, policy, point.measurement());
     for (Map.Entry<Labels, Double> each : point.bySeries().entrySet()) {
-      sink.overwrite(
-          changes.on(each.getKey()),
-          point.timestampMs(),
-          point.extraNanos(),
-          Double.doubleToRawLongBits(each.getValue()));
+      Labels series = changes.on(each.getKey());
+      long bits = Double.doubleToRawLongBits(each.getValue());
+      if (origins.computeIfAbsent(series, _ -> origin).equals(origin)) {
+        sink.overwrite(series, point.timestampMs(), point.extraNanos(), bits);
+      } else {
+        sink.take(series, point.timestampMs(), bits);
+      }
     }
   }
 

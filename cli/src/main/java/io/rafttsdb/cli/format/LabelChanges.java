@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * Applies the user's label options to the series of a text, and notices those that become equal.
@@ -14,18 +15,21 @@ import java.util.Set;
  */
 public final class LabelChanges {
 
+  private final UnaryOperator<Labels> first;
   private final BlockLabels labels;
   private final Map<Labels, Labels> changed = new HashMap<>();
   private final Map<Labels, Labels> firstSources = new HashMap<>();
   private final Set<Labels> shared = new HashSet<>();
   private final SeriesTally merged = new SeriesTally();
 
-  public LabelChanges(BlockLabels labels) {
+  /** {@code first} matters only together with labels. */
+  public LabelChanges(UnaryOperator<Labels> first, BlockLabels labels) {
+    this.first = first;
     this.labels = labels;
   }
 
   public static LabelChanges setting(Map<String, String> extra) {
-    return new LabelChanges(BlockLabels.of(Map.of(), extra));
+    return new LabelChanges(UnaryOperator.identity(), BlockLabels.of(Map.of(), extra));
   }
 
   boolean setsMetricName() {
@@ -41,11 +45,11 @@ public final class LabelChanges {
   }
 
   private Labels onNew(Labels series) {
-    Labels result = labels.on(series);
-    Labels first = firstSources.putIfAbsent(result, series);
-    if (first != null) {
+    Labels result = labels.on(first.apply(series));
+    Labels earlier = firstSources.putIfAbsent(result, series);
+    if (earlier != null) {
       if (shared.add(result)) {
-        merged.add(first);
+        merged.add(earlier);
       }
       merged.add(series);
     }

@@ -89,6 +89,15 @@ final class InfluxSamplesTest {
   }
 
   @Test
+  void aPointOfAnotherMeasurementIsNoCorrectionThoughItGetsTheSameName() throws Exception {
+    String time = " " + START_MS + "000000\n";
+    assertThat(stored("disk_io reads=1" + time + "disk io_reads=2" + time))
+        .containsExactly(entry(Labels.of("__name__", "disk_io_reads"), Map.of(START_MS, 1.0)));
+    assertThat(refused).isOne();
+    assertThat(overwritten).isZero();
+  }
+
+  @Test
   void samplesOfPrometheusGetTheLabelsOfRemoteWrite() throws Exception {
     assertThat(stored(export("prom"))).containsOnlyKeys(UP);
     assertThat(report.notes()).isEmpty();

@@ -33,6 +33,7 @@ public final class PointReader {
 
   /** {@code extraNanos} can't be stored, and neither can the {@code stringFields}. */
   public record Values(
+      String measurement,
       Map<Labels, Double> bySeries,
       long timestampMs,
       int extraNanos,
@@ -113,7 +114,12 @@ public final class PointReader {
       }
     }
     return new Values(
-        values, time.timestampMs(), time.extraNanos(), parser.stringFields(), metric != null);
+        new String(point.measurement(), UTF_8),
+        values,
+        time.timestampMs(),
+        time.extraNanos(),
+        parser.stringFields(),
+        metric != null);
   }
 
   /** Removes the tag that only Prometheus's samples have, and returns its value. */
