@@ -92,8 +92,14 @@ public final class ClusterVersions {
   /** OTLP's deltas are stored, and the settings may promote all attributes of a resource. */
   public static final int OTLP = 15;
 
+  /**
+   * Tenants have rules and more limits of their own, equal metadata is stored once for all of them,
+   * and a tenant can be removed.
+   */
+  public static final int TENANT_RULES = 16;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = OTLP;
+  public static final int KNOWN = TENANT_RULES;
 
   private ClusterVersions() {}
 }
