@@ -53,13 +53,20 @@ jobs:
           name=prometheus-$VERSION.linux-amd64
           curl -fsSL "https://github.com/prometheus/prometheus/releases/download/v$VERSION/$name.tar.gz" | tar -xz -C /opt
           echo "PROMETHEUS_HOME=/opt/$name" >>"$GITHUB_ENV"
-      - if: matrix.stage == 'thanos'
+      - if: matrix.stage == 'thanos-cortex'
         env:
           VERSION: 0.41.0
         run: |
           name=thanos-$VERSION.linux-amd64
           curl -fsSL "https://github.com/thanos-io/thanos/releases/download/v$VERSION/$name.tar.gz" | tar -xz -C /opt
           echo "THANOS_HOME=/opt/$name" >>"$GITHUB_ENV"
+      - if: matrix.stage == 'thanos-cortex'
+        env:
+          VERSION: 1.21.1
+        run: |
+          curl -fsSL --create-dirs -o /opt/cortex/cortex "https://github.com/cortexproject/cortex/releases/download/v$VERSION/cortex-linux-amd64"
+          chmod +x /opt/cortex/cortex
+          echo "CORTEX_HOME=/opt/cortex" >>"$GITHUB_ENV"
       - run: .ci/nightly "$STAGE"
       - if: always()
         uses: actions/upload-artifact@v4

@@ -44,13 +44,25 @@ record ApiAnswer(int status, Map<String, Object> body) {
   /** Sends parameters as a form. */
   static ApiAnswer of(HttpClient client, URI server, String path, Map<String, String> parameters)
       throws IOException, InterruptedException {
+    return of(client, server, path, parameters, Map.of());
+  }
+
+  static ApiAnswer of(
+      HttpClient client,
+      URI server,
+      String path,
+      Map<String, String> parameters,
+      Map<String, String> headers)
+      throws IOException, InterruptedException {
+    HttpRequest.Builder request = HttpRequest.newBuilder(server.resolve(path));
+    headers.forEach(request::header);
     String form =
         parameters.entrySet().stream()
             .map(each -> each.getKey() + "=" + encoded(each.getValue()))
             .collect(Collectors.joining("&"));
     HttpResponse<String> response =
         client.send(
-            HttpRequest.newBuilder(server.resolve(path))
+            request
                 .header("Content-Type", "application/x-www-form-urlencoded")
                 .POST(BodyPublishers.ofString(form))
                 .build(),

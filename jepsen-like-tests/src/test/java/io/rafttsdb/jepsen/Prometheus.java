@@ -286,7 +286,23 @@ final class Prometheus implements AutoCloseable {
         List.of("--web.enable-remote-write-receiver", "--web.enable-lifecycle"));
   }
 
-  /** Returns once one that sends alerts has read its rules again. */
+  /**
+   * Starts it to do nothing until it is {@linkplain #configure configured}.
+   *
+   * @param name tells it from the others
+   */
+  static Prometheus startUnconfigured(Workshop workshop, Path program, String name)
+      throws IOException {
+    Path data = workshop.directory().resolve("prometheus-" + name);
+    return startIdle(workshop, program, data, List.of("--web.enable-lifecycle"));
+  }
+
+  void configure(String yaml) throws IOException, InterruptedException {
+    Files.writeString(config, yaml);
+    reload();
+  }
+
+  /** Returns once it has read its configuration and rules again. */
   void reload() throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(http.resolve("/-/reload")).POST(BodyPublishers.noBody()).build();

@@ -6,19 +6,13 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValueFactory;
-import io.rafttsdb.testing.Executable;
 import io.rafttsdb.testing.Nightly;
 import io.rafttsdb.testing.ServerProcess;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,7 +28,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Nightly
 class ThanosTest {
 
-  private static final Executable THANOS = Executable.named("thanos", "THANOS_HOME");
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final long BEGIN_S = 1_700_000_100;
   private static final int MINUTES = 240;
@@ -50,11 +43,9 @@ class ThanosTest {
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  private record Part(URI http, String grpc) {}
-
   @Test
   void thanosAnswersLikeANodeThroughASidecarAndFromABackup() throws Exception {
-    Path thanos = THANOS.orSkip();
+    Path thanos = Thanos.PROGRAM.orSkip();
     NodeProcess node =
         workshop
             .cluster(
@@ -68,14 +59,11 @@ class ThanosTest {
     run("settings", "ha_replica_label=replica", "--url=" + node.http());
     store(node);
 
-    Part sidecar = start(thanos, "sidecar", "--prometheus.url=" + node.http());
-    Part second = start(thanos, "sidecar", "--prometheus.url=" + node.http());
-    assertAnswersLike(node, query(thanos, sidecar, second));
+    Thanos sidecar = Thanos.start(workshop, "sidecar", "--prometheus.url=" + node.http());
+    Thanos second = Thanos.start(workshop, "sidecar", "--prometheus.url=" + node.http());
+    assertAnswersLike(node, Thanos.query(workshop, sidecar, second));
 
-    String bucket =
-        "--objstore.config={type: FILESYSTEM, config: {directory: '"
-            + workshop.directory().resolve("bucket").toAbsolutePath()
-            + "'}}";
+    String bucket = Thanos.bucketOption(workshop.directory().resolve("bucket"));
     var _ =
         ServerProcess.outputOf(
             List.of(
@@ -86,10 +74,11 @@ class ThanosTest {
                 bucket,
                 "--path=" + convertedBackup(node),
                 "--label=replica=\"raft-tsdb\""));
-    Part gateway =
-        start(thanos, "store", bucket, "--data-dir=" + workshop.directory().resolve("gateway"));
-    assertAnswersLike(node, query(thanos, gateway));
-    assertAnswersLike(node, query(thanos, gateway, sidecar));
+    Thanos gateway =
+        Thanos.start(
+            workshop, "store", bucket, "--data-dir=" + workshop.directory().resolve("gateway"));
+    assertAnswersLike(node, Thanos.query(workshop, gateway));
+    assertAnswersLike(node, Thanos.query(workshop, gateway, sidecar));
   }
 
   private void store(NodeProcess node) throws Exception {
@@ -143,44 +132,7 @@ class ThanosTest {
     var _ = ServerProcess.outputOf(NodeProcess.command(List.of(arguments)));
   }
 
-  private Part query(Path thanos, Part... sources) {
-    Stream<String> endpoints = Stream.of(sources).map(each -> "--endpoint=" + each.grpc);
-    Part query =
-        start(
-            thanos,
-            "query",
-            Stream.concat(Stream.of("--query.replica-label=replica"), endpoints)
-                .toArray(String[]::new));
-    Awaitility.await("the sources of Thanos Query")
-        .atMost(LIMIT)
-        .ignoreExceptionsInstanceOf(IOException.class)
-        .untilAsserted(() ->
-            assertThat(get(query, "/api/v1/stores").body())
-                .contains(Stream.of(sources).map(Part::grpc).toList()));
-    return query;
-  }
-
-  private Part start(Path thanos, String component, String... options) {
-    String http = "127.0.0.1:" + workshop.ports().next();
-    Part part = new Part(URI.create("http://" + http), "127.0.0.1:" + workshop.ports().next());
-    List<String> command = new ArrayList<>(List.of("" + thanos, component));
-    command.addAll(List.of("--http-address=" + http, "--grpc-address=" + part.grpc));
-    command.addAll(List.of(options));
-    workshop.process(component + "-" + part.http.getPort(), command).start();
-    Awaitility.await("Thanos's " + component)
-        .atMost(LIMIT)
-        .ignoreExceptionsInstanceOf(IOException.class)
-        .until(() -> get(part, "/-/ready").statusCode() == 200);
-    return part;
-  }
-
-  private HttpResponse<String> get(Part part, String path)
-      throws IOException, InterruptedException {
-    return client.send(
-        HttpRequest.newBuilder(part.http.resolve(path)).build(), BodyHandlers.ofString());
-  }
-
-  private void assertAnswersLike(NodeProcess node, Part query) throws Exception {
+  private void assertAnswersLike(NodeProcess node, Thanos query) throws Exception {
     for (String text : QUERIES) {
       Map<String, String> question =
           Map.of(
@@ -193,7 +145,7 @@ class ThanosTest {
               "step",
               "170");
       ApiAnswer expected = ApiAnswer.of(client, node.http(), "/api/v1/query_range", question);
-      ApiAnswer actual = ApiAnswer.of(client, query.http, "/api/v1/query_range", question);
+      ApiAnswer actual = ApiAnswer.of(client, query.http(), "/api/v1/query_range", question);
       assertThat(expected.hasResult()).isTrue();
       assertThat(actual.hasRemarks()).as("%s", actual).isFalse();
       assertThat(resultOf(actual)).as(text).isEqualTo(resultOf(expected));
