@@ -27,6 +27,7 @@ import io.rafttsdb.storage.api.HistorySettings;
 import io.rafttsdb.storage.api.RetentionFilter;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
+import io.rafttsdb.storage.api.TenantLimit;
 import io.rafttsdb.storage.api.TenantSettings;
 import java.net.URI;
 import java.util.Collection;
@@ -175,18 +176,13 @@ public final class SettingsTable {
               ClusterVersions.TENANTS,
               AS_TYPED,
               s -> s.ingest().tenants().label()),
-          new Setting<>(
-              TenantSettings.SERIES_MAX,
-              Topic.TENANTS,
-              ClusterVersions.TENANTS,
-              SettingsText::count,
-              s -> SettingsText.count(s.ingest().tenants().seriesMax())),
+          ofEachTenant(TenantLimit.SERIES),
           new Setting<>(
               TenantSettings.OVERRIDES,
               Topic.TENANTS,
               ClusterVersions.TENANTS,
               SettingsList::ofPairs,
-              s -> s.ingest().tenants().overridesText()),
+              s -> s.ingest().tenants().overridesText(TenantLimit.SERIES)),
           new Setting<>(
               TenantSettings.TENANTS_MAX,
               Topic.TENANTS,
@@ -297,6 +293,15 @@ public final class SettingsTable {
           .toList();
 
   private SettingsTable() {}
+
+  private static Setting<Settings> ofEachTenant(TenantLimit limit) {
+    return new Setting<>(
+        limit.setting(),
+        Topic.TENANTS,
+        limit.version(),
+        SettingsText::count,
+        s -> SettingsText.count(s.ingest().tenants().allowance(limit).common()));
+  }
 
   public static Map<String, String> texts(Settings settings) {
     return print(OF_SHARDS, settings);

@@ -134,9 +134,8 @@ public record IngestSettings(
     if (clusterVersion < ClusterVersions.HA_PAIRS) {
       return OFF;
     }
-    IngestSettings known =
-        clusterVersion < ClusterVersions.TENANTS ? with(TenantSettings.NONE.texts()) : this;
-    return known.with(protocols.knownAt(clusterVersion).texts());
+    return with(tenants.knownAt(clusterVersion).texts())
+        .with(protocols.knownAt(clusterVersion).texts());
   }
 
   private static void check(boolean isRight, String expected, Object got) {
@@ -192,6 +191,10 @@ public record IngestSettings(
    * @throws IllegalArgumentException if they are not valid settings
    */
   public static IngestSettings of(Labels texts) {
+    return of(texts, TenantSettings.of(texts::get));
+  }
+
+  private static IngestSettings of(Labels texts, TenantSettings tenants) {
     return new IngestSettings(
         texts.get(REPLICA_LABEL),
         texts.get(CLUSTER_LABEL),
@@ -203,18 +206,20 @@ public record IngestSettings(
         Long.parseLong(texts.get(SERIES_OF_METRIC_MAX)),
         Integer.parseInt(texts.get(SHARDS)),
         ProtocolSettings.of(texts::get),
-        TenantSettings.of(texts::get));
+        tenants);
   }
 
   /**
-   * Returns a copy with some of the {@link #texts} replaced.
+   * Returns a copy with some of the {@link #texts}, or single overrides of a {@link TenantLimit},
+   * replaced.
    *
    * @throws IllegalArgumentException if a value is invalid
    */
   public IngestSettings with(Map<String, String> changed) {
-    Labels.Builder texts = texts().toBuilder();
-    changed.forEach(texts::set);
-    return of(texts.build());
+    Labels.Builder builder = texts().toBuilder();
+    changed.forEach(builder::set);
+    Labels texts = builder.build();
+    return of(texts, TenantSettings.of(texts::get).withOverrides(changed));
   }
 
   /** One line per preference, URL-encoded so that names may contain any character. */

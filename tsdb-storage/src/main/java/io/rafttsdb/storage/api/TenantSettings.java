@@ -1,12 +1,16 @@
 package io.rafttsdb.storage.api;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.storage.model.Labels;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,16 +18,14 @@ import org.jspecify.annotations.Nullable;
  * ClusterVersions#TENANTS}.
  *
  * @param label whose values are the tenants; empty if there are none
- * @param seriesMax limit on the series of a tenant in the Head; 0 for none
- * @param overrides that limit for some tenants, by name
+ * @param limits the values of every {@link TenantLimit}
  * @param tenantsMax limit on the tenants with series in a shard's Head
  * @param labelBytesMax limit on the names and values of a tenant's series
  * @param exemplarsMax how many exemplars a tenant keeps
  */
 public record TenantSettings(
     String label,
-    long seriesMax,
-    Map<String, Long> overrides,
+    Map<TenantLimit, Allowance> limits,
     int tenantsMax,
     int labelBytesMax,
     int exemplarsMax) {
@@ -63,19 +65,33 @@ public record TenantSettings(
   public static final TenantSettings NONE =
       new TenantSettings("", 0, Map.of(), 1_000, 8 << 10, 10_000);
 
+  /**
+   * The values of one limit; 0 stands for none.
+   *
+   * @param overrides by tenant
+   */
+  public record Allowance(long common, Map<String, Long> overrides) {
+    public Allowance {
+      overrides = Map.copyOf(overrides);
+    }
+  }
+
   public TenantSettings {
-    overrides = Map.copyOf(overrides);
+    limits = Map.copyOf(limits);
     check(
         label.isEmpty() || LABEL_NAME.matcher(label).matches(),
         LABEL,
         "a label name without another meaning, such as tenant",
         label);
-    check(seriesMax >= 0, SERIES_MAX, "0 or more", seriesMax);
-    check(
-        overrides.size() <= COUNT_MAX,
-        OVERRIDES,
-        "at most " + COUNT_MAX + " tenants",
-        overrides.size());
+    for (TenantLimit limit : TenantLimit.values()) {
+      Allowance values = requireNonNull(limits.get(limit));
+      check(values.common >= 0, limit.setting(), "0 or more", values.common);
+      check(
+          values.overrides.size() <= COUNT_MAX,
+          limit == TenantLimit.SERIES ? OVERRIDES : limit.settingOf("TENANT"),
+          "at most " + COUNT_MAX + " tenants",
+          values.overrides.size());
+    }
     check(tenantsMax >= 1 && tenantsMax <= COUNT_MAX, TENANTS_MAX, "1 to " + COUNT_MAX, tenantsMax);
     check(
         labelBytesMax >= LABEL_BYTES_MIN,
@@ -87,6 +103,29 @@ public record TenantSettings(
         EXEMPLARS_MAX,
         "1 to " + ALL_EXEMPLARS_MAX,
         exemplarsMax);
+  }
+
+  /** With a limit on series, and the defaults of the other limits. */
+  public TenantSettings(
+      String label,
+      long seriesMax,
+      Map<String, Long> overrides,
+      int tenantsMax,
+      int labelBytesMax,
+      int exemplarsMax) {
+    this(
+        label,
+        each(limit ->
+            limit == TenantLimit.SERIES
+                ? new Allowance(seriesMax, overrides)
+                : new Allowance(limit.byDefault, Map.of())),
+        tenantsMax,
+        labelBytesMax,
+        exemplarsMax);
+  }
+
+  private static <T> Map<TenantLimit, T> each(Function<TenantLimit, T> value) {
+    return Stream.of(TenantLimit.values()).collect(Collectors.toMap(limit -> limit, value));
   }
 
   private static void check(boolean isRight, String setting, String expected, Object got) {
@@ -139,14 +178,39 @@ public record TenantSettings(
     return isName(value) ? value : "";
   }
 
-  /** 0 if the tenant has no limit. */
-  public long seriesMaxOf(String tenant) {
-    return overrides.getOrDefault(tenant, seriesMax);
+  public Allowance allowance(TenantLimit limit) {
+    return requireNonNull(limits.get(limit));
   }
 
-  /** As users give and see them. */
-  public String overridesText() {
-    return new TreeMap<>(overrides)
+  /** 0 if the tenant has no limit. */
+  public long maxOf(TenantLimit limit, String tenant) {
+    Allowance values = allowance(limit);
+    return values.overrides.getOrDefault(tenant, values.common);
+  }
+
+  /** 0 if the tenant has no limit. */
+  public long seriesMaxOf(String tenant) {
+    return maxOf(TenantLimit.SERIES, tenant);
+  }
+
+  /** 0 if the tenant has no limit. The operator, whose name is empty, has none. */
+  public long rulesMaxOf(String tenant) {
+    return tenant.isEmpty() ? 0 : maxOf(TenantLimit.RULES, tenant);
+  }
+
+  /** 0 if the tenant has no limit. The operator, whose name is empty, has none. */
+  public long querySamplesMaxOf(String tenant) {
+    return tenant.isEmpty() ? 0 : maxOf(TenantLimit.QUERY_SAMPLES, tenant);
+  }
+
+  /** Those of the limit on series, by tenant. */
+  public Map<String, Long> overrides() {
+    return allowance(TenantLimit.SERIES).overrides;
+  }
+
+  /** As they are stored, and as users give and see those of series. */
+  public String overridesText(TenantLimit limit) {
+    return new TreeMap<>(allowance(limit).overrides)
         .entrySet().stream()
             .map(each ->
                 each.getKey()
@@ -156,19 +220,48 @@ public record TenantSettings(
   }
 
   Map<String, String> texts() {
-    return Map.of(
-        LABEL,
-        label,
-        SERIES_MAX,
-        Long.toString(seriesMax),
-        OVERRIDES,
-        overridesText(),
-        TENANTS_MAX,
-        Integer.toString(tenantsMax),
-        LABEL_BYTES_MAX,
-        Integer.toString(labelBytesMax),
-        EXEMPLARS_MAX,
-        Integer.toString(exemplarsMax));
+    Map<String, String> texts = new TreeMap<>();
+    texts.put(LABEL, label);
+    texts.put(TENANTS_MAX, Integer.toString(tenantsMax));
+    texts.put(LABEL_BYTES_MAX, Integer.toString(labelBytesMax));
+    texts.put(EXEMPLARS_MAX, Integer.toString(exemplarsMax));
+    limits.forEach((limit, values) -> {
+      texts.put(limit.setting(), Long.toString(values.common));
+      texts.put(limit.list, overridesText(limit));
+    });
+    return texts;
+  }
+
+  /** These settings without those that members of a cluster version may not know. */
+  TenantSettings knownAt(int clusterVersion) {
+    return clusterVersion < ClusterVersions.TENANTS
+        ? NONE
+        : with(each(limit -> (clusterVersion < limit.version() ? NONE : this).allowance(limit)));
+  }
+
+  private TenantSettings with(Map<TenantLimit, Allowance> changed) {
+    return new TenantSettings(label, changed, tenantsMax, labelBytesMax, exemplarsMax);
+  }
+
+  /**
+   * Applies those of the texts that are named {@code NAME.TENANT}. An empty one removes the
+   * override.
+   */
+  TenantSettings withOverrides(Map<String, String> texts) {
+    Map<TenantLimit, Map<String, Long>> own =
+        each(limit -> new HashMap<>(allowance(limit).overrides));
+    texts.forEach((name, text) -> {
+      TenantLimit limit = TenantLimit.overriddenBy(name);
+      if (limit != null) {
+        String tenant = name.substring(limit.settingOf("").length());
+        check(isName(tenant), limit.settingOf("TENANT"), "a tenant of " + NAME_FORM, tenant);
+        check(text.matches("\\d{0,18}"), name, "a number of at most 18 digits", text);
+        requireNonNull(own.get(limit))
+            .compute(tenant, (_, _) -> text.isEmpty() ? null : Long.valueOf(text));
+      }
+    });
+    return with(
+        each(limit -> new Allowance(allowance(limit).common, requireNonNull(own.get(limit)))));
   }
 
   /** Leaves out default values, so that old and new members store the same bytes. */
@@ -180,13 +273,15 @@ public record TenantSettings(
 
   /** Parses the texts by name; an empty one stands for the default. */
   static TenantSettings of(UnaryOperator<String> stored) {
+    Map<String, String> defaults = NONE.texts();
     UnaryOperator<String> texts =
-        name ->
-            stored.apply(name).isEmpty() ? NONE.texts().getOrDefault(name, "") : stored.apply(name);
+        name -> stored.apply(name).isEmpty() ? defaults.getOrDefault(name, "") : stored.apply(name);
     return new TenantSettings(
         texts.apply(LABEL),
-        Long.parseLong(texts.apply(SERIES_MAX)),
-        parseOverrides(texts.apply(OVERRIDES)),
+        each(limit ->
+            new Allowance(
+                Long.parseLong(texts.apply(limit.setting())),
+                parseOverrides(texts.apply(limit.list)))),
         Integer.parseInt(texts.apply(TENANTS_MAX)),
         Integer.parseInt(texts.apply(LABEL_BYTES_MAX)),
         Integer.parseInt(texts.apply(EXEMPLARS_MAX)));
