@@ -267,6 +267,7 @@ public sealed interface Expr {
    * @param include labels copied from the "one" side to the result
    * @param fillLeft replaces a missing value on the left; null: no filling
    * @param fillRight likewise on the right
+   * @param implied a series with this label matches like one without it; no query's text sets it
    */
   public record VectorMatching(
       Cardinality cardinality,
@@ -274,7 +275,10 @@ public sealed interface Expr {
       List<String> labels,
       List<String> include,
       @Nullable Double fillLeft,
-      @Nullable Double fillRight) {
+      @Nullable Double fillRight,
+      @Nullable Label implied) {
+
+    public record Label(String name, String value) {}
 
     public enum Cardinality {
       ONE_TO_ONE,
@@ -286,6 +290,20 @@ public sealed interface Expr {
     public VectorMatching {
       labels = List.copyOf(labels);
       include = List.copyOf(include);
+    }
+
+    public VectorMatching(
+        Cardinality cardinality,
+        boolean on,
+        List<String> labels,
+        List<String> include,
+        @Nullable Double fillLeft,
+        @Nullable Double fillRight) {
+      this(cardinality, on, labels, include, fillLeft, fillRight, null);
+    }
+
+    public VectorMatching implying(Label label) {
+      return new VectorMatching(cardinality, on, labels, include, fillLeft, fillRight, label);
     }
 
     public boolean isFilled() {
