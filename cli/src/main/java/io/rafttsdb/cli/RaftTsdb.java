@@ -21,6 +21,7 @@ import io.rafttsdb.cli.cluster.SettingsCommand;
 import io.rafttsdb.cli.cluster.StatusCommand;
 import io.rafttsdb.cli.cluster.VerifyCommand;
 import io.rafttsdb.cli.command.ArgumentTypes;
+import io.rafttsdb.cli.command.ClusterOptions;
 import io.rafttsdb.cli.command.CommandErrors;
 import io.rafttsdb.cli.command.ExitCode;
 import io.rafttsdb.cli.command.NoCommand;
@@ -144,6 +145,7 @@ public final class RaftTsdb implements Runnable {
   }
 
   private static void addHelp(CommandLine command) {
+    ClusterOptions.hideRefusedTenant(command.getCommandSpec());
     HelpLayout.install(
         command.getCommandSpec().mixinStandardHelpOptions(true).versionProvider(new Version()));
     command.getSubcommands().values().forEach(RaftTsdb::addHelp);

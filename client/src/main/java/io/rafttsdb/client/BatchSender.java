@@ -58,7 +58,13 @@ final class BatchSender {
       throws InterruptedException {
     request.clear();
     batch.forEach(each -> each.addTo(request));
-    NodeCalls.Ended<byte[]> ended = client.send(request.toBody(), ASK_FOR_POSITIONS, deadline);
+    NodeCalls.Ended<byte[]> ended;
+    try {
+      ended = client.send(request.toBody(), ASK_FOR_POSITIONS, deadline);
+    } catch (RequestRefused e) { // by the check of the tenant, so nothing has ever been sent
+      answeredAtNanos = System.nanoTime();
+      return Collections.nCopies(batch.size(), new Refused(String.valueOf(e.getMessage())));
+    }
     HttpResponse<byte[]> response = ended.response();
     if (response == null) {
       return Collections.nCopies(batch.size(), new Unknown(ended.lastError()));

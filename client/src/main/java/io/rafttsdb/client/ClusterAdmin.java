@@ -138,7 +138,10 @@ public final class ClusterAdmin {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(ClientOptions.resolve(node, "/api/v1/admin/tsdb/snapshot"))
             .POST(BodyPublishers.noBody());
-    return Json.parse(ask(node, request, deadline)).get("data").get("name").text();
+    return Json.parse(ask(node, request, calls.checkTenant(deadline)))
+        .get("data")
+        .get("name")
+        .text();
   }
 
   /**

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Retries one kind of request across the nodes until one gives a final response. Statuses 5xx and
- * 429 and connection failures are retried. Thread-safe.
+ * 429 and connection failures are retried. A call throws {@link RequestRefused} instead of sending
+ * anything if the cluster fails the {@link TenantProbe}. Thread-safe.
  */
 final class NodeCalls {
 
@@ -28,6 +29,7 @@ final class NodeCalls {
 
   private final ClientOptions options;
   private final NodeTransport transport;
+  private final TenantProbe probe;
   private final NodeHealth health;
   private final BiFunction<ClientOptions, Duration, CallLimits> limits;
   private final Supplier<RandomGenerator> random;
@@ -43,12 +45,14 @@ final class NodeCalls {
   NodeCalls(
       ClientOptions options,
       NodeTransport transport,
+      TenantProbe probe,
       NodeHealth health,
       Supplier<RandomGenerator> random,
       String kind,
       BiFunction<ClientOptions, Duration, CallLimits> limits) {
     this.options = options;
     this.transport = transport;
+    this.probe = probe;
     this.health = health;
     this.random = random;
     this.limits = limits;
@@ -79,27 +83,53 @@ final class NodeCalls {
   /** Sends a request and buffers the response. */
   Ended<byte[]> call(Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws InterruptedException {
-    return call(
-        request, OpenedBody.Whole.handler(RESPONSE_BYTES_MAX), limits.apply(options, deadline));
+    return call(request, OpenedBody.Whole.handler(RESPONSE_BYTES_MAX), limits, deadline);
   }
 
   /** The same for a request that changes nothing, and so may always be hedged. */
   Ended<byte[]> read(Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws InterruptedException {
     return call(
-        request,
-        OpenedBody.Whole.handler(RESPONSE_BYTES_MAX),
-        CallLimits.ofRead(options, deadline));
+        request, OpenedBody.Whole.handler(RESPONSE_BYTES_MAX), CallLimits::ofRead, deadline);
   }
 
   /** Sends a request and streams the response; the deadline covers only its start. */
   Ended<OpenedBody> open(Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws InterruptedException {
-    return call(
-        request, OpenedBody.handler(options.attemptTimeout()), limits.apply(options, deadline));
+    return call(request, OpenedBody.handler(options.attemptTimeout()), limits, deadline);
+  }
+
+  /** Sends the probe, unless the cluster has passed it. Returns what is left of the deadline. */
+  Duration checkTenant(Duration deadline) throws ClusterUnavailable, InterruptedException {
+    if (probe.hasPassed()) {
+      return deadline;
+    }
+    long startNanos = System.nanoTime();
+    probe.judge(
+        run(
+                probe::request,
+                OpenedBody.Whole.handler(RESPONSE_BYTES_MAX),
+                CallLimits.ofRead(options, deadline))
+            .responseWithin(deadline));
+    Duration left = deadline.minusNanos(System.nanoTime() - startNanos);
+    return left.isNegative() ? Duration.ZERO : left;
   }
 
   private <B> Ended<B> call(
+      Function<URI, HttpRequest.Builder> request,
+      BodyHandler<B> form,
+      BiFunction<ClientOptions, Duration, CallLimits> callLimits,
+      Duration deadline)
+      throws InterruptedException {
+    try {
+      return run(request, form, callLimits.apply(options, checkTenant(deadline)));
+    } catch (ClusterUnavailable e) {
+      return new Ended<>(
+          null, false, "can't tell whether the cluster has tenants: " + e.getMessage());
+    }
+  }
+
+  private <B> Ended<B> run(
       Function<URI, HttpRequest.Builder> request, BodyHandler<B> form, CallLimits callLimits)
       throws InterruptedException {
     NodeRotation rotation = new NodeRotation(options, health, firstNode, random.get());

@@ -57,6 +57,7 @@ final class NodeTransport implements AutoCloseable {
   <B> CompletableFuture<HttpResponse<B>> start(HttpRequest.Builder request, BodyHandler<B> form) {
     request.header("User-Agent", AGENT);
     credentials.header().ifPresent(header -> request.header("Authorization", header));
+    credentials.tenant().ifPresent(tenant -> request.header(TenantProbe.HEADER, tenant));
     CompletableFuture<HttpResponse<B>> answer = http.sendAsync(request.build(), form);
     Runnable cancellation = () -> answer.cancel(true);
     add(cancellation);

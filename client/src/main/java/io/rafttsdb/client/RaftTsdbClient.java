@@ -51,14 +51,28 @@ public final class RaftTsdbClient implements AutoCloseable {
   public RaftTsdbClient(ClientOptions options) {
     Supplier<RandomGenerator> random = ThreadLocalRandom::current;
     this.transport = new NodeTransport(options);
+    TenantProbe probe = new TenantProbe(options.credentials());
     NodeHealth health = new NodeHealth(options.nodes());
-    this.writes = new NodeCalls(options, transport, health, random, "write", CallLimits::ofWrite);
-    this.reads = new NodeCalls(options, transport, health, random, "read", CallLimits::ofRead);
+    this.writes =
+        new NodeCalls(options, transport, probe, health, random, "write", CallLimits::ofWrite);
+    this.reads =
+        new NodeCalls(options, transport, probe, health, random, "read", CallLimits::ofRead);
     this.admin =
         new ClusterAdmin(
             transport,
             new NodeCalls(
-                options, transport, health, random, "admin", CallLimits::ofAdministration));
+                options, transport, probe, health, random, "admin", CallLimits::ofAdministration));
+  }
+
+  /**
+   * Checks that the cluster has tenants, if this client has {@linkplain Credentials#forTenant
+   * chosen one}. Every call does this by itself until it has succeeded once, so it is needed only
+   * to fail early.
+   *
+   * @throws RequestRefused with status 412 if the cluster would ignore the tenant
+   */
+  public void checkTenant(Duration deadline) throws IOException, InterruptedException {
+    Duration unused = reads.checkTenant(deadline);
   }
 
   /**
@@ -70,7 +84,12 @@ public final class RaftTsdbClient implements AutoCloseable {
    */
   public WriteOutcome write(RemoteWriteRequest request, Duration deadline)
       throws InterruptedException {
-    NodeCalls.Ended<byte[]> ended = send(request.body(), Map.of(), deadline);
+    NodeCalls.Ended<byte[]> ended;
+    try {
+      ended = send(request.body(), Map.of(), deadline);
+    } catch (RequestRefused e) {
+      return new WriteOutcome.Refused(e.status(), String.valueOf(e.getMessage()));
+    }
     HttpResponse<byte[]> response = ended.response();
     if (response == null) {
       return new WriteOutcome.Unknown(ended.lastError());

@@ -9,6 +9,7 @@ import io.rafttsdb.client.Credentials;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.messages.MembersReport;
 import io.rafttsdb.node.cluster.messages.StatusReport;
+import io.rafttsdb.node.http.TenantCheck;
 import io.rafttsdb.node.schedule.Pause;
 import io.rafttsdb.node.security.Authorities;
 import io.rafttsdb.node.security.Users;
@@ -17,6 +18,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.node.text.JsonRecords;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.storage.api.TenantSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.ConnectException;
@@ -35,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,12 +46,16 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** The options of commands that talk to a cluster (URL, credentials), and their HTTP requests. */
+/**
+ * The options of commands that talk to a cluster (URL, credentials, tenant), and their HTTP
+ * requests.
+ */
 public final class ClusterOptions {
 
   public static final String MEMBERS = "/api/v1/cluster/members";
@@ -59,6 +66,9 @@ public final class ClusterOptions {
   private static final String URL = "RAFT_TSDB_URL";
   private static final String AUTHORITIES = "RAFT_TSDB_AUTHORITIES";
   private static final String SECRET = "RAFT_TSDB_SECRET";
+  private static final String TENANT = "RAFT_TSDB_TENANT";
+  private static final String TENANT_OPTION = "--tenant";
+  private static final Duration TENANT_CHECK_LIMIT = Duration.ofSeconds(30);
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
   private static final Duration ANSWER_LIMIT = Duration.ofMinutes(2);
   private static final int ANSWER_BYTES_MAX = 64 << 20;
@@ -101,11 +111,28 @@ public final class ClusterOptions {
               + ", or the JVM's trust store).")
   private @Nullable Path authorities;
 
+  @Option(
+      names = TENANT_OPTION,
+      paramLabel = "NAME",
+      description = "Only for this tenant (default: the environment variable " + TENANT + ").")
+  private @Nullable String tenant;
+
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command;
 
   private @Nullable URI chosen;
   private @Nullable StatusReport transferNode;
+
+  private volatile boolean hasTenants;
+
+  /**
+   * A command whose requests are made as the chosen tenant. One that is neither this nor {@link
+   * SelectsTenant} refuses a tenant.
+   */
+  public interface ActsAsTenant {}
+
+  /** An operator's command that reads {@link #tenant} itself. Its requests name no tenant. */
+  public interface SelectsTenant {}
 
   /** A permanent refusal: retrying does not help. */
   public static final class Refused extends IOException {
@@ -134,6 +161,66 @@ public final class ClusterOptions {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
+  /** The options of this command, if it talks to a cluster. */
+  static Optional<ClusterOptions> of(CommandSpec command) {
+    return command.mixins().values().stream()
+        .map(CommandSpec::userObject)
+        .filter(ClusterOptions.class::isInstance)
+        .map(ClusterOptions.class::cast)
+        .findFirst();
+  }
+
+  /** Takes {@code --tenant} out of the help of a command that refuses it. */
+  public static void hideRefusedTenant(CommandSpec command) {
+    if (of(command).filter(options -> !options.takesTenant()).isPresent()) {
+      OptionSpec option = command.findOption(TENANT_OPTION);
+      command.remove(option).addOption(option.toBuilder().hidden(true).build());
+    }
+  }
+
+  private boolean takesTenant() {
+    return command.userObject() instanceof ActsAsTenant
+        || command.userObject() instanceof SelectsTenant;
+  }
+
+  /** The valid name from {@code --tenant} or the environment. */
+  public Optional<String> tenant() {
+    Optional<String> name = Optional.ofNullable(tenant).or(() -> variable(TENANT));
+    if (name.isPresent() && !TenantSettings.isName(name.get())) {
+      throw usage(
+          (tenant == null ? "the environment variable " + TENANT : TENANT_OPTION)
+              + ": expected "
+              + TenantSettings.NAME_FORM
+              + ", got "
+              + name.get());
+    }
+    return name;
+  }
+
+  /** Before the command runs: whoever has chosen a tenant does not expect to reach the others. */
+  void checkTenantOption() {
+    if (tenant().isPresent() && !takesTenant()) {
+      refuseTenant(command.qualifiedName());
+    }
+  }
+
+  /** Throws if a tenant is chosen, for something that concerns the whole cluster. */
+  public void refuseTenant(String what) {
+    if (tenant().isPresent()) {
+      throw usage(
+          what
+              + " concerns the whole cluster, and takes no tenant: "
+              + (tenant == null ? "unset " + TENANT : "leave out " + TENANT_OPTION));
+    }
+  }
+
+  /** The tenant that requests name, unless they {@linkplain Request#asTenant say otherwise}. */
+  private Optional<String> actingTenant() {
+    return command != null && command.userObject() instanceof ActsAsTenant
+        ? tenant()
+        : Optional.empty();
+  }
+
   /** Of several addresses, the first that is ready, or else the first that answers. */
   public synchronized URI url() {
     if (chosen == null) {
@@ -150,7 +237,13 @@ public final class ClusterOptions {
     List<URI> failing = new ArrayList<>();
     for (URI each : all) {
       try {
-        if (request("GET", "/-/ready").to(each).within(PROBE_LIMIT).send().statusCode() == DONE) {
+        if (request("GET", "/-/ready")
+                .asTenant(null)
+                .to(each)
+                .within(PROBE_LIMIT)
+                .send()
+                .statusCode()
+            == DONE) {
           return each;
         }
         unready.add(each);
@@ -213,15 +306,28 @@ public final class ClusterOptions {
 
   /** The same, for requests that the node is not asked again for within this time. */
   public RaftTsdbClient connect(Duration attemptTimeout) throws IOException, InterruptedException {
-    var _ = request("GET", HEALTHY).send();
+    return connect(attemptTimeout, actingTenant());
+  }
+
+  private RaftTsdbClient connect(Duration attemptTimeout, Optional<String> asTenant)
+      throws IOException, InterruptedException {
+    var _ = request("GET", HEALTHY).asTenant(null).send();
+    Credentials user = secret().map(Credentials::bearer).orElse(Credentials.NONE);
     ClientOptions options =
         new ClientOptions(
                 Stream.concat(Stream.of(url()), urls().stream()).distinct().toList(),
                 attemptTimeout,
                 ClientOptions.BACKOFF_MIN_DEFAULT,
                 ClientOptions.BACKOFF_MAX_DEFAULT)
-            .with(secret().map(Credentials::bearer).orElse(Credentials.NONE));
-    return new RaftTsdbClient(tls().map(options::with).orElse(options));
+            .with(asTenant.map(user::forTenant).orElse(user));
+    RaftTsdbClient client = new RaftTsdbClient(tls().map(options::with).orElse(options));
+    try {
+      client.checkTenant(TENANT_CHECK_LIMIT);
+      return client;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      client.close();
+      throw e;
+    }
   }
 
   public URI member(String httpAddress) {
@@ -389,8 +495,21 @@ public final class ClusterOptions {
         : Optional.of(TextInput.readFile(secretFile).strip());
   }
 
-  public Optional<String> authorization() throws IOException {
-    return secret().map(secret -> "Bearer " + secret);
+  /** The headers that say who makes a request. Refuses a cluster that would ignore the tenant. */
+  public Map<String, String> identity() throws IOException, InterruptedException {
+    return identity(actingTenant());
+  }
+
+  private Map<String, String> identity(Optional<String> asTenant)
+      throws IOException, InterruptedException {
+    if (asTenant.isPresent() && !hasTenants) {
+      connect(ClientOptions.ATTEMPT_TIMEOUT_DEFAULT, asTenant).close();
+      hasTenants = true;
+    }
+    Map<String, String> headers = new HashMap<>();
+    secret().ifPresent(secret -> headers.put("Authorization", "Bearer " + secret));
+    asTenant.ifPresent(name -> headers.put(TenantCheck.HEADER, name));
+    return headers;
   }
 
   /** A request to a node. The method that sends it says which answer is expected. */
@@ -402,6 +521,7 @@ public final class ClusterOptions {
     private BodyPublisher body = noBody();
     private String contentType = "application/octet-stream";
     private Duration limit = ANSWER_LIMIT;
+    private Optional<String> asTenant = actingTenant();
 
     private Request(String method, String path) {
       this.method = method;
@@ -411,6 +531,12 @@ public final class ClusterOptions {
     /** Addresses another node than that of {@code --url}, unless it is null. */
     public Request to(@Nullable URI other) {
       node = other;
+      return this;
+    }
+
+    /** Makes the request as this tenant instead of the command's; for null, as none. */
+    public Request asTenant(@Nullable String name) {
+      asTenant = Optional.ofNullable(name);
       return this;
     }
 
@@ -548,7 +674,7 @@ public final class ClusterOptions {
           HttpRequest.newBuilder(ClientOptions.resolve(asked, target))
               .timeout(limit)
               .method(method, body);
-      authorization().ifPresent(value -> request.header("Authorization", value));
+      identity(asTenant).forEach(request::header);
       if (body.contentLength() > 0) {
         request.header("Content-Type", contentType);
       }

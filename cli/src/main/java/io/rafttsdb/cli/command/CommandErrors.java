@@ -26,7 +26,6 @@ import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IExecutionStrategy;
 import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.Model.ArgSpec;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
@@ -112,6 +111,10 @@ public final class CommandErrors
     if (!command.getCommandName().equals(SERVER)) {
       command.getParseResult().matchedArgs().forEach(argument -> check(command, argument));
     }
+    if (parsed.asCommandLineList().stream()
+        .noneMatch(each -> each.isUsageHelpRequested() || each.isVersionHelpRequested())) {
+      ClusterOptions.of(command.getCommandSpec()).ifPresent(ClusterOptions::checkTenantOption);
+    }
     try {
       return new RunLast().execute(parsed);
     } finally {
@@ -175,13 +178,7 @@ public final class CommandErrors
     if (!(failure instanceof IOException || failure instanceof RequestRefused)) {
       throw failure;
     }
-    ClusterOptions cluster =
-        command.getCommandSpec().mixins().values().stream()
-            .map(CommandSpec::userObject)
-            .filter(ClusterOptions.class::isInstance)
-            .map(ClusterOptions.class::cast)
-            .findFirst()
-            .orElse(null);
+    ClusterOptions cluster = ClusterOptions.of(command.getCommandSpec()).orElse(null);
     if (cluster == null && !(command.getCommand() instanceof Offline)) {
       throw failure;
     } else if (cluster == null) {

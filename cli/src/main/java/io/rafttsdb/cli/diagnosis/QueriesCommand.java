@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     description =
         "Shows the queries that run now, and the costliest of the last three hours. Only an admin sees those of other users, and may cancel one.",
     footer = {"  raft-tsdb queries", "  raft-tsdb queries --cancel node1/mjq3x0a1"})
-public final class QueriesCommand implements Callable<Integer> {
+public final class QueriesCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Option(
       names = "--cancel",
@@ -44,6 +44,7 @@ public final class QueriesCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (canceled != null) {
+      cluster.refuseTenant("--cancel");
       return cluster.request("POST", DiagnosisEndpoints.CANCEL).with("id", canceled).change();
     }
     var _ =

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
     header = "Shows who writes, and whose samples are refused.",
     description = "Shows who writes to the cluster, and whose samples are refused and why.",
     footer = "  raft-tsdb senders --search Telegraf")
-public final class SendersCommand implements Callable<Integer> {
+public final class SendersCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Option(
       names = "--search",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
     name = "tenants",
     description = "Shows each tenant's series, limit, writes and queries.",
     footer = {"  raft-tsdb tenants", "  raft-tsdb tenants shop"})
-public final class TenantsCommand implements Callable<Integer> {
+public final class TenantsCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Parameters(
       paramLabel = "NAME",

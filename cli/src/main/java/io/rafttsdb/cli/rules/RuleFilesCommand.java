@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The base of load, diff and sync, which compare the cluster's rules with files. */
-abstract class RuleFilesCommand implements Callable<Integer> {
+abstract class RuleFilesCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   private static final String FILES =
       "Prometheus rule files, or directories of .yml and .yaml files. Each file is a"

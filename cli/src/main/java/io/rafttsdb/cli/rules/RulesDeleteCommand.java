@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb rules delete node          all groups of node.yml",
       "  raft-tsdb rules delete node disks    one of them"
     })
-final class RulesDeleteCommand implements Callable<Integer> {
+final class RulesDeleteCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Parameters(
       index = "0",

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb rules export rules/",
       "  raft-tsdb rules export rules/ --from /backup/20261125T081500Z-0f3a77c1d2e4b596"
     })
-final class RulesExportCommand implements Callable<Integer> {
+final class RulesExportCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Parameters(
       paramLabel = "DIR",

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
     name = "list",
     description = "Lists the cluster's rule groups.",
     footer = "  raft-tsdb rules list")
-final class RulesListCommand implements Callable<Integer> {
+final class RulesListCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   @Mixin private ClusterOptions cluster;
 

@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
       "  raft-tsdb bench --writers 0 --readers 8 --query 'sum(up)'"
     },
     exitCodeList = {"0:every request succeeded", "2:invalid options", "5:some requests failed"})
-public final class BenchCommand implements Callable<Integer> {
+public final class BenchCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   private static final Duration PRINTING_LIMIT = Duration.ofSeconds(5);
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
@@ -135,8 +135,8 @@ public final class BenchCommand implements Callable<Integer> {
     CountDownLatch printed = new CountDownLatch(1);
     try (HttpClient client = cluster.client();
         ShutdownHook _ = new ShutdownHook("bench-end", () -> endEarly(printed))) {
-      BenchLoad writes = new BenchLoad("write", "samples", client, cluster.authorization());
-      BenchLoad reads = new BenchLoad("query", "queries", client, cluster.authorization());
+      BenchLoad writes = new BenchLoad("write", "samples", client, cluster.identity());
+      BenchLoad reads = new BenchLoad("query", "queries", client, cluster.identity());
       List<Work> works = works(writes, reads);
       long startNanos = System.nanoTime();
       List<Thread> threads = works.stream().map(this::start).toList();

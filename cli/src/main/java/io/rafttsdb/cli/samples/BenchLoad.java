@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -36,15 +36,15 @@ public final class BenchLoad {
   private final String name;
   private final String unit;
   private final HttpClient client;
-  private final Optional<String> authorization;
+  private final Map<String, String> identity;
   private final Latencies latencies = new Latencies();
   private final LongAdder failed = new LongAdder();
   private final LongAdder units = new LongAdder();
   private final AtomicReference<String> problem = new AtomicReference<>("");
   private long unitsShown;
 
-  BenchLoad(String name, String unit, HttpClient client, Optional<String> authorization) {
-    this.authorization = authorization;
+  BenchLoad(String name, String unit, HttpClient client, Map<String, String> identity) {
+    this.identity = identity;
     this.name = name;
     this.unit = unit;
     this.client = client;
@@ -52,7 +52,7 @@ public final class BenchLoad {
 
   /** Sends a request and waits for the response; a success counts as {@code unitCount} units. */
   void send(HttpRequest.Builder request, long unitCount) throws InterruptedException {
-    authorization.ifPresent(value -> request.header("Authorization", value));
+    identity.forEach(request::header);
     long start = System.nanoTime();
     try {
       HttpResponse<byte[]> answer =

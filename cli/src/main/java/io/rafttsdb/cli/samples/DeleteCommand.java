@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
       "0:the samples were deleted, or only shown",
       "5:nothing matches, or the delete was not confirmed or failed"
     })
-public final class DeleteCommand implements Callable<Integer> {
+public final class DeleteCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   private static final int COUNTED_MAX = 50_000;
   private static final int SHOWN_MAX = 5;
@@ -122,6 +122,7 @@ public final class DeleteCommand implements Callable<Integer> {
       send(
           cluster
               .request("POST", "/api/v1/admin/tsdb/clean_tombstones")
+              .asTenant(null) // tenants share blocks, and this deletes nothing more
               .within(Duration.ofDays(1)));
     }
     cluster.say("The blocks have been rewritten without their deleted samples.");

@@ -56,7 +56,7 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb export --format csv --out rooms.csv room_celsius",
       "  raft-tsdb export --format blocks --out blocks --start 2026-01-01T00:00:00Z"
     })
-public final class ExportCommand implements Callable<Integer> {
+public final class ExportCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   /** Samples between two progress updates. */
   private static final int COUNTED_AT_ONCE = 10_000;

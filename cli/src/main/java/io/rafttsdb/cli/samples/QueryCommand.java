@@ -39,7 +39,8 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb query --last 1h 'sum(raft_tsdb_ready)'",
       "  raft-tsdb query --csv --start 2026-01-01T00:00:00Z --last 2d --step 1h up"
     })
-public final class QueryCommand implements Callable<Integer>, CommandErrors.Advising {
+public final class QueryCommand
+    implements Callable<Integer>, ClusterOptions.ActsAsTenant, CommandErrors.Advising {
 
   private static final int STEPS_DEFAULT = 60;
 

@@ -59,7 +59,7 @@ import picocli.CommandLine.Parameters;
       "2:invalid options, or the input can't be read to its end",
       "5:some were not written or their outcome is unknown; the output says which"
     })
-public final class WriteCommand implements Callable<Integer> {
+public final class WriteCommand implements Callable<Integer>, ClusterOptions.ActsAsTenant {
 
   private static final int PROBLEMS_MAX = 10;
 
