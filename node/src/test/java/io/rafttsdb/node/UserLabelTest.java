@@ -137,6 +137,7 @@ final class UserLabelTest {
           "/api/v1/admin/tsdb/drop_block",
           "/api/v1/admin/tsdb/import",
           "/api/v1/admin/tsdb/lost_blocks",
+          "/api/v1/admin/tsdb/remove_tenant",
           "/api/v1/admin/tsdb/restore",
           "/api/v1/admin/tsdb/snapshot",
           "/api/v1/admin/tsdb/snapshot/file",

@@ -58,6 +58,8 @@ public final class CommandCodec {
   private static final int KIND_RELEASE = 18;
   private static final int KIND_RETAIN = 19;
   private static final int KIND_SPARE = 20;
+  private static final int KIND_DROP_EXEMPLARS = 21;
+  private static final int KIND_DROP_METADATA = 22;
 
   private static final int KEY_GOES = 0;
   private static final int KEY_HAS_VALUE = 1;
@@ -179,6 +181,10 @@ public final class CommandCodec {
                 out.signed(step.upToMs());
                 out.signed(upToMs);
               });
+      case LogCommand.DropExemplars(String tenant) ->
+          encoded(KIND_DROP_EXEMPLARS, out -> out.text(tenant));
+      case LogCommand.DropMetadata(String tenant) ->
+          encoded(KIND_DROP_METADATA, out -> out.text(tenant));
       case LogCommand.ReleaseShard _ -> encoded(KIND_RELEASE, _ -> {});
       case LogCommand.Malformed(String reason) ->
           throw new IllegalArgumentException("a malformed command can't be encoded: " + reason);
@@ -321,7 +327,10 @@ public final class CommandCodec {
             case KIND_SEAL -> new LogCommand.SealShard(seal(in));
             case KIND_UNSEAL -> new LogCommand.UnsealShard(seal(in));
             case KIND_RELEASE -> new LogCommand.ReleaseShard();
-            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_SPARE);
+            case KIND_DROP_EXEMPLARS -> valid("", () -> new LogCommand.DropExemplars(in.text()));
+            case KIND_DROP_METADATA -> valid("", () -> new LogCommand.DropMetadata(in.text()));
+            default ->
+                throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_DROP_METADATA);
           };
       in.expectEnd("the entry");
       return command;

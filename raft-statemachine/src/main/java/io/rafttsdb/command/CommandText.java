@@ -108,6 +108,10 @@ public final class CommandText {
               "unseal",
               "unsealed",
               "the shard after the aborted split into shards " + list(seal.children()));
+      case LogCommand.DropExemplars(String tenant) ->
+          new Action("drop", "dropped", "the exemplars of tenant " + tenant);
+      case LogCommand.DropMetadata(String tenant) ->
+          new Action("drop", "dropped", "the metadata of tenant " + tenant);
       case LogCommand.ReleaseShard _ ->
           new Action(
               "release", "released", "the series and blocks that the shard's children took over");

@@ -5,6 +5,7 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.api.Seal;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
@@ -89,6 +90,26 @@ public sealed interface LogCommand {
         Texts.checkEncodable(matcher.name(), "the label name of a matcher");
         Texts.checkEncodable(matcher.value(), "the value of a matcher");
       }
+    }
+  }
+
+  /** Drops a tenant's exemplars; from {@link ClusterVersions#TENANT_RULES} on. */
+  record DropExemplars(String tenant) implements LogCommand {
+    public DropExemplars {
+      checkTenant(tenant);
+    }
+  }
+
+  /** Drops a tenant's metadata; from {@link ClusterVersions#TENANT_RULES} on. */
+  record DropMetadata(String tenant) implements LogCommand {
+    public DropMetadata {
+      checkTenant(tenant);
+    }
+  }
+
+  private static void checkTenant(String tenant) {
+    if (!TenantSettings.isName(tenant)) {
+      throw new IllegalArgumentException("expected a tenant of " + TenantSettings.NAME_FORM);
     }
   }
 

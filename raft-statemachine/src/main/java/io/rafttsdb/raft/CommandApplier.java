@@ -84,6 +84,7 @@ public final class CommandApplier {
       case LogCommand.Append _, LogCommand.Commit _ -> true; // the shard judges each request
       case LogCommand.SealShard _, LogCommand.UnsealShard _, LogCommand.ReleaseShard _ -> true;
       case LogCommand.Freeze _, LogCommand.Malformed _ -> true;
+      case LogCommand.DropMetadata _ -> true; // it stays with shard 0
       case LogCommand.Configure _, LogCommand.ClusterVersion _ -> tsdb.isReleased();
       case LogCommand.CutHead _,
           LogCommand.CutOutOfOrder _,
@@ -92,6 +93,7 @@ public final class CommandApplier {
           LogCommand.Split _,
           LogCommand.DropBlocks _,
           LogCommand.Delete _,
+          LogCommand.DropExemplars _,
           LogCommand.Expire _,
           LogCommand.Retain _,
           LogCommand.Spare _,
@@ -139,6 +141,10 @@ public final class CommandApplier {
           reported(index, command, result(tsdb.drop(ulids)));
       case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
           reported(index, command, result(tsdb.delete(matchers, minMs, maxMs)));
+      case LogCommand.DropExemplars(String tenant) ->
+          reported(index, command, result(tsdb.dropExemplarsOf(tenant)));
+      case LogCommand.DropMetadata(String tenant) ->
+          reported(index, command, result(tsdb.dropMetadataOf(tenant)));
       case LogCommand.Retain(RetentionStep step) ->
           reported(index, command, result(tsdb.retain(step)));
       case LogCommand.Expire(Expiry expiry) ->

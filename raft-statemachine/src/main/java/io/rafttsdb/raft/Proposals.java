@@ -46,6 +46,18 @@ public final class Proposals {
     return ifLeading(() -> deletes.propose(delete, replica.raft()::propose));
   }
 
+  public CompletableFuture<CommandResult> dropExemplarsOf(String tenant) {
+    return proposeRemoval(new LogCommand.DropExemplars(tenant));
+  }
+
+  public CompletableFuture<CommandResult> dropMetadataOf(String tenant) {
+    return proposeRemoval(new LogCommand.DropMetadata(tenant));
+  }
+
+  private CompletableFuture<CommandResult> proposeRemoval(LogCommand command) {
+    return proposeFrom(ClusterVersions.TENANT_RULES, "remove a tenant", command);
+  }
+
   /** Completes when samples deleted before the call are gone from all blocks of this shard. */
   public CompletableFuture<CommandResult> cleanTombstones() {
     blockTasks.endLeaderRest();
@@ -99,12 +111,17 @@ public final class Proposals {
     return proposeSplitStep(new LogCommand.ReleaseShard());
   }
 
-  /** A member of an earlier release would stop at such an entry. */
   private CompletableFuture<CommandResult> proposeSplitStep(LogCommand command) {
+    return proposeFrom(ClusterVersions.SCALE_OUT, "split shards", command);
+  }
+
+  /** A member of an earlier release would stop at such an entry. */
+  private CompletableFuture<CommandResult> proposeFrom(
+      int clusterVersion, String ability, LogCommand command) {
     return ifLeading(() ->
-        replica.storage().clusterVersion() < ClusterVersions.SCALE_OUT
+        replica.storage().clusterVersion() < clusterVersion
             ? CompletableFuture.completedFuture(
-                new CommandResult.Refused("not all members can split shards: upgrade them"))
+                new CommandResult.Refused("not all members can " + ability + ": upgrade them"))
             : replica.raft().propose(command));
   }
 

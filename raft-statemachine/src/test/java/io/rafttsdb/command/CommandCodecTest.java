@@ -578,6 +578,19 @@ class CommandCodecTest {
   }
 
   @Test
+  void theRemovalOfATenantHasAFixedForm() throws UnknownFormat {
+    List<LogCommand> commands =
+        List.of(new LogCommand.DropExemplars("a"), new LogCommand.DropMetadata("a"));
+    for (int i = 0; i < commands.size(); i++) {
+      byte[] entry = {1, (byte) (21 + i), 1, 'a'};
+      assertThat(CommandCodec.encode(commands.get(i))).isEqualTo(entry);
+      assertThat(CommandCodec.decode(entry)).isEqualTo(commands.get(i));
+      entry[3] = '/';
+      assertThat(CommandCodec.decode(entry)).isInstanceOf(LogCommand.Malformed.class);
+    }
+  }
+
+  @Test
   void theCommandsOfASplitHaveAFixedForm() throws UnknownFormat {
     Map<String, LogCommand> golden =
         Map.of(

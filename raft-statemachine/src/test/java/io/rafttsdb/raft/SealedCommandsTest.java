@@ -69,6 +69,7 @@ final class SealedCommandsTest {
         new LogCommand.Delete(matchers, 0, Long.MAX_VALUE),
         new LogCommand.Expire(new Expiry(new RetentionFilter("a", matchers, 5), 0, 1, List.of())),
         new LogCommand.Retain(new RetentionStep(new Beginning.Step(1, 1), 1)),
+        new LogCommand.DropExemplars("shop"),
         new LogCommand.Spare(new SparedBlocks(0, List.of(ulid))),
         new LogCommand.ImportBlock(ulid, 0, 1, facts),
         new LogCommand.Restore(2, 1));

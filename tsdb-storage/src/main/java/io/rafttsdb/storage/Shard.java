@@ -355,6 +355,23 @@ public final class Shard implements ShardReader, Closeable {
     return applySampleChange(change, minMs, maxMs);
   }
 
+  /** Drops a tenant's exemplars, which no {@link #delete} touches. */
+  public Optional<Refusal> dropExemplarsOf(String tenant) {
+    return ifTenantsCanBeRemoved(() -> state.head().dropExemplarsOf(tenant));
+  }
+
+  public Optional<Refusal> dropMetadataOf(String tenant) {
+    return ifTenantsCanBeRemoved(() -> state.head().dropMetadataOf(tenant));
+  }
+
+  private Optional<Refusal> ifTenantsCanBeRemoved(Runnable change) {
+    if (state.head().clusterVersion() < ClusterVersions.TENANT_RULES) {
+      return Refusal.because("not all members can remove a tenant: upgrade them");
+    }
+    change.run();
+    return Optional.empty();
+  }
+
   /** Carries out one step of a retention filter, with the effect of a {@link #delete}. */
   public ManifestChange expire(Expiry expiry) {
     Head head = state.head();
@@ -816,8 +833,18 @@ public final class Shard implements ShardReader, Closeable {
   }
 
   @Override
+  public SelectedMetadata metadata(BudgetScope budget) {
+    return state.published().metadata(budget);
+  }
+
+  /** Without limits, for tests. */
   public SelectedMetadata metadata() {
-    return state.published().metadata();
+    return metadata(BudgetScope.unlimited());
+  }
+
+  @Override
+  public SelectedMetadata metadataOfTenant(@Nullable String tenant) {
+    return state.published().metadataOfTenant(tenant);
   }
 
   @Override

@@ -141,7 +141,13 @@ public interface ShardReader {
 
   @Nullable MetricMetadata metadataOf(String family);
 
-  SelectedMetadata metadata();
+  SelectedMetadata metadata(BudgetScope budget);
+
+  /**
+   * The metadata of a tenant, or of none if the name is empty, without the tenant in the families'
+   * names. For null it has one entry of each name: that of no tenant, or else of the first.
+   */
+  SelectedMetadata metadataOfTenant(@Nullable String tenant);
 
   /**
    * Returns the series of each selection, sorted by labels, all from one published state. A series

@@ -13,7 +13,7 @@ import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.storage.model.SharedMetadata;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
@@ -75,7 +75,7 @@ public final class ShardSnapshot implements AutoCloseable {
   }
 
   /** Sorted by family. */
-  public List<MetricMetadata> metadata() {
+  public List<SharedMetadata> metadata() {
     return head.metadata();
   }
 

@@ -27,6 +27,7 @@ import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.storage.model.SharedMetadata;
 import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
 import java.io.IOException;
@@ -38,6 +39,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -242,33 +244,53 @@ final class StateRestore {
     return SettingsTable.ofBlocks(JsonRecords.read(send(request), SettingsReport.class).settings());
   }
 
+  /** Tenant by tenant, since the entries of all may not fit into one answer. */
   void restoreMetadata() throws IOException, InterruptedException {
-    List<MetricMetadata> missing = missingMetadata();
-    if (missing.isEmpty()) {
-      return;
-    }
-    String refusal = "the cluster's limit on metadata is reached";
-    for (int from = 0; from < missing.size(); from += FAMILIES_PER_REQUEST) {
-      try {
-        write(missing.subList(from, Math.min(missing.size(), from + FAMILIES_PER_REQUEST)));
-      } catch (ClusterOptions.Refused e) {
-        refusal = "the node " + e.getMessage();
+    Map<String, List<MetricMetadata>> byTenant = new TreeMap<>();
+    for (SharedMetadata each : state.metadata()) {
+      MetricMetadata sent = each.tenants().isEmpty() ? each.entry().withoutTenant() : each.entry();
+      for (String tenant :
+          each.tenants().isEmpty() ? List.of(each.entry().tenant()) : each.tenants()) {
+        byTenant.computeIfAbsent(tenant, _ -> new ArrayList<>()).add(sent);
       }
     }
-    int refused = missingMetadata().size();
-    cluster.say("metadata: added for " + Humanize.count(missing.size() - refused, "metric"));
+    String refusal = "the cluster's limit on metadata is reached";
+    int written = 0;
+    int refused = 0;
+    for (var each : byTenant.entrySet()) {
+      List<MetricMetadata> missing = missingMetadata(each.getKey(), each.getValue());
+      for (int from = 0; from < missing.size(); from += FAMILIES_PER_REQUEST) {
+        try {
+          write(missing.subList(from, Math.min(missing.size(), from + FAMILIES_PER_REQUEST)));
+        } catch (ClusterOptions.Refused e) {
+          refusal = "the node " + e.getMessage();
+        }
+      }
+      written += missing.size();
+      refused += missing.isEmpty() ? 0 : missingMetadata(each.getKey(), each.getValue()).size();
+    }
+    if (written > 0) {
+      cluster.say("metadata: added for " + Humanize.count(written - refused, "metric"));
+    }
     if (refused > 0) {
       omit("metadata of " + Humanize.count(refused, "metric"), refusal);
     }
   }
 
-  private List<MetricMetadata> missingMetadata() throws IOException, InterruptedException {
-    if (state.metadata().isEmpty()) {
-      return List.of();
-    }
-    String answer = send(cluster.request("GET", "/api/v1/metadata").with("stored", "true"));
+  /** Under their stored names. */
+  private List<MetricMetadata> missingMetadata(String tenant, List<MetricMetadata> wanted)
+      throws IOException, InterruptedException {
+    String answer =
+        send(
+            cluster
+                .request("GET", "/api/v1/metadata")
+                .with("stored", "true")
+                .with("tenant", tenant));
     JsonObject known = JsonObject.parse(answer.getBytes(UTF_8)).object("data");
-    return state.metadata().stream().filter(each -> !known.has(each.family())).toList();
+    return wanted.stream()
+        .map(each -> each.withTenant(tenant))
+        .filter(each -> !known.has(each.family()))
+        .toList();
   }
 
   private void write(List<MetricMetadata> families) throws IOException, InterruptedException {

@@ -396,6 +396,7 @@ final class RouteRows {
     fixed(
         "starts background work on files, one job at a time",
         "POST,PUT /api/v1/admin/tsdb/clean_tombstones",
+        "POST /api/v1/admin/tsdb/remove_tenant",
         "POST,PUT /api/v1/admin/tsdb/import",
         "POST,PUT /api/v1/admin/tsdb/snapshot",
         "POST /api/v1/cluster/scrub");

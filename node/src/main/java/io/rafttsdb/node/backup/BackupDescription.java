@@ -59,6 +59,9 @@ public record BackupDescription(
   /** Likewise for tenants, whose data an earlier release would restore for all to see. */
   private static final long TENANTS_VERSION = 3;
 
+  /** Likewise for what only cluster version 16 has, which an earlier release would not restore. */
+  private static final long TENANT_RULES_VERSION = 4;
+
   private static final String ENCODING = "encoding";
   private static final String SOURCE_CHECKSUM = "sourceChecksum";
   private static final String SOURCE_TOMBSTONES = "sourceTombstones";
@@ -207,11 +210,7 @@ public record BackupDescription(
     JsonObject json =
         new JsonObject()
             .with("format", FORMAT)
-            .with(
-                "version",
-                state != null && !state.tenantLabel().isEmpty()
-                    ? TENANTS_VERSION
-                    : hasDenseBlocks() ? DENSE_VERSION : VERSION)
+            .with("version", version())
             .with("name", name)
             .with("clusterId", clusterId)
             .with("node", node)
@@ -223,6 +222,16 @@ public record BackupDescription(
       state.addTo(json);
     }
     return json;
+  }
+
+  private long version() {
+    if (state != null && state.hasSharedMetadata()) {
+      return TENANT_RULES_VERSION;
+    }
+    if (state != null && !state.tenantLabel().isEmpty()) {
+      return TENANTS_VERSION;
+    }
+    return hasDenseBlocks() ? DENSE_VERSION : VERSION;
   }
 
   public byte[] toBytes() {
@@ -328,7 +337,8 @@ public record BackupDescription(
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   static BackupDescription from(JsonObject top) throws IOException {
     if (!top.text("format").equals(FORMAT)
-        || !List.of(VERSION, DENSE_VERSION, TENANTS_VERSION).contains(top.number("version"))) {
+        || !List.of(VERSION, DENSE_VERSION, TENANTS_VERSION, TENANT_RULES_VERSION)
+            .contains(top.number("version"))) {
       throw new IOException(
           "description of format "
               + top.text("format")
@@ -339,7 +349,7 @@ public record BackupDescription(
               + ", version "
               + VERSION
               + " to "
-              + TENANTS_VERSION);
+              + TENANT_RULES_VERSION);
     }
     return new BackupDescription(
         top.text("name"),

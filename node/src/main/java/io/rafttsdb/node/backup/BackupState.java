@@ -13,6 +13,7 @@ import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
+import io.rafttsdb.storage.model.SharedMetadata;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -31,11 +32,12 @@ import java.util.stream.Stream;
  * @param rules a Prometheus rule file for each namespace
  */
 public record BackupState(
-    Map<String, String> settings, SortedMap<String, String> rules, List<MetricMetadata> metadata) {
+    Map<String, String> settings, SortedMap<String, String> rules, List<SharedMetadata> metadata) {
 
   public static final BackupState NONE = new BackupState(Map.of(), new TreeMap<>(), List.of());
 
   static final String SETTINGS = "settings";
+  private static final String TENANTS = "tenants";
 
   public BackupState {
     settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
@@ -85,12 +87,20 @@ public record BackupState(
         .with("metadata", metadata, BackupState::json);
   }
 
-  private static JsonObject json(MetricMetadata family) {
-    return new JsonObject()
-        .with("family", family.family())
-        .with("type", family.type().text())
-        .with("help", family.help())
-        .with("unit", family.unit());
+  /** If so, an earlier release would restore the tenants' metadata as nobody's. */
+  boolean hasSharedMetadata() {
+    return metadata.stream().anyMatch(each -> !each.tenants().isEmpty());
+  }
+
+  private static JsonObject json(SharedMetadata shared) {
+    MetricMetadata family = shared.entry();
+    JsonObject json =
+        new JsonObject()
+            .with("family", family.family())
+            .with("type", family.type().text())
+            .with("help", family.help())
+            .with("unit", family.unit());
+    return shared.tenants().isEmpty() ? json : json.with(TENANTS, shared.tenants());
   }
 
   static BackupState from(JsonObject description) throws IOException {
@@ -100,13 +110,15 @@ public record BackupState(
         description.list("metadata", BackupState::family));
   }
 
-  private static MetricMetadata family(JsonObject json) throws IOException {
+  private static SharedMetadata family(JsonObject json) throws IOException {
     String text = json.text("type");
     MetricType type =
         Stream.of(MetricType.values())
             .filter(each -> each.text().equals(text))
             .findFirst()
             .orElse(MetricType.UNKNOWN);
-    return new MetricMetadata(json.text("family"), type, json.text("help"), json.text("unit"));
+    return new SharedMetadata(
+        new MetricMetadata(json.text("family"), type, json.text("help"), json.text("unit")),
+        json.has(TENANTS) ? json.texts(TENANTS) : List.of());
   }
 }

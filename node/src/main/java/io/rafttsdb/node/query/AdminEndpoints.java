@@ -65,6 +65,10 @@ public final class AdminEndpoints {
   }
 
   public void register(Router.Builder router) {
+    router.post(
+        TenantRemoval.PATH,
+        Access.ADMIN,
+        PrometheusApi.handler(new TenantRemoval(admin, leaders)::answer));
     for (String method : List.of("POST", "PUT")) {
       router
           .add(method, DELETE_SERIES, Access.ADMIN_OWN, PrometheusApi.handler(this::deleteSeries))
@@ -163,7 +167,7 @@ public final class AdminEndpoints {
   }
 
   /** Returns false if the shard is sealed. */
-  private static boolean await(CompletableFuture<CommandResult> future, Duration limit)
+  static boolean await(CompletableFuture<CommandResult> future, Duration limit)
       throws ApiError, InterruptedException {
     try {
       CommandResult result = ReplicaFailure.await(future, limit);

@@ -242,17 +242,25 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     long _ = parameters.number("limit_per_metric"); // a metric has only one entry
     String metric = parameters.text("metric");
     boolean isAsStored = request.userLabel() == null && parameters.text("stored").equals("true");
+    String tenant = request.parameter("tenant");
     return reads.answer(
         Reads.Kind.LOOKUP,
         request,
         parameters.demand(),
-        _ -> read -> metadata(read, metric, isAsStored, limit < 0 ? Long.MAX_VALUE : limit));
+        _ ->
+            read ->
+                metadata(
+                    read,
+                    read.lookUp(budget ->
+                        isAsStored
+                            ? read.storage().storedMetadata(tenant, budget)
+                            : read.storage().metadata(budget)),
+                    metric,
+                    limit < 0 ? Long.MAX_VALUE : limit));
   }
 
-  private static HttpReply metadata(Read read, String metric, boolean isAsStored, long limit)
+  private static HttpReply metadata(Read read, SelectedMetadata found, String metric, long limit)
       throws ApiError, InterruptedException {
-    SelectedMetadata found =
-        isAsStored ? read.storage().storedMetadata() : read.lookUp(read.storage()::metadata);
     BudgetScope budget = new BudgetScope(read.budget());
     Map<String, MetricMetadata> byName = new LinkedHashMap<>();
     found.families().stream()

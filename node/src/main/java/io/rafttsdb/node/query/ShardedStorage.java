@@ -23,7 +23,6 @@ import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Labels.Bytewise;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
@@ -40,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -178,10 +176,12 @@ final class ShardedStorage {
    * metrics, whoever wrote it.
    */
   SelectedMetadata metadata(BudgetScope budget) {
-    SelectedMetadata all = shards.metadata();
     if (hasTenants()) {
-      return new SelectedMetadata(all.index(), ofTenants(all.families(), budget));
+      SelectedMetadata own = shards.metadataOfTenant(only == null ? null : only.value());
+      budget.charge((long) BudgetScope.SLOT_BYTES * own.families().size());
+      return own;
     }
+    SelectedMetadata all = shards.metadata(budget);
     if (only == null) {
       return all;
     }
@@ -197,25 +197,24 @@ final class ShardedStorage {
     }
   }
 
-  /** With the tenants in the families' names, as a backup has them; throws on a restricted view. */
-  SelectedMetadata storedMetadata() {
+  /**
+   * With the tenants in the families' names; throws on a restricted view.
+   *
+   * @param tenant null for all, empty for the entries of no tenant
+   */
+  SelectedMetadata storedMetadata(@Nullable String tenant, BudgetScope budget) {
     requireUnrestricted();
-    return shards.metadata();
-  }
-
-  /** An unrestricted view has one entry of each name: that of no tenant, or else of the first. */
-  private List<MetricMetadata> ofTenants(List<MetricMetadata> stored, BudgetScope budget) {
-    String prefix = only == null ? "" : MetricMetadata.prefixOf(only.value());
-    Map<String, MetricMetadata> byName = new TreeMap<>(Bytewise.ORDER);
-    for (MetricMetadata each : stored) {
-      if (each.family().startsWith(prefix)) {
-        budget.charge(2L * BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(each.family()));
-        MetricMetadata shown = each.withoutTenant();
-        byName.merge(
-            shown.family(), shown, (first, next) -> each.tenant().isEmpty() ? next : first);
-      }
+    if (tenant == null) {
+      return shards.metadata(budget);
     }
-    return List.copyOf(byName.values());
+    SelectedMetadata own = shards.metadataOfTenant(tenant);
+    List<MetricMetadata> stored = new ArrayList<>();
+    for (MetricMetadata each : own.families()) {
+      budget.charge(
+          BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(each.family()) + 2L * tenant.length());
+      stored.add(each.withTenant(tenant));
+    }
+    return new SelectedMetadata(own.index(), stored);
   }
 
   private static boolean isOf(String family, Set<String> metrics) {

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.ShardReader;
 import io.rafttsdb.storage.api.QueryFailure.ReadCanceled;
 import io.rafttsdb.storage.api.SampleChanges.Mark;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
@@ -116,8 +117,12 @@ public final class ShardSet {
     return sources.getFirst().clusterVersion();
   }
 
-  public SelectedMetadata metadata() {
-    return awaitHome().metadata();
+  public SelectedMetadata metadata(BudgetScope budget) {
+    return awaitHome().metadata(budget);
+  }
+
+  public SelectedMetadata metadataOfTenant(@Nullable String tenant) {
+    return awaitHome().metadataOfTenant(tenant);
   }
 
   /** Waits until shard 0 is fresh enough here. Once it has no series, reading them does not. */

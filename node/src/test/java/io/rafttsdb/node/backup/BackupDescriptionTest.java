@@ -11,6 +11,7 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
+import io.rafttsdb.storage.model.SharedMetadata;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,7 +50,9 @@ final class BackupDescriptionTest {
           new BackupState(
               Map.of("retention_time", "365d"),
               new TreeMap<>(Map.of("team/ä", "groups: []\n,\n  \"crc32c\" : \"😀")),
-              List.of(new MetricMetadata("up", MetricType.GAUGE, "Is it \"up\"?", "ratio"))));
+              List.of(
+                  SharedMetadata.unshared(
+                      new MetricMetadata("up", MetricType.GAUGE, "Is it \"up\"?", "ratio")))));
 
   private static BackupBlock block(int number, long minMs, long endMs) {
     return new BackupBlock(

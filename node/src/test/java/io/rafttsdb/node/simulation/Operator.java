@@ -24,13 +24,16 @@ import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.api.Transaction.Change;
 import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,6 +56,9 @@ record Operator(
   void act() throws IOException, InterruptedException {
     if (chance.oneIn(40, Feature.DELETES)) {
       delete();
+    }
+    if (chance.oneIn(60, Feature.DELETES)) {
+      removeTenant();
     }
     if (chance.oneIn(100, Feature.IMPORTS)) {
       importBlock(scrapers.nowMs() - chance.between(0, 6 * rangeMs));
@@ -92,6 +98,34 @@ record Operator(
                 && place.timestampMs() <= maxMs);
       }
     }
+  }
+
+  /** Its samples go by a delete like any other. */
+  private void removeTenant() {
+    List<MetricMetadata> metadata = shards.getFirst().leader().metadata().families();
+    String owner = metadata.isEmpty() ? "" : chance.oneOf(metadata).tenant();
+    String tenant = owner.isEmpty() ? "p" + chance.below(4) : owner;
+    for (TwinShard shard : shards) {
+      Shard leader = shard.leader();
+      boolean isKnown = leader.clusterVersion() >= ClusterVersions.TENANT_RULES;
+      TenantSettings tenants = TenantSettings.in(leader.settings());
+      List<SeriesExemplars> exemplars = new ArrayList<>(exemplars(leader));
+      List<MetricMetadata> families = new ArrayList<>(leader.metadata().families());
+      exemplars.removeIf(each -> isKnown && tenants.tenantOf(each.labels()).equals(tenant));
+      families.removeIf(each -> isKnown && each.tenant().equals(tenant));
+
+      shard.commit(new LogCommand.DropExemplars(tenant));
+      shard.commit(new LogCommand.DropMetadata(tenant));
+
+      assertThat(exemplars(leader)).as("exemplars without %s", tenant).isEqualTo(exemplars);
+      assertThat(leader.metadata().families())
+          .as("metadata without %s", tenant)
+          .isEqualTo(families);
+    }
+  }
+
+  private static List<SeriesExemplars> exemplars(Shard of) {
+    return of.exemplars(List.of(List.of()), Long.MIN_VALUE, Long.MAX_VALUE).series();
   }
 
   private String instance() {

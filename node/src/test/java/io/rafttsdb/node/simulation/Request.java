@@ -3,6 +3,7 @@ package io.rafttsdb.node.simulation;
 import io.rafttsdb.node.ingest.RawHistogram;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.wire.HistogramMessage;
 import io.rafttsdb.wire.SeriesMessage;
@@ -13,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A remote write request.
  *
- * @param help the metadata of the first sample's metric; empty for none
+ * @param help the metadata of the first sample's metric, also for its pod as a tenant; empty for
+ *     none
  */
 record Request(List<Sample> samples, String help) {
 
@@ -58,7 +60,10 @@ record Request(List<Sample> samples, String help) {
     }
     if (!help.isEmpty()) {
       String family = samples.getFirst().labels.metricName();
-      message.field(RawRequest.METADATA, RawRequest.metadata(GAUGE, family, help, ""));
+      for (String tenant : List.of("", samples.getFirst().labels.get("pod"))) {
+        String stored = tenant.isEmpty() ? family : MetricMetadata.prefixOf(tenant) + family;
+        message.field(RawRequest.METADATA, RawRequest.metadata(GAUGE, stored, help, ""));
+      }
     }
     return message.bytes();
   }

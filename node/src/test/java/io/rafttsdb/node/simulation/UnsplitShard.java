@@ -106,6 +106,7 @@ final class UnsplitShard {
       case LogCommand.CutHead _,
           LogCommand.CutOutOfOrder _,
           LogCommand.Delete _,
+          LogCommand.DropExemplars _,
           LogCommand.Retain _ ->
           require(command);
       case LogCommand.Expire(Expiry step) ->

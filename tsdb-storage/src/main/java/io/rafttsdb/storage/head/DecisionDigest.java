@@ -35,7 +35,9 @@ final class DecisionDigest {
     SEAL(10),
     UNSEAL(11),
     RELEASE(12),
-    FORK(13);
+    FORK(13),
+    DROP_EXEMPLARS(14),
+    DROP_METADATA(15);
 
     private final int code;
 

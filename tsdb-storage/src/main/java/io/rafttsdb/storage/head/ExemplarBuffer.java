@@ -203,6 +203,23 @@ final class ExemplarBuffer {
     return Verdict.STORED;
   }
 
+  /** Evicts all of a tenant's, and returns how many. */
+  int drop(String tenant, TenantSettings tenants) {
+    if (!tenants.label().equals(queuedLabel)) {
+      queueAll(tenants);
+    }
+    TenantQueue queue = queues.get(tenant);
+    if (queue == null) {
+      return 0;
+    }
+    int dropped = queue.count;
+    while (queue.count > 0) {
+      evict(requireNonNull(queue.oldest));
+    }
+    compact();
+    return dropped;
+  }
+
   private void trim(TenantQueue queue, Share share) {
     while (queue.count > 1 && (queue.count > share.count || queue.bytes > share.bytes)) {
       evict(requireNonNull(queue.oldest));

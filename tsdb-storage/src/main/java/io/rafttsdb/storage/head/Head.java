@@ -290,6 +290,19 @@ public final class Head implements Closeable {
     contents.limits.deletedFrom(unwanted, TenantSettings.in(contents.settings()));
   }
 
+  public void dropExemplarsOf(String tenant) {
+    contents.changedWithoutSamples();
+    int dropped = contents.exemplars.drop(tenant, TenantSettings.in(contents.settings()));
+    contents.digest.add(Kind.DROP_EXEMPLARS, dropped);
+  }
+
+  public void dropMetadataOf(String tenant) {
+    contents.changedWithoutSamples();
+    int before = contents.metadata.uses();
+    contents.metadata = contents.metadata.without(tenant);
+    contents.digest.add(Kind.DROP_METADATA, before - contents.metadata.uses());
+  }
+
   /** The matching series below a ref, dropped ones included. Thread-safe. */
   Refs select(List<Matcher> matchers, long endRef, BudgetScope budget) {
     return contents.index.select(matchers, endRef, this::labelsOfAny, budget);

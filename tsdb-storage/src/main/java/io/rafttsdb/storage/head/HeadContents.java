@@ -7,6 +7,7 @@ import io.rafttsdb.storage.api.Piece;
 import io.rafttsdb.storage.api.Refusal;
 import io.rafttsdb.storage.api.SampleChanges;
 import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.TenantSettings;
 import io.rafttsdb.storage.head.HeadTotals.RangeTotals;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -114,7 +115,7 @@ final class HeadContents {
   @SuppressWarnings("ReferenceEquality") // the same table if nothing changed
   int addMetadata(List<MetricMetadata> entries) {
     MetadataTable.Changed change =
-        metadata.with(entries, settings != null && settings.ingest().tenants().isOn());
+        metadata.with(entries, TenantSettings.in(settings).isOn(), clusterVersion);
     if (change.table() != metadata) {
       changedWithoutSamples();
       metadata = change.table();

@@ -133,9 +133,14 @@ public final class HeadQuerier {
         state.index(), state.exemplars().select(selectors, minMs, maxMs, budget));
   }
 
-  public SelectedMetadata metadata() {
+  public SelectedMetadata metadata(BudgetScope budget) {
     HeadState state = head.published();
-    return new SelectedMetadata(state.index(), state.metadata().all());
+    return new SelectedMetadata(state.index(), state.metadata().stored(budget));
+  }
+
+  public SelectedMetadata metadataOfTenant(@Nullable String tenant) {
+    HeadState state = head.published();
+    return new SelectedMetadata(state.index(), state.metadata().ofTenant(tenant));
   }
 
   public @Nullable MetricMetadata metadataOf(String family) {
@@ -147,7 +152,10 @@ public final class HeadQuerier {
     ExemplarSlice exemplars = state.exemplars();
     MetadataTable metadata = state.metadata();
     return new AttachmentStats(
-        exemplars.count(), exemplars.bytes(), metadata.count(), metadata.bytes());
+        exemplars.count(),
+        exemplars.bytes(),
+        metadata.size(state.clusterVersion()).entries(),
+        metadata.memoryBytes());
   }
 
   /** Starts of the block ranges in which the Head has out-of-order samples, ascending. */

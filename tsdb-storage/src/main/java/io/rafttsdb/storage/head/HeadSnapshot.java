@@ -18,8 +18,8 @@ import io.rafttsdb.storage.head.HeadReader.UnreadSeries;
 import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.SharedMetadata;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -194,8 +194,8 @@ public final class HeadSnapshot implements AutoCloseable {
     return state.keyValues().startingWith(prefix);
   }
 
-  public List<MetricMetadata> metadata() {
-    return state.metadata().all();
+  public List<SharedMetadata> metadata() {
+    return state.metadata().forBackup(state.clusterVersion());
   }
 
   public Optional<Seal> seal() {

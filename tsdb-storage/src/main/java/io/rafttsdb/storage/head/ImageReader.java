@@ -144,7 +144,7 @@ public final class ImageReader {
     }
     head.maxMs = maxMs;
     head.exemplars.read(input);
-    head.metadata = MetadataTable.read(input);
+    head.metadata = MetadataImage.read(input, head.clusterVersion);
     readLaterSections(version);
     deletes = headDeletes.build();
     readParts();

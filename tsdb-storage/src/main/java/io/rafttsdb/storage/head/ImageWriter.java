@@ -116,7 +116,7 @@ public final class ImageWriter {
     output.putSized(manifest);
     writeHead();
     state.exemplars().write(output);
-    state.metadata().write(output);
+    MetadataImage.write(state.metadata(), state.clusterVersion(), output);
     writeLaterSections(version);
     output.pauseHash();
     byte[] hash = sha256.digest();

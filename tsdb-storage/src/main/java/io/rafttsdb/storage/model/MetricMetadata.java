@@ -26,11 +26,29 @@ public record MetricMetadata(String family, MetricType type, String help, String
 
   /** Empty if it is no tenant's. */
   public String tenant() {
+    return tenantOf(family);
+  }
+
+  /** Of a stored name; empty if it is no tenant's. */
+  public static String tenantOf(String family) {
     return family.substring(0, Math.max(0, family.indexOf(TENANT_END)));
   }
 
+  /** A stored name as its tenant has sent it. */
+  public static String withoutTenant(String family) {
+    int end = family.indexOf(TENANT_END);
+    return end <= 0 ? family : family.substring(end + 1);
+  }
+
   public MetricMetadata withoutTenant() {
-    return new MetricMetadata(family.substring(family.indexOf(TENANT_END) + 1), type, help, unit);
+    return tenant().isEmpty() ? this : new MetricMetadata(withoutTenant(family), type, help, unit);
+  }
+
+  /** Under the name that is stored for a tenant, which is empty for none. */
+  public MetricMetadata withTenant(String tenant) {
+    return tenant.isEmpty()
+        ? this
+        : new MetricMetadata(prefixOf(tenant) + family, type, help, unit);
   }
 
   public int bytes() {
